@@ -61,6 +61,8 @@ missing_packages() {
             python3-influxdb) /usr/bin/python3 -c 'import influxdb' ;;
             influxdb) command -v influxd ;;
             influxdb-client) command -v influx ;;
+            prometheus) command -v promtool ;;
+            *) false ;; # Without a line here it counts as missing even when it was installed, which nobody overlooks.
         esac >/dev/null 2>&1 || printf '%s\n' "$package"
     done
 }
@@ -113,7 +115,7 @@ check() {
     say "check passed."
 }
 
-passed=0 failed=0 skipped=0
+passed=0 failed=0 skipped=0 failures=()
 
 # Runs one test project and adds its results, which it reads from the runner's XML. A project that leaves none crashed
 # or was killed, and one without a test tests nothing: both count as a failure.
@@ -137,6 +139,13 @@ run_tests() {
     passed=$((passed + $(count passed "$summary")))
     failed=$((failed + wrong))
     skipped=$((skipped + $(count skipped "$summary")))
+    mapfile -t -O "${#failures[@]}" failures < <(failures_in "$results")
+}
+
+# A line for each test that failed: its name, and how its message begins.
+failures_in() {
+    tr -s '\r\n' ' ' <"$1" | sed 's/<test /\n /g' |
+        sed -nE '/^[^>]* result="Fail"/ s/^[^>]* name="([^"]*)".*<message>(<!\[CDATA\[)?([^<]{0,300}).*/FAILED \1: \3/p' | sed 's/]]>$//'
 }
 
 # The number in an attribute of an XML tag, 0 if it is not there.
@@ -168,6 +177,8 @@ run_test_projects() {
         say "the build failed."
         failed=1
     fi
+    # Once more at the end, which is all that some see of a run: the logs of a test's nodes stand between its name and here.
+    if ((${#failures[@]} > 0)); then printf '%s\n' "${failures[@]}"; fi
     printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
     ((failed == 0))
 }
@@ -175,6 +186,8 @@ run_test_projects() {
 # Nodes in tests are what people run: built by the launcher, ahead of time. The program itself, since tests signal it by its pid.
 use_launcher() {
     if ./trefoil --version >/dev/null; then export TREFOIL_PROGRAM=$PWD/artifacts/launcher/current/trefoil; fi
+    # They live for seconds: to compile again what they call often would be half of their work.
+    export DOTNET_TC_CallCountingDelayMs=1388 # hexadecimal: five seconds
 }
 
 simulate() { ./trefoil sim "$@"; }
@@ -202,7 +215,7 @@ bench() {
         exit 2
     fi
     need_sdk
-    need_packages python3 redis-server redis-tools influxdb librocksdb7.8
+    need_packages python3 redis-server redis-tools influxdb librocksdb7.8 iproute2
     shift
     "bench/$name.sh" "$@"
 }

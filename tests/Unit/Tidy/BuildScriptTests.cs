@@ -44,6 +44,21 @@ public sealed class BuildScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task Failed_tests_are_named_just_before_the_last_line()
+    {
+        const string Tests = """
+            <test id="1" name="A.Holds" result="Pass" /><test id="2" name="A.Breaks" result="Fail"><traits><trait name="Soak" value="yes" /></traits>
+            <failure><message><![CDATA[Expected: 0
+            Actual: 66]]></message></failure></test><test id="3" name="B.Hangs" result="Fail"><failure><message>too late</message></failure></test>
+            """;
+        Program("Unit", Bad + Tests, 1);
+
+        var (_, lines) = await RunForLines("test", "Unit");
+
+        Assert.Equal(["FAILED A.Breaks: Expected: 0 Actual: 66", "FAILED B.Hangs: too late", "1 passed, 3 failed, 0 skipped"], lines);
+    }
+
+    [Fact]
     public async Task A_project_that_crashes_counts_as_failed_and_old_results_do_not_hide_it()
     {
         Program("Unit", Good, 0);
@@ -101,6 +116,12 @@ public sealed class BuildScriptTests : IDisposable
 
     private async Task<(int ExitCode, string LastLine)> Run(params string[] arguments)
     {
+        var (exitCode, lines) = await RunForLines(arguments);
+        return (exitCode, lines[^1]);
+    }
+
+    private async Task<(int ExitCode, string[] Lines)> RunForLines(params string[] arguments)
+    {
         var start = new ProcessStartInfo("bash", [Path.Combine(_root, "build.sh"), .. arguments])
         {
             RedirectStandardOutput = true,
@@ -112,6 +133,6 @@ public sealed class BuildScriptTests : IDisposable
         var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         await errors;
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return (process.ExitCode, output.TrimEnd('\n').Split('\n')[^1]);
+        return (process.ExitCode, output.TrimEnd('\n').Split('\n'));
     }
 }
