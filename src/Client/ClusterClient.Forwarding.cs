@@ -64,7 +64,13 @@ public sealed partial class ClusterClient
                 }
 
                 (rented, var failure) = await _pool.RentAsync(node);
-                return rented is null ? ClientErrors.Unreachable(node, failure!) : [];
+                if (rented is null)
+                {
+                    return ClientErrors.Unreachable(node, failure!);
+                }
+
+                _pool.Watch(rented);
+                return [];
             },
             repeatable: true,
             cancellation);

@@ -65,6 +65,9 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     /// <summary>Ends shared connections whose node has not answered for <paramref name="limit"/>.</summary>
     public void EndSilent(TimeSpan limit) => _pool.EndSilent(limit);
 
+    /// <summary>Closes connections to all but these nodes, except where a reply is awaited: clusters grow and shrink, and a client outlives many nodes.</summary>
+    public void CloseOthers(IReadOnlyCollection<HostPort> nodes) => _pool.CloseOthers(nodes);
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 

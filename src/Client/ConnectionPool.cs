@@ -12,6 +12,7 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
     private readonly Lock _lock = new();
     private readonly Dictionary<HostPort, Task<(RespConnection? Connection, string? Failure)>> _shared = []; // under _lock
     private readonly Dictionary<HostPort, Stack<RespConnection>> _idle = []; // under _lock
+    private readonly HashSet<RespConnection> _watched = []; // under _lock
 
     /// <summary>The node's shared connection if it is open now.</summary>
     public RespConnection? OpenTo(HostPort node)
@@ -56,11 +57,21 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
         }
     }
 
+    /// <summary>A connection was lent for commands that do not wait: <see cref="EndSilent"/> is about it too.</summary>
+    public void Watch(RespConnection lent)
+    {
+        lock (_lock)
+        {
+            _watched.Add(lent);
+        }
+    }
+
     /// <summary>Takes back what <see cref="RentAsync"/> gave. It must be as new: no WATCH, no MULTI, no reply on its way.</summary>
     public async ValueTask ReturnAsync(RespConnection connection)
     {
         lock (_lock)
         {
+            _watched.Remove(connection);
             if (!_idle.TryGetValue(connection.Address, out var stack))
             {
                 _idle[connection.Address] = stack = new Stack<RespConnection>();
@@ -76,19 +87,41 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
         await connection.DisposeAsync();
     }
 
-    /// <summary>Ends shared connections whose node has not answered for <paramref name="limit"/>.</summary>
+    /// <summary>Ends shared and watched connections whose node has not answered for <paramref name="limit"/>.</summary>
     public void EndSilent(TimeSpan limit)
     {
-        List<Task<(RespConnection? Connection, string? Failure)>> all;
+        List<RespConnection> all;
         lock (_lock)
         {
-            all = [.. _shared.Values];
+            _watched.RemoveWhere(static lent => !lent.IsOpen);
+            all = [.. _shared.Values.Where(IsOpen).Select(static known => known.Result.Connection!), .. _watched];
         }
 
-        foreach (var known in all.Where(IsOpen))
+        all.ForEach(connection => connection.EndIfSilent(limit));
+    }
+
+    /// <summary>Closes connections to all but these nodes. What is lent, or awaits a reply, stays until the next call finds it free.</summary>
+    public void CloseOthers(IReadOnlyCollection<HostPort> nodes)
+    {
+        List<RespConnection> idle = [];
+        lock (_lock)
         {
-            known.Result.Connection!.EndIfSilent(limit);
+            foreach (var (node, known) in _shared.Where(pair => !nodes.Contains(pair.Key) && pair.Value.IsCompleted).ToList())
+            {
+                if (known.Result.Connection?.TryRetire() != false)
+                {
+                    _shared.Remove(node);
+                }
+            }
+
+            foreach (var node in _idle.Keys.Where(node => !nodes.Contains(node)).ToList())
+            {
+                _idle.Remove(node, out var free);
+                idle.AddRange(free!);
+            }
         }
+
+        idle.ForEach(connection => _ = connection.DisposeAsync().AsTask());
     }
 
     /// <inheritdoc/>

@@ -58,6 +58,7 @@ public sealed partial class RespConnection : IAsyncDisposable
         HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, IReplyReceiver? unasked = null)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        KeepWatch(socket);
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         try
@@ -153,6 +154,23 @@ public sealed partial class RespConnection : IAsyncDisposable
         }
     }
 
+    /// <summary>Takes no command any more, if none is under way; false if one is. Whoever comes later is told that it surely did not run.</summary>
+    public bool TryRetire()
+    {
+        lock (_lock)
+        {
+            if (_lost is null && (_waiting.Count > 0 || _filling.Length > 0 || _flushing))
+            {
+                return false;
+            }
+
+            _lost ??= "the node has left the cluster";
+        }
+
+        _socket.Close();
+        return true;
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
@@ -160,6 +178,15 @@ public sealed partial class RespConnection : IAsyncDisposable
         await _reading;
         _room.Dispose();
         _socket.Dispose();
+    }
+
+    /// <summary>A subscriber, or who waits for an element, says nothing for hours: without this the loss of the node's machine would not be noticed. It takes ten seconds.</summary>
+    private static void KeepWatch(Socket socket)
+    {
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 5);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 5);
     }
 
     private void Enqueue(IReadOnlyList<RespCommand> commands, AwaitedReplies replies)

@@ -76,7 +76,7 @@ internal sealed class ScriptedNode : IAsyncDisposable
                     return;
                 }
 
-                await client.GetStream().WriteAsync(System.Text.Encoding.UTF8.GetBytes(answer));
+                await client.GetStream().WriteAsync(System.Text.Encoding.Latin1.GetBytes(answer));
             }
         }
         catch (IOException)

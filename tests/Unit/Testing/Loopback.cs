@@ -8,7 +8,9 @@ internal static class Loopback
 {
     private const int First = 23000;
     private const int Last = 32000;
-    private static int _next = Environment.ProcessId % 4000;
+
+    /// <summary>Runs that begin together have neighbouring ids, and should not want the same ports.</summary>
+    private static int _next = (int)(Environment.ProcessId * 397L % (Last - First));
 
     /// <summary>A listener on a port that was free.</summary>
     public static TcpListener Listen()
