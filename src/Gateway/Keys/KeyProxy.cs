@@ -18,6 +18,7 @@ public sealed class KeyProxy : IAsyncDisposable
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1);
 
     private readonly Socket _listener;
+    private readonly IReadOnlyList<HostPort> _seeds;
     private readonly ClusterClient[] _clusters;
     private readonly ConcurrentDictionary<int, Session> _sessions = [];
     private readonly CancellationTokenSource _stop = new();
@@ -31,7 +32,7 @@ public sealed class KeyProxy : IAsyncDisposable
 
     private KeyProxy(Socket listener, IReadOnlyList<HostPort> seeds, Func<string> password, int mostClients, TimeProvider time, Prng random)
     {
-        (_listener, Password, _mostClients, _random) = (listener, password, mostClients, random);
+        (_listener, _seeds, Password, _mostClients, Time, _random) = (listener, seeds, password, mostClients, time, random);
         var options = new ClusterClientOptions { Deadline = Patience, Password = password };
         _clusters = [new ClusterClient(seeds, options, time), new ClusterClient(seeds, options with { Protocol = 3 }, time)];
         _accepting = AcceptAsync();
@@ -58,6 +59,9 @@ public sealed class KeyProxy : IAsyncDisposable
 
     /// <summary>What nodes ask for, and so what clients have to know; empty: nothing.</summary>
     internal Func<string> Password { get; }
+
+    /// <summary>For time-outs.</summary>
+    internal TimeProvider Time { get; }
 
     internal Treatments Treatments { get; } = new();
 
@@ -181,6 +185,7 @@ public sealed class KeyProxy : IAsyncDisposable
                 foreach (var cluster in _clusters)
                 {
                     cluster.EndSilent(MostSilence);
+                    cluster.CloseOthers([.. cluster.Map.Nodes, .. _seeds]);
                 }
 
                 var used = _clusters[0];

@@ -14,6 +14,9 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
     /// <summary>Commands on their way; the next one waits until all are answered.</summary>
     public const int MostPlaces = 8192;
 
+    /// <summary>Bytes of commands on their way, which are kept in case they have to be sent again; a longer one goes alone.</summary>
+    public const int MostCommandBytes = 16 * 1024 * 1024;
+
     /// <summary>Bytes of replies that the client has not taken; beyond it no further command of its is taken until it has.</summary>
     public const int PauseBytes = 1024 * 1024;
 
@@ -28,6 +31,7 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
     private TaskCompletionSource? _settled;
     private Action? _flush;
     private int _unanswered;
+    private long _commandBytes;
     private bool _isSending;
     private bool _flushDue; // somebody who reads replies will flush when done
     private bool _closed;
@@ -52,17 +56,24 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
     public bool HasRoom => _output.Length <= PauseBytes;
 
     /// <summary>Takes a place for a command that is about to leave; false: wait for <see cref="SettledAsync"/> first.</summary>
-    public bool TryAdd(Place place, int requests)
+    public bool TryAdd(Place place, ReadOnlySpan<Request> requests)
     {
+        long bytes = 0;
+        foreach (var request in requests)
+        {
+            bytes += request.Text.Length;
+        }
+
         lock (_lock)
         {
-            if (_refused.Count > 0 || _places.Count >= MostPlaces || !HasRoom)
+            if (_refused.Count > 0 || _places.Count >= MostPlaces || (_commandBytes > 0 && _commandBytes + bytes > MostCommandBytes) || !HasRoom)
             {
                 return false;
             }
 
             _places.Enqueue(place);
-            _unanswered += requests;
+            _unanswered += requests.Length;
+            _commandBytes += bytes;
             return true;
         }
     }
@@ -182,6 +193,7 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
     /// <summary>Under the lock. In its turn a reply goes straight into the output; else it is kept.</summary>
     private void Conclude(Request request, ReadOnlySpan<byte> reply)
     {
+        _commandBytes -= request.Text.Length;
         request.Settle();
         if (!request.IsPart && _places.TryPeek(out var first) && first == request)
         {

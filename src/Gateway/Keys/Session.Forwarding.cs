@@ -22,7 +22,7 @@ internal sealed partial class Session
             request = new Request(_replies, slot, isRead, Encode(words), null);
         }
 
-        if (!_replies.TryAdd(request, 1))
+        if (!_replies.TryAdd(request, [request]))
         {
             request.Settle();
             return Step.Settle;
@@ -66,7 +66,7 @@ internal sealed partial class Session
             };
         }
 
-        if (!_replies.TryAdd(new JoinedReply(Treatments.JoiningOf(spec), parts), parts.Length))
+        if (!_replies.TryAdd(new JoinedReply(Treatments.JoiningOf(spec), parts), parts))
         {
             return Step.Settle;
         }

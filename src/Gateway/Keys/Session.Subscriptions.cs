@@ -16,6 +16,6 @@ internal sealed partial class Session
             }
         }
 
-        return await _subscription.SayAsync(command, cancellation);
+        return await _subscription.SayAsync(command, _proxy.Time, cancellation);
     });
 }

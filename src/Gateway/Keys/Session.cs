@@ -179,7 +179,7 @@ internal sealed partial class Session : IDisposable
         {
             // In RESP2 a listener can do little else. Any other command would be told where its key is before it is told that.
             return spec is null || treatment == Treatment.Subscription || spec.Name == "ping"
-                ? Alone(Copy(words), _subscription.SayAsync)
+                ? Alone(Copy(words), (command, cancellation) => _subscription.SayAsync(command, _proxy.Time, cancellation))
                 : Error($"ERR Can't execute '{spec.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
         }
 

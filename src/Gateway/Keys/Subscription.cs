@@ -40,11 +40,19 @@ internal sealed class Subscription : IReplyReceiver, IDisposable
     }
 
     /// <summary>Sends a command and returns once all that answers it has been passed on; there is no reply besides.</summary>
-    public async Task<byte[]> SayAsync(RespCommand command, CancellationToken cancellation)
+    public async Task<byte[]> SayAsync(RespCommand command, TimeProvider time, CancellationToken cancellation)
     {
         var passed = _passed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _connection.Post([command, _fence]);
-        await passed.Task.WaitAsync(cancellation);
+        try
+        {
+            await passed.Task.WaitAsync(KeyProxy.MostSilence, time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            _replies.Close(); // frozen: as if it had died
+        }
+
         return [];
     }
 

@@ -107,6 +107,18 @@ public sealed class KeyProxyTests
     }
 
     [Fact]
+    public async Task A_transaction_whose_watched_slot_has_moved_runs_nothing()
+    {
+        var low = new HostPort("127.0.0.1", 1);
+        await using var behind = new TwoNodes(
+            low: _ => "+OK\r\n",
+            high: command => command[0] switch { "SET" => $"-MOVED 15495 {low}\r\n", "EXEC" => "-EXECABORT Transaction discarded because of previous errors.\r\n", _ => "+OK\r\n" });
+        await using var proxy = Proxy(behind);
+
+        Assert.Equal("+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n", await AskAsync(proxy, "WATCH a\r\nMULTI\r\nSET a 1\r\nEXEC\r\n", lines: 4));
+    }
+
+    [Fact]
     public async Task Who_does_not_know_the_password_of_the_nodes_gets_nothing_from_them()
     {
         await using var behind = new TwoNodes(low: _ => "+OK\r\n", high: _ => "+OK\r\n");
@@ -137,10 +149,52 @@ public sealed class KeyProxyTests
         await Eventually.True("those who have gone are forgotten", () => proxy.Clients == 0, TimeSpan.FromSeconds(10));
     }
 
-    private static KeyProxy Proxy(TwoNodes behind, string password = "")
+    [Theory]
+    [InlineData("WATCH a\r\n", "-CONNECTIONLOST ")]
+    [InlineData("SUBSCRIBE news\r\n", "disconnected")]
+    public async Task Who_asks_a_frozen_node_to_remember_something_is_told_or_disconnected(string command, string reply)
+    {
+        using var end = new ManualResetEventSlim();
+        var clock = new FakeClock();
+        string Freeze(string[] heard) => heard[0] is "WATCH" or "SUBSCRIBE" && end.Wait(TimeSpan.FromSeconds(60)) ? "" : "+OK\r\n";
+        await using var behind = new TwoNodes(Freeze, Freeze);
+        await using var proxy = Proxy(behind, time: clock);
+        await Eventually.True("connected to both nodes", () => Passes(clock, proxy.IsReady), TimeSpan.FromSeconds(20));
+
+        var answer = HearAsync(proxy, command);
+        await Eventually.True("it is over", () => Passes(clock, answer.IsCompleted), TimeSpan.FromSeconds(20));
+        end.Set();
+
+        Assert.StartsWith(reply, await answer, StringComparison.Ordinal);
+    }
+
+    private static async Task<string> HearAsync(KeyProxy proxy, string command)
+    {
+        try
+        {
+            return await AskAsync(proxy, command, lines: 1) is { Length: > 2 } line ? line : "disconnected";
+        }
+        catch (IOException)
+        {
+            return "disconnected";
+        }
+    }
+
+    /// <summary>A fifth of a second passes, unless it is over.</summary>
+    private static bool Passes(FakeClock clock, bool isOver)
+    {
+        if (!isOver)
+        {
+            clock.Advance(TimeSpan.FromSeconds(0.2));
+        }
+
+        return isOver;
+    }
+
+    private static KeyProxy Proxy(TwoNodes behind, string password = "", TimeProvider? time = null)
     {
         var proxy = KeyProxy.Listen(
-            new IPEndPoint(IPAddress.Loopback, Loopback.FreePort()), [behind.Low.Address], () => password, 100, TimeProvider.System, new Prng(1), out var failure);
+            new IPEndPoint(IPAddress.Loopback, Loopback.FreePort()), [behind.Low.Address], () => password, 100, time ?? TimeProvider.System, new Prng(1), out var failure);
         Assert.Equal("", failure);
         return proxy!;
     }
