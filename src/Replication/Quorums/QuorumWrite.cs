@@ -1,0 +1,122 @@
+using Trefoil.Primitives;
+
+namespace Trefoil.Replication.Quorums;
+
+/// <summary>One write on its way to owners that are equals: whom to send it to, when it is decided, for whom to keep a hint.</summary>
+/// <remarks>
+/// For data that unites in any order and may come twice (Dynamo's sloppy hand-off, section 4.6): n is what the map names, never those who answered. Every owner gets it at the
+/// same time. It is decided as soon as there are as many copies as were asked for; or, if there cannot be, when the last owner has answered, so that the client is told how many there are;
+/// or at <see cref="Deadline"/>. Owners that fail before or after that get a hint.
+/// <para>
+/// Begin, then every answer, each with effects to perform; <see cref="Tick"/> at the deadline. One owner, monotonic <c>now</c>.
+/// </para>
+/// </remarks>
+public sealed class QuorumWrite
+{
+    private readonly NodeId _self;
+    private readonly IReadOnlyList<NodeId> _owners;
+    private readonly IReadOnlyList<NodeId> _joining;
+    private readonly Consistency _level;
+    private readonly int _needed;
+    private readonly TimeSpan _began;
+    private readonly List<WriteAck> _acks;
+    private int _copies;
+    private int _underWay; // answers and hints that could still make a copy
+    private bool _isDecided;
+
+    /// <param name="self">The node that coordinates: for itself it keeps no hints.</param>
+    /// <param name="owners">Whom the map names, 1 or more.</param>
+    /// <param name="joining">Who gets it besides, and counts for nothing.</param>
+    /// <param name="level">When it is written.</param>
+    /// <param name="now">The beginning.</param>
+    /// <param name="within">Time until <see cref="Deadline"/>.</param>
+    public QuorumWrite(NodeId self, IReadOnlyList<NodeId> owners, IReadOnlyList<NodeId> joining, Consistency level, TimeSpan now, TimeSpan within)
+    {
+        ArgumentNullException.ThrowIfNull(owners);
+        ArgumentNullException.ThrowIfNull(joining);
+        (_self, _owners, _joining, _level, _began, Deadline) = (self, owners, joining, level, now, now + within);
+        _needed = Consistencies.CopiesOf(level, owners.Count);
+        _acks = new List<WriteAck>(owners.Count);
+    }
+
+    /// <summary>When to <see cref="Tick"/> if it is not decided before.</summary>
+    public TimeSpan Deadline { get; }
+
+    /// <summary>Sends it to everybody.</summary>
+    public void Begin(List<WriteEffect> effects)
+    {
+        ArgumentNullException.ThrowIfNull(effects);
+        _underWay = _owners.Count;
+        foreach (var owner in _owners)
+        {
+            effects.Add(new WriteEffect.Send(owner));
+        }
+
+        foreach (var node in _joining)
+        {
+            effects.Add(new WriteEffect.Send(node));
+        }
+    }
+
+    /// <summary>A node has it on its disk (no error), or has not, or perhaps. Each answers once.</summary>
+    public void Answered(TimeSpan now, NodeId node, ReplicationError? error, List<WriteEffect> effects)
+    {
+        ArgumentNullException.ThrowIfNull(effects);
+        var isHinted = error is { IsTransient: true } && node != _self;
+        if (isHinted)
+        {
+            effects.Add(new WriteEffect.Keep(node));
+        }
+
+        if (!_owners.Contains(node))
+        {
+            return;
+        }
+
+        if (!_isDecided)
+        {
+            _acks.Add(new WriteAck(node, error, now - _began));
+        }
+
+        _copies += error is null ? 1 : 0;
+        _underWay -= isHinted && _level == Consistency.Any ? 0 : 1; // there the hint takes the place of the answer
+        DecideIfClear(effects);
+    }
+
+    /// <summary>The hint for a node is on this node's disk, or there was no room for it.</summary>
+    public void Kept(NodeId node, bool isKept, List<WriteEffect> effects)
+    {
+        if (_level == Consistency.Any && _owners.Contains(node))
+        {
+            _copies += isKept ? 1 : 0;
+            _underWay--;
+            DecideIfClear(effects);
+        }
+    }
+
+    /// <summary>Decides what is not decided at the deadline.</summary>
+    public void Tick(TimeSpan now, List<WriteEffect> effects)
+    {
+        if (now >= Deadline)
+        {
+            Decide(effects);
+        }
+    }
+
+    private void DecideIfClear(List<WriteEffect> effects)
+    {
+        if (_copies >= _needed || _underWay == 0)
+        {
+            Decide(effects);
+        }
+    }
+
+    private void Decide(List<WriteEffect> effects)
+    {
+        if (!_isDecided)
+        {
+            _isDecided = true;
+            effects.Add(new WriteEffect.Decide(new ReplicationResult(_needed, _owners.Count, _acks, _copies)));
+        }
+    }
+}
