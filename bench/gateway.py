@@ -1,5 +1,5 @@
 """What a gateway adds to a request: the same request to a node and through a gateway in turn, so that both see the same machine. bench/README.md says how to read it."""
-import argparse, json, os, shutil, socket, statistics, subprocess, sys, tempfile, time
+import argparse, itertools, json, os, shutil, socket, subprocess, sys, tempfile, time
 
 from http_link import Link
 from kv import free_port
@@ -13,6 +13,7 @@ def arguments():
     parser = argparse.ArgumentParser(prog="./build.sh bench gateway")
     parser.add_argument("requests", nargs="?", type=int, default=20000, help="timed requests of each kind and way (20000)")
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
+    parser.add_argument("--before", help="an earlier build: its gateway is measured in turn with this one's, before the same nodes")
     return parser.parse_args()
 
 
@@ -38,15 +39,17 @@ def run(program, *words):
     return done.stdout
 
 
-def compare(direct, through, requests):
-    """Microseconds of each request, by way; one after the other, so that a busy moment meets both."""
+def compare(ways, requests):
+    """Microseconds of each request, by way; in turn, so that a busy moment meets all, and each as often after each other: who was just busy is faster."""
     for _ in range(WARM_UP):
-        direct(), through()
-    times = ([], [])
-    for _ in range(requests):
-        for way, ask in enumerate((direct, through)):
-            began = time.perf_counter_ns()
+        for ask in ways:
             ask()
+    times = [[] for _ in ways]
+    orders = list(itertools.permutations(range(len(ways))))
+    for turn in range(requests):
+        for way in orders[turn % len(orders)]:
+            began = time.perf_counter_ns()
+            ways[way]()
             times[way].append((time.perf_counter_ns() - began) / 1000)
     return times
 
@@ -67,27 +70,34 @@ def await_gateway(port):
     sys.exit("the gateway does not get ready")
 
 
+def start_gateway(program, seed):
+    """The process and its RESP port, once it is ready; HTTP is one above."""
+    port = free_port()
+    command = ["./trefoil" if program == LAUNCHED else program, "gateway", "--seeds", f"127.0.0.1:{seed}", "--resp-port", str(port), "--gateway-port", str(port + 1)]
+    gateway = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+    await_gateway(port + 1)
+    return gateway, port
+
+
 def measure(options, folder):
     up = run(options.program, "local", "up", "--nodes", "3", "--dir", folder, "--set", "assertions=true")
     base = int(next(line for line in up.splitlines() if line.startswith("base port ")).split()[-1])
-    resp_port = free_port()
-    command = [options.program, "gateway", "--seeds", f"127.0.0.1:{base + 1}", "--resp-port", str(resp_port), "--gateway-port", str(resp_port + 1)]
-    gateway = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+    gateways = [start_gateway(program, base + 1) for program in (options.program, options.before) if program]
     try:
-        await_gateway(resp_port + 1)
-        through = Resp(resp_port)
-        through.call(b"SET key value\r\n")
+        through = [Resp(port) for _, port in gateways]
+        through[0].call(b"SET key value\r\n")
         owner = next(node for node in (Resp(base + i) for i in (1, 2, 3)) if node.call(b"GET key\r\n").startswith(b"$"))
         claim = b'{"subject":"bench/gateway","predicate":"is","object":{"Integer":1},"confidence":0.9}'
-        node, web = Link(base + 101), Link(resp_port + 1)
-        if web.call(b"POST", b"/v1/assertions", claim)[0] not in (200, 201):
+        links = [Link(base + 101)] + [Link(port + 1) for _, port in gateways]
+        if links[1].call(b"POST", b"/v1/assertions", claim)[0] not in (200, 201):
             sys.exit("the gateway did not take a claim")
         read = (b"GET", b"/v1/query?subject=bench/gateway")
-        yield "GET (RESP)", compare(lambda: owner.call(b"GET key\r\n"), lambda: through.call(b"GET key\r\n"), options.requests)
-        yield "query (HTTP)", compare(lambda: node.call(*read), lambda: web.call(*read), options.requests)
+        yield "GET (RESP)", compare([lambda way=way: way.call(b"GET key\r\n") for way in [owner, *through]], options.requests)
+        yield "query (HTTP)", compare([lambda link=link: link.call(*read) for link in links], options.requests)
     finally:
-        gateway.terminate()
-        gateway.wait(30)
+        for gateway, _ in gateways:
+            gateway.terminate()
+            gateway.wait(30)
         run(options.program, "local", "down", "--dir", folder)
 
 
@@ -98,13 +108,14 @@ def main():
     folder = tempfile.mkdtemp(prefix="trefoil-bench-")
     results = {}
     try:
-        print(f"{'':14}{'node':>10}{'gateway':>10}{'added':>10}{'p99 node':>12}{'p99 gateway':>13}   (microseconds)")
-        for name, (direct, through) in measure(options, folder):
-            added = statistics.median(through) - statistics.median(direct)
-            results[name] = {"direct_us": statistics.median(direct), "gateway_us": statistics.median(through), "added_us": added,
-                             "direct_p99_us": percentile(direct, 0.99), "gateway_p99_us": percentile(through, 0.99)}
-            print(f"{name:14}{statistics.median(direct):10.0f}{statistics.median(through):10.0f}{added:10.0f}"
-                  f"{percentile(direct, 0.99):12.0f}{percentile(through, 0.99):13.0f}   bar {BAR_US}: {'met' if added <= BAR_US else 'MISSED'}")
+        print(f"{'':20}{'node':>10}{'gateway':>10}{'added':>10}{'p10 added':>11}{'p99 node':>12}{'p99 gateway':>13}   (microseconds)")
+        for name, (direct, *ways) in measure(options, folder):
+            for build, through in zip(("", " before"), ways):
+                added, quiet = (percentile(through, share) - percentile(direct, share) for share in (0.5, 0.1))
+                results[name + build] = {"direct_us": percentile(direct, 0.5), "gateway_us": percentile(through, 0.5), "added_us": added, "added_p10_us": quiet,
+                                         "direct_p99_us": percentile(direct, 0.99), "gateway_p99_us": percentile(through, 0.99)}
+                print(f"{name + build:20}{percentile(direct, 0.5):10.0f}{percentile(through, 0.5):10.0f}{added:10.0f}{quiet:11.0f}"
+                      f"{percentile(direct, 0.99):12.0f}{percentile(through, 0.99):13.0f}   bar {BAR_US}: {'met' if added <= BAR_US else 'MISSED'}")
     finally:
         shutil.rmtree(folder, ignore_errors=True)
     os.makedirs("bench/results", exist_ok=True)

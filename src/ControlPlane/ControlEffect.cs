@@ -48,6 +48,9 @@ public abstract record ControlEffect
     /// <summary>SWIM: forget all members, speak for this cluster (as this node) from now on, join through these.</summary>
     public sealed record Rebase(NodeId Self, ClusterId Cluster, IReadOnlyList<HostPort> Seeds) : ControlEffect;
 
+    /// <summary>SWIM: join through these, which were not known at the start.</summary>
+    public sealed record Join(IReadOnlyList<HostPort> Seeds) : ControlEffect;
+
     /// <summary>SWIM: gossip this topology version.</summary>
     public sealed record GossipVersion(ulong Version) : ControlEffect;
 

@@ -1,5 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
 
 namespace Trefoil.ControlPlane;
 
@@ -32,8 +34,12 @@ public abstract record ControlInput
     /// <summary>Named primary of <paramref name="Epoch"/>, this node's log will not begin it, or has stopped leading in it: somebody must be elected anew.</summary>
     public sealed record EpochDeclined(ClusterId Cluster, ulong Epoch) : ControlInput;
 
-    /// <summary>This node keeps assertions, and its store is open; or it does not.</summary>
-    public sealed record KeepsAssertions(bool Keeps) : ControlInput;
+    /// <summary>This node keeps ranges of a kind, and its store is open; or it does not.</summary>
+    public sealed record KeepsRanges(RangeKind Kind, bool Keeps) : ControlInput
+    {
+        /// <summary>How its points are placed already; null if they have no shards. Where this node defines the cluster's shards, they are these, whatever the settings say.</summary>
+        public ShardPlacement? Placement { get; init; }
+    }
 
     /// <summary>SWIM's opinion of a member changed.</summary>
     public sealed record Health(NodeId Node, PeerHealth State) : ControlInput;

@@ -127,8 +127,20 @@ public sealed partial class ControlNode
         else if (_now - _heardLeader >= ForgottenAfter)
         {
             _heardLeader = _now - ForgottenAfter + ForgottenRetry;
-            var others = _machine.Topology.Nodes.Where(node => node.Id != _identity.Node).ToList();
-            Pull(ControlAddress(others[_random.Below(others.Count)]), effects);
+            var others = HasLostTopology
+                ? _identity.Contacts.Addresses
+                : [.. _machine.Topology.Nodes.Where(node => node.Id != _identity.Node).Select(ControlAddress)];
+            Pull(others[_random.Below(others.Count)], effects);
+        }
+    }
+
+    /// <summary>Without a topology SWIM has started without seeds, and nobody calls a member that said goodbye.</summary>
+    private void JoinWhenCaughtUp(List<ControlEffect> effects)
+    {
+        if (_owesJoin && !HasLostTopology)
+        {
+            _owesJoin = false;
+            effects.Add(new ControlEffect.Join(SwimSeeds()));
         }
     }
 
@@ -171,7 +183,7 @@ public sealed partial class ControlNode
     private void AcceptExpulsion(ControlMessage.Expelled expelled, List<ControlEffect> effects)
     {
         // A peer that is behind us may simply not know of our join yet.
-        if (expelled.Node == _identity.Node && expelled.Version >= _machine.Topology.Version && _machine.Topology.Nodes.Count > 1)
+        if (expelled.Node == _identity.Node && expelled.Version >= Math.Max(_machine.Topology.Version, _identity.Contacts.Version) && !IsLone)
         {
             BecomeLone(_reset?.Hard ?? false, "removed from the cluster while away", effects);
         }

@@ -109,7 +109,7 @@ public sealed partial class ControlNode
             {
                 _votes.Remove(id);
             }
-            else if (ElectionRules.Decide(shard, votes, IsLeaseOver(id), IsAlive, _now) is { } outcome && !IsProposed<TopologyCommand.Promote>(p => p.Shard == id))
+            else if (ElectionRules.Decide(shard, votes, IsLeaseOver(id), IsAlive, _now, _machine.Topology.IsVacant(shard)) is { } outcome && !IsProposed<TopologyCommand.Promote>(p => p.Shard == id))
             {
                 Note(ControlEvent.Promoting, outcome.Describe(shard), effects);
                 var promote = new TopologyCommand.Promote(NextRequest(), id, shard.Epoch, outcome.Winner, outcome.ReplicaSet);

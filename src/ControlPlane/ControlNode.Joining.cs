@@ -31,7 +31,7 @@ public sealed partial class ControlNode
     private void StartMeeting(ControlInput.Meet input, List<ControlEffect> effects)
     {
         var other = input.Other;
-        if (other.Node == _identity.Node || IsMember(other.Node, other.Cluster))
+        if (other.Node == _identity.Node || (IsMember(other.Node, other.Cluster) && !HasLostTopology))
         {
             Answer(input.Token, CommandResult.Ok);
         }
@@ -59,7 +59,7 @@ public sealed partial class ControlNode
     private void Advance(Meeting meeting, List<ControlEffect> effects)
     {
         meeting.NextTry = _now + JoinRetry;
-        if (_machine.Topology.Find(meeting.Other.Node) is not null)
+        if (_machine.Topology.Find(meeting.Other.Node) is not null && !HasLostTopology)
         {
             End(meeting, CommandResult.Ok);
         }
@@ -67,6 +67,14 @@ public sealed partial class ControlNode
         {
             End(meeting, new CommandResult.Refused(
                 $"ERR {meeting.Other.ControlAddress} did not come together with this node in time; CLUSTER NODES shows where it stands"));
+        }
+        else if (HasLostTopology)
+        {
+            // It invites nobody: removed meanwhile, it could never answer the offer. A member is the way back when no contact is left.
+            if (meeting.Other.Cluster == _identity.Cluster)
+            {
+                Pull(meeting.Other.ControlAddress, effects);
+            }
         }
         else if (_offer is null && IsLone && !meeting.HasKeysHere)
         {
@@ -198,6 +206,7 @@ public sealed partial class ControlNode
             MemberId = accepted.MemberId,
             Offer = null,
             Dissolved = _identity.Cluster,
+            Contacts = Contacts.Of(machine.Topology, _identity.Node),
         };
         effects.Add(new ControlEffect.SaveTopology(accepted.Snapshot, Durable: true));
         effects.Add(new ControlEffect.SaveIdentity(_identity));

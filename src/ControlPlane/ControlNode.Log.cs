@@ -22,7 +22,7 @@ public sealed partial class ControlNode
     /// <remarks>A snapshot, not an entry: whoever joins later needs the first configuration, which no entry carries.</remarks>
     private void Found(ClusterId cluster, List<ControlEffect> effects)
     {
-        _identity = _identity with { Cluster = cluster, MemberId = 1, Offer = null };
+        _identity = _identity with { Cluster = cluster, MemberId = 1, Offer = null, Contacts = Contacts.None };
         _machine = new TopologyMachine();
         _window.Clear();
         var founder = new NodeRecord
@@ -221,8 +221,7 @@ public sealed partial class ControlNode
                 effects.Add(new ControlEffect.Admit(join.Record.Id));
                 break;
             case TopologyCommand.RemoveNode gone when before.Find(gone.Node) is { } removed:
-                _leaving.Remove(gone.Node);
-                _health.Remove(gone.Node);
+                ForgetMember(gone.Node);
                 if (gone.Node == _identity.Node)
                 {
                     if (removed.MemberId != _identity.MemberId)
@@ -242,14 +241,21 @@ public sealed partial class ControlNode
         }
     }
 
+    /// <summary>Whoever returns after a removal is somebody new.</summary>
+    private void ForgetMember(NodeId node)
+    {
+        _leaving.Remove(node);
+        _health.Remove(node);
+        _unheard.Remove(node);
+    }
+
     /// <summary>A whole topology came instead of its entries: follows whoever joined or was removed in between.</summary>
     private void FollowReplacement(Topology before, List<ControlEffect> effects)
     {
         var after = _machine.Topology;
         foreach (var gone in before.Nodes.Where(node => node.Id != _identity.Node && after.Find(node.Id) is null))
         {
-            _leaving.Remove(gone.Id);
-            _health.Remove(gone.Id);
+            ForgetMember(gone.Id);
             effects.Add(new ControlEffect.Evict(gone.Id));
         }
 
@@ -259,7 +265,7 @@ public sealed partial class ControlNode
             effects.Add(new ControlEffect.Admit(came.Id));
         }
 
-        if (after.Find(_identity.Node) is null)
+        if (after.Find(_identity.Node) is null && !HasLostTopology)
         {
             BecomeLone(_reset?.Hard ?? false, "removed from the cluster", effects);
         }

@@ -43,6 +43,7 @@ public sealed partial class ControlNode
     private uint _sequence;
     private bool _wasLeader;
     private bool _started;
+    private bool _owesJoin;
     private long _elections;
 
     /// <summary>Restores a node. Nothing is sent before the first <see cref="Tick"/>.</summary>
@@ -59,6 +60,7 @@ public sealed partial class ControlNode
         _window = new DeltaWindow(config.KeepEntries);
         RestoreOffer();
         RestoreTopology(restore);
+        _owesJoin = HasLostTopology;
         if (restore.Log is { } log && !_identity.Cluster.IsNone)
         {
             _raft = new RaftNode(RaftConfigOf(_identity.MemberId), ToRaftRestore(log), _random.Fork(), now);
@@ -84,7 +86,10 @@ public sealed partial class ControlNode
     private bool IsLeader => _raft is { Role: Role.Leader };
 
     /// <summary>Alone in its cluster, or in none yet.</summary>
-    private bool IsLone => _machine.Topology.Nodes.Count <= 1;
+    private bool IsLone => _machine.Topology.Nodes.Count <= 1 && !HasLostTopology;
+
+    /// <summary>It shows less than an earlier process knew: its copy was damaged, and it has not caught up yet.</summary>
+    private bool HasLostTopology => _machine.Topology.Version < _identity.Contacts.Version;
 
     /// <summary>Takes one input.</summary>
     public void Handle(TimeSpan now, ControlInput input, List<ControlEffect> effects)
@@ -119,8 +124,8 @@ public sealed partial class ControlNode
             case ControlInput.EpochDeclined declined when declined.Cluster == _identity.Cluster && declined.Epoch == _toldFor:
                 _toldFor = 0; // The next question for a lease says so.
                 break;
-            case ControlInput.KeepsAssertions told:
-                _keepsAssertions = told.Keeps;
+            case ControlInput.KeepsRanges told:
+                _rangeDuties[(int)told.Kind].Tell(told);
                 break;
             case ControlInput.Unreachable gone:
                 ReportUnreachable(gone.Address);
@@ -256,14 +261,20 @@ public sealed partial class ControlNode
         RetryJoining(effects);
         SendBeacons(effects);
         PullWhenForgotten(effects);
+        JoinWhenCaughtUp(effects);
         ControlVoters(effects);
         ReplaceSilentPrimaries(effects);
         FollowShard(effects);
         MigrateReplicas(effects);
         ProposeSettings(effects);
         AnnounceOwnEndpoints(effects);
-        AnnounceAssertions(effects);
-        ControlRanges(effects);
+        foreach (var duty in _rangeDuties)
+        {
+            AnnounceRanges(duty, effects);
+            ControlRanges(duty, effects);
+        }
+
+        MarkAway(effects);
         CompactLog(effects);
         var version = _machine.Topology.Version;
         if (version != _gossiped)
@@ -276,7 +287,20 @@ public sealed partial class ControlNode
         {
             _savedVersion = version;
             _nextSave = _now + TimeSpan.FromSeconds(1);
-            effects.Add(new ControlEffect.SaveTopology(_machine.Snapshot(), Durable: false));
+            SaveTopology(effects);
+        }
+    }
+
+    /// <summary>The copy first: contacts that are newer than it would say that it was lost.</summary>
+    private void SaveTopology(List<ControlEffect> effects)
+    {
+        var contacts = Contacts.Of(_machine.Topology, _identity.Node);
+        var areOthers = !HasLostTopology && !contacts.Addresses.SequenceEqual(_identity.Contacts.Addresses);
+        effects.Add(new ControlEffect.SaveTopology(_machine.Snapshot(), Durable: areOthers));
+        if (areOthers)
+        {
+            _identity = _identity with { Contacts = contacts };
+            effects.Add(new ControlEffect.SaveIdentity(_identity));
         }
     }
 
@@ -288,7 +312,7 @@ public sealed partial class ControlNode
     private static void Note(ControlEvent what, string detail, List<ControlEffect> effects) =>
         effects.Add(new ControlEffect.Note(what, detail));
 
-    private static HostPort ControlAddress(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.RpcPort);
+    internal static HostPort ControlAddress(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.RpcPort);
 
     private bool IsAlive(NodeId node) =>
         node == _identity.Node || !_health.TryGetValue(node, out var health) || health.State is PeerHealth.Alive or PeerHealth.Unknown;

@@ -44,6 +44,7 @@ public static class ControlRecovery
         new ControlEffect.SaveIdentity(identity with
         {
             Cluster = machine.Topology.ClusterId, MemberId = Member(identity, machine).MemberId, Offer = null,
+            Contacts = Contacts.Of(machine.Topology, identity.Node),
         }),
     ];
 

@@ -99,7 +99,7 @@ public sealed class ControlStore : IDisposable
             }
         }
 
-        // A damaged copy of the topology is only a lost cache: the log or a peer has it.
+        // A damaged copy of the topology is only a lost cache: the log has it, or one of the identity's contacts.
         var saved = AtomicFile.Read(disk, TopologyFile) is AtomicFileResult.Found copy ? copy.Content.ToArray() : null;
         return new ControlOpenResult.Opened(store, new ControlRestore(identity, recovery, saved));
     }

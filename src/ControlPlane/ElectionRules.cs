@@ -35,7 +35,11 @@ internal static class ElectionRules
     /// <param name="isLeaseOver">Whether the old primary's lease has run out.</param>
     /// <param name="isAlive">Whether a member seems alive.</param>
     /// <param name="now">The time.</param>
-    public static ElectionOutcome? Decide(ShardRecord shard, ShardVotes votes, bool isLeaseOver, Func<NodeId, bool> isAlive, TimeSpan now)
+    /// <param name="isVacant">
+    /// The shard has no slot and one member (<see cref="Topology.IsVacant"/>). Then half a copy wins as well: nobody can complete it, and whoever has it
+    /// lets go of it as it begins.
+    /// </param>
+    public static ElectionOutcome? Decide(ShardRecord shard, ShardVotes votes, bool isLeaseOver, Func<NodeId, bool> isAlive, TimeSpan now, bool isVacant = false)
     {
         // Fenced itself, the old primary answers nobody any more: then its lease does not matter.
         if (!isLeaseOver && !votes.Positions.ContainsKey(shard.Primary))
@@ -45,7 +49,7 @@ internal static class ElectionRules
 
         if (shard.IsForced)
         {
-            return votes.Positions.TryGetValue(shard.Candidate, out var forced) && forced.IsUsable ? Outcome(shard, votes, shard.Candidate, forced) : null;
+            return votes.Positions.TryGetValue(shard.Candidate, out var forced) && (forced.IsUsable || isVacant) ? Outcome(shard, votes, shard.Candidate, forced) : null;
         }
 
         var answered = shard.ReplicaSet.Where(votes.Positions.ContainsKey).ToList();
@@ -60,16 +64,16 @@ internal static class ElectionRules
 
         votes.EnoughSince ??= now;
 
-        // A hand-over names its candidate: decided without it, the shard would have paused for nothing.
-        var awaitsCandidate = shard.ReplicaSet.Contains(shard.Candidate) && !votes.Positions.ContainsKey(shard.Candidate) && isAlive(shard.Candidate);
-        if (missing && now - votes.EnoughSince < (awaitsCandidate ? Patience : Grace))
+        // A hand-over names its candidate: decided without it, the shard would have paused for nothing. It was level a moment ago, whoever suspects it now.
+        var awaitsCandidate = shard.ReplicaSet.Contains(shard.Candidate) && !votes.Positions.ContainsKey(shard.Candidate);
+        if ((missing || awaitsCandidate) && now - votes.EnoughSince < (awaitsCandidate ? Patience : Grace))
         {
             return null;
         }
 
         var best = answered.Select(member => votes.Positions[member]).Max();
         var winner = answered
-            .Where(member => votes.Positions[member].CompareTo(best) == 0 && votes.Positions[member].IsUsable)
+            .Where(member => votes.Positions[member].CompareTo(best) == 0 && (votes.Positions[member].IsUsable || isVacant))
             .OrderBy(member => member == shard.Candidate ? 0 : member == shard.Primary ? 1 : 2)
             .Cast<NodeId?>()
             .FirstOrDefault();
@@ -79,7 +83,7 @@ internal static class ElectionRules
     private static ElectionOutcome Outcome(ShardRecord shard, ShardVotes votes, NodeId winner, LogPosition position)
     {
         var level = votes.Positions
-            .Where(vote => vote.Value.CompareTo(position) == 0 && vote.Value.IsUsable && (vote.Key == winner || shard.ReplicaSet.Contains(vote.Key)))
+            .Where(vote => vote.Key == winner || (vote.Value.CompareTo(position) == 0 && vote.Value.IsUsable && shard.ReplicaSet.Contains(vote.Key)))
             .Select(vote => vote.Key);
         var best = votes.Positions.Values.Max();
         return new ElectionOutcome(winner, [.. level], best.Lsn > position.Lsn ? best.Lsn - position.Lsn : 0);

@@ -14,8 +14,12 @@ namespace Trefoil.ControlPlane;
 public sealed record Identity(
     NodeId Node, uint BootEpoch, string ClusterName, ClusterId Cluster, ulong MemberId, Offer? Offer, ClusterId Dissolved = default)
 {
-    private const byte Format = 1;
+    private const byte Format = 2;
+    private const byte FormatWithoutContacts = 1;
     private const int MaxName = 255;
+
+    /// <summary>Other members of <see cref="Cluster"/>, for a start without a topology.</summary>
+    public Contacts Contacts { get; init; } = Contacts.None;
 
     /// <summary>The bytes of the identity file.</summary>
     public byte[] Encode()
@@ -39,6 +43,7 @@ public sealed record Identity(
             writer.Cluster(Offer.Cluster);
         }
 
+        Contacts.Write(writer);
         return writer.ToArray();
     }
 
@@ -60,7 +65,10 @@ public sealed record Identity(
             offer = new Offer(join, new HostPort(reader.Text(MaxName), reader.Count(65535)), reader.Node(), reader.Cluster());
         }
 
-        return format == Format && reader.Ended ? new Identity(node, boot, name, cluster, member, offer, dissolved) : null;
+        var contacts = format == Format ? Contacts.Read(ref reader) : Contacts.None;
+        return format is Format or FormatWithoutContacts && reader.Ended
+            ? new Identity(node, boot, name, cluster, member, offer, dissolved) { Contacts = contacts }
+            : null;
     }
 }
 

@@ -38,7 +38,7 @@ public sealed class GatewayHost : IAsyncDisposable
         try
         {
             var http = new IPEndPoint(config.Bind, config.HttpPort);
-            host._http = await HttpGateway.StartAsync(http, () => host._topology.Topology, config.Http, host.KeyMetrics, log, time, random);
+            host._http = await HttpGateway.StartAsync(http, () => host._topology.Seen, config.Http, host.KeyMetrics, log, time, random);
             GatewayLog.Ready(log, typeof(GatewayHost).Assembly.GetName().Version!.ToString(3), $"{resp}", $"{http}", string.Join(", ", config.Seeds));
             return (host, "");
         }

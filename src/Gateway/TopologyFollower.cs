@@ -2,21 +2,27 @@ using System.Globalization;
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway;
 
-/// <summary>Keeps the topology of a cluster that this process is no member of: asks a node, each second another, for what is newer than it has.</summary>
+/// <summary>Observes a cluster that this process is no member of: asks a node, each time another, for a newer topology, and for whom gossip has told it to be dead.</summary>
+/// <remarks>A node that has left the cluster answers too, about the one it is in then. It is not followed as long as the others are heard of.</remarks>
 public sealed class TopologyFollower : IAsyncDisposable
 {
-    private static readonly TimeSpan Round = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    /// <summary>Nothing has been heard of the cluster for so long: the nodes may have founded another.</summary>
+    private static readonly TimeSpan Abandoned = TimeSpan.FromMinutes(1);
 
     private readonly IReadOnlyList<HostPort> _seeds;
     private readonly ClusterClient _nodes;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _following;
-    private volatile Topology _topology = Topology.Empty;
+    private volatile SeenCluster _seen = SeenCluster.Empty;
     private int _next;
+    private long _heard;
 
     /// <summary>Begins to follow.</summary>
     /// <param name="seeds">RESP ports of some nodes.</param>
@@ -29,8 +35,8 @@ public sealed class TopologyFollower : IAsyncDisposable
         _following = FollowAsync(time);
     }
 
-    /// <summary>The newest that was heard of; empty until a node has answered.</summary>
-    public Topology Topology => _topology;
+    /// <summary>The newest that was heard of.</summary>
+    public SeenCluster Seen => _seen;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -48,11 +54,7 @@ public sealed class TopologyFollower : IAsyncDisposable
         {
             do
             {
-                // All of them once, until one answers: right after the start, and when a node has died, nobody wants to wait for a round per node.
-                var nodes = Nodes();
-                for (var tries = 0; tries < nodes.Count && !await AskAsync(nodes[_next++ % nodes.Count], time); tries++)
-                {
-                }
+                await RoundAsync(time);
             }
             while (await timer.WaitForNextTickAsync(_stop.Token));
         }
@@ -62,30 +64,72 @@ public sealed class TopologyFollower : IAsyncDisposable
         }
     }
 
-    private List<HostPort> Nodes() =>
-        _topology.Nodes.Count == 0 ? [.. _seeds] : [.. _topology.Nodes.Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.RespPort))];
+    /// <summary>Asks one node after the other until one answers: right after the start, and when a node has died, nobody wants to wait for a second per node.</summary>
+    private async Task RoundAsync(TimeProvider time)
+    {
+        var known = _seen.Topology;
+        var members = known.Nodes.ToLookup(node => _seen.Dead.Contains(node.Id), node => new HostPort(node.Endpoints.Host, node.Endpoints.RespPort));
+        var living = members[false].ToList();
+        var first = living.Count == 0 ? 0 : _next++ % living.Count;
+        List<HostPort> nodes = [.. living[first..], .. living[..first], .. members[true], .. _seeds]; // the dead and the seeds are a last resort
+        _nodes.CloseOthers(nodes);
+        Topology? strange = null;
+        foreach (var node in nodes.Distinct())
+        {
+            var (isThere, topology) = await AskAsync(node, time);
+            if (topology is not null && known.Nodes.Count > 0 && topology.ClusterId != known.ClusterId)
+            {
+                strange ??= topology;
+            }
+            else if (isThere)
+            {
+                _seen = _seen.With(topology is null || topology.Version < known.Version ? known : topology, await DeadAsync(node, time));
+                _heard = time.GetTimestamp();
+                return;
+            }
+        }
 
-    /// <summary>True if the node answered.</summary>
-    private async Task<bool> AskAsync(HostPort node, TimeProvider time)
+        _seen = strange is not null && time.GetElapsedTime(_heard) >= Abandoned ? new SeenCluster(strange, []) : _seen;
+    }
+
+    /// <summary>Whether the node answered, and its topology if that is of another version.</summary>
+    private async Task<(bool IsThere, Topology? Topology)> AskAsync(HostPort node, TimeProvider time)
+    {
+        var reply = await SendAsync(node, new RespCommand("TREFOIL.TOPOLOGY", _seen.Topology.Version.ToString(CultureInfo.InvariantCulture)), time);
+        return (reply is { IsError: false }, reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology) ? topology : null);
+    }
+
+    /// <summary>Whom a node thinks dead; null if it does not say.</summary>
+    private async Task<IReadOnlyCollection<NodeId>?> DeadAsync(HostPort node, TimeProvider time) =>
+        await SendAsync(node, new RespCommand("CLUSTER", "NODES"), time) is { IsError: false, Text: { } text } ? DeadOf(text) : null;
+
+    /// <summary>Lines are <c>id address flags ...</c>; an id begins with that of the topology, and <c>fail?</c> is a suspicion only.</summary>
+    private static List<NodeId> DeadOf(string nodes)
+    {
+        var dead = new List<NodeId>();
+        foreach (var line in nodes.Split('\n'))
+        {
+            if (line.Split(' ', 4) is [{ Length: > 2 * NodeId.Size } id, _, var flags, ..] && flags.Split(',').Contains("fail") && NodeId.TryParse(id.AsSpan(0, 2 * NodeId.Size), out var node))
+            {
+                dead.Add(node);
+            }
+        }
+
+        return dead;
+    }
+
+    /// <summary>The reply; null if there is none in time.</summary>
+    private async Task<RespReply?> SendAsync(HostPort node, RespCommand command, TimeProvider time)
     {
         using var patience = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _stop.Token);
         try
         {
-            var known = _topology;
-            var reply = await _nodes.SendToAsync(
-                node, new RespCommand("TREFOIL.TOPOLOGY", known.Version.ToString(CultureInfo.InvariantCulture)), either.Token);
-            if (reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)
-                && (topology.Version > known.Version || topology.ClusterId != known.ClusterId))
-            {
-                _topology = topology;
-            }
-
-            return !reply.IsError;
+            return await _nodes.SendToAsync(node, command, either.Token);
         }
         catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
         {
-            return false;
+            return null;
         }
     }
 }

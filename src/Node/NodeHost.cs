@@ -6,7 +6,6 @@ using Trefoil.Drivers;
 using Trefoil.Drivers.Control;
 using Trefoil.Drivers.Peers;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -19,6 +18,8 @@ using Trefoil.Node.Replicas;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
 
 namespace Trefoil.Node;
@@ -51,15 +52,23 @@ public sealed class NodeHost : IAsyncDisposable
         var stops = new Stack<Func<ValueTask>>();
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var log = logs.CreateLogger("trefoil");
-        IClusterSource? cluster = null;
-        StartFailure? failure;
+        var (map, place, failure) = ((ClusterFile?)null, (ClusterPlace?)null, (StartFailure?)null);
         try
         {
-            (cluster, failure) = config.ClusterFile.Length > 0
-                ? await StartStaticAsync(config, log, time, stops, () => stopRequested.TrySetResult(), cancellation)
-                : await StartMemberAsync(config, log, time, stops, () => stopRequested.TrySetResult(), cancellation);
-            failure ??= await NodeGateway.StartAsync(config, cluster!, log, time, stops);
-            failure ??= await TimeSeriesHosting.StartAsync(config, cluster!.Self, log, time, error => StopAtOnce(log, error), stops, cancellation);
+            if (config.ClusterFile.Length > 0)
+            {
+                (map, config, failure) = await StaticNode.ReadAsync(config, log, cancellation);
+            }
+
+            if (failure is null)
+            {
+                (place, failure) = map is not null
+                    ? await StaticNode.StartAsync(map, config, log, time, stops, () => stopRequested.TrySetResult(), cancellation)
+                    : await StartMemberAsync(config, log, time, stops, () => stopRequested.TrySetResult(), cancellation);
+            }
+
+            failure ??= await NodeGateway.StartAsync(config, place!.Cluster, log, time, stops);
+            failure ??= await TimeSeriesHosting.StartAsync(config, place!, log, time, error => StopAtOnce(log, error), stops, cancellation);
         }
         catch (IOException error)
         {
@@ -67,7 +76,7 @@ public sealed class NodeHost : IAsyncDisposable
             failure = StartFailure.Failed($"data_dir '{config.DataDir}' cannot be used: {error.Message}");
         }
 
-        var host = new NodeHost(log, stops, cluster!) { StopRequested = stopRequested.Task };
+        var host = new NodeHost(log, stops, place?.Cluster!) { StopRequested = stopRequested.Task };
         if (failure is not null)
         {
             await host.DisposeAsync();
@@ -89,12 +98,12 @@ public sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>A node of a cluster that agrees by consensus.</summary>
-    private static async Task<(IClusterSource?, StartFailure?)> StartMemberAsync(
+    private static async Task<(ClusterPlace?, StartFailure?)> StartMemberAsync(
         NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, Action stopRequested, CancellationToken cancellation)
     {
         if (!IPAddress.TryParse(config.Bind, out var bind))
         {
-            return (null, StartFailure.Configuration($"bind must be an IP address of this machine, not '{config.Bind}'"));
+            return (null, StartFailure.Configuration(BindIs(config.Bind)));
         }
 
         if (!IsName(config.ClusterName, SwimLimits.MaxClusterNameBytes) || !IsName(config.Announced, SwimLimits.MaxHostBytes))
@@ -120,7 +129,8 @@ public sealed class NodeHost : IAsyncDisposable
         var endpoints = EndpointsOf(config);
         var core = new ControlNode(
             new ControlConfig { Bootstrap = config.Bootstrap, Settings = SettingsOf(config) }, restore, endpoints, config.Zone, random.Fork(), TimeSpan.Zero);
-        if (config.ProblemWith(core.Topology.SettingOf("replication_ack")) is { } problem)
+        var agreed = config.AppendOnly ? core.Topology : ControlRecovery.TopologyOf(restore); // the log may be newer than the copy that the core starts from
+        if (config.ProblemWith(agreed.SettingOf("replication_ack")) is { } problem)
         {
             return (null, StartFailure.Configuration(problem));
         }
@@ -146,26 +156,39 @@ public sealed class NodeHost : IAsyncDisposable
         failure ??= StartControl(config, bind, log, time, random, core, store, source, gate, stops, out control, out transport);
         if (failure is null)
         {
-            failure = await ServeKeysAsync(
+            failure = await KeyHosting.ServeAsync(
                 config, bind, log, directory.Disk, keys, source, gate, time, random, stops, stopRequested,
                 server => StartShard(
                     server, source, control!, transport!, config.ClusterName, new HostPort(config.Announced, config.RpcPort), start, log, stops),
                 cancellation);
         }
 
-        failure ??= await AssertionHosting.RecoverAsync(
-            assertions, control!, transport!, directory.Disk, source, time, random.Fork(), error => StopAtOnce(log, error), stops, cancellation);
-        return (source, failure ?? MeetSeeds(config, source, log, time, stops));
+        return failure is not null
+            ? (null, failure)
+            : await MeetOthersAsync(config, log, time, random, directory.Disk, assertions, source, control!, transport!, stops, cancellation);
     }
 
-    private static StartFailure? MeetSeeds(NodeConfig config, ConsensusClusterSource source, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
+    /// <summary>Recovers the assertions, answers calls of other nodes, and goes to meet those that this one was told of.</summary>
+    private static async Task<(ClusterPlace?, StartFailure?)> MeetOthersAsync(
+        NodeConfig config, ILogger log, TimeProvider time, Prng random, IDisk disk, AssertionHosting? assertions, ConsensusClusterSource source,
+        ControlDriver control, PeerTransport transport, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
     {
+        var calls = await PeerCalls.ServeAsync(config, transport, log, time, stops, cancellation);
+        if (assertions?.Recover(calls, disk, source, time, random.Fork(), error => StopAtOnce(log, error), stops) is { } failure)
+        {
+            return (null, failure);
+        }
+
+        // Only who can serve its assertions is given ranges.
+        control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, assertions is not null));
         if (config.Seeds.Count > 0)
         {
             stops.Push(new SeedMeeting(config.Seeds, source, log, time).DisposeAsync);
         }
 
-        return null;
+        return (new ClusterPlace(source, calls) { KeepTimeSeries = KeepTimeSeries }, null);
+
+        void KeepTimeSeries(bool keeps, ShardPlacement? placement) => control.Post(new ControlInput.KeepsRanges(RangeKind.TimeSeries, keeps) { Placement = placement });
     }
 
     /// <summary>What this node does for its shard's slots: their copies, and their moves to other shards and from them.</summary>
@@ -178,6 +201,8 @@ public sealed class NodeHost : IAsyncDisposable
         return ShardReplication.Start(
             server, source, control, transport, clusterName, self, start, log, migrations, reason => StopFollowing(log, reason));
     }
+
+    internal static string BindIs(string bind) => $"bind must be an IP address of this machine, not '{bind}'";
 
     private static string NamesAre => "cluster_name and announce_host must be visible ASCII characters, "
         + $"at most {SwimLimits.MaxClusterNameBytes} and {SwimLimits.MaxHostBytes} of them";
@@ -224,120 +249,8 @@ public sealed class NodeHost : IAsyncDisposable
         return null;
     }
 
-    /// <summary>A node of a cluster that a file describes: nothing to agree on, so neither SWIM nor Raft.</summary>
-    private static async Task<(IClusterSource?, StartFailure?)> StartStaticAsync(
-        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, Action stopRequested, CancellationToken cancellation)
-    {
-        if (!IPAddress.TryParse(config.Bind, out var bind))
-        {
-            return (null, StartFailure.Configuration($"bind must be an IP address of this machine, not '{config.Bind}'"));
-        }
-
-        string text;
-        try
-        {
-            text = await File.ReadAllTextAsync(config.ClusterFile, cancellation);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            return (null, StartFailure.Configuration($"cluster_file '{config.ClusterFile}' cannot be read: {error.Message}"));
-        }
-
-        var read = ClusterFile.Read(text, config.ClusterFile);
-        if (read is not ClusterFileResult.Loaded { File: var map })
-        {
-            return (null, StartFailure.Configuration(string.Join('\n', ((ClusterFileResult.Failed)read).Errors)));
-        }
-
-        foreach (var warning in map.Warnings)
-        {
-            NodeLog.ClusterFileWarning(log, warning);
-        }
-
-        if (DataDirectory.Open(config.DataDir, out var failure) is not { } directory)
-        {
-            return (null, failure);
-        }
-
-        stops.Push(Stop(directory.Dispose));
-        NodeLog.Starting(log, Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
-        var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        var source = new StaticClusterSource(map.Self.Record.Id, map.Topology);
-        (var assertions, failure) = await AssertionHosting.ListenAsync(
-            config, bind, log, () => ClusterViews.Of(source, hasSeeds: false), stops, cancellation);
-        failure ??= await ServeKeysAsync(
-            config, bind, log, directory.Disk, new Keyspace(), source, ServingGate.AlwaysOpen(), time, random, stops, stopRequested, _ => null, cancellation);
-        return (source, failure ?? assertions?.Recover(directory.Disk, source, time, random.Fork(), error => StopAtOnce(log, error), stops));
-    }
-
-    /// <summary>The key-value leaf: what was acknowledged is back before the port opens. <c>replicate</c> starts this node's part in its shard, if it has one.</summary>
-    private static async Task<StartFailure?> ServeKeysAsync(
-        NodeConfig config, IPAddress bind, ILogger log, IDisk disk, Keyspace keys, IClusterSource source, ServingGate gate, TimeProvider time, Prng random,
-        Stack<Func<ValueTask>> stops, Action stopRequested, Func<KeyValueServer, IDisposable?> replicate, CancellationToken cancellation)
-    {
-        if (SavePoint.Parse(config.Save) is not { } savePoints)
-        {
-            return StartFailure.Configuration($"save must be pairs of seconds and changes such as '3600 1 60 10000', not '{config.Save}'");
-        }
-
-        if (KeyRecovery.Open(config, log, disk, keys, time, random, error => StopAtOnce(log, error), out var failure) is not { } storage)
-        {
-            return failure;
-        }
-
-        stops.Push(Stop(storage.Dispose));
-        var settings = new ServerSettings
-        {
-            MaxClients = config.MaxClients,
-            Bind = config.Bind,
-            Port = config.RespPort,
-            Directory = config.DataDir,
-            SavePoints = savePoints,
-        };
-        if (source is ConsensusClusterSource member)
-        {
-            member.Password = () => settings.Password;
-        }
-
-        var server = new KeyValueServer(keys, source, time, settings, random.Fork(), storage)
-        {
-            DiskFailed = error => StopAtOnce(log, error),
-            Gate = gate,
-            MaxMemoryChanged = new HeapLimit(log).Apply,
-            StopRequested = stopRequested,
-        };
-        server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
-        stops.Push(Stop(server.Dispose));
-        if ((server.Configure("maxmemory-policy", config.MaxMemoryPolicy) ?? server.Configure("maxmemory", config.MaxMemory)) is { } wrong)
-        {
-            return StartFailure.Configuration($"maxmemory '{config.MaxMemory}', maxmemory_policy '{config.MaxMemoryPolicy}': {wrong}");
-        }
-
-        if (RewrittenSettings.Attach(server, disk) is { } problem)
-        {
-            return StartFailure.Configuration($"{problem} (in data_dir '{config.DataDir}')");
-        }
-
-        if (replicate(server) is { } replication)
-        {
-            stops.Push(Stop(replication.Dispose));
-        }
-
-        try
-        {
-            var listener = await RespListener.StartAsync(server, new IPEndPoint(bind, config.RespPort), cancellation);
-            stops.Push(listener.DisposeAsync);
-            return null;
-        }
-        catch (IOException error)
-        {
-            return StartFailure.Failed(
-                $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {error.Message}");
-        }
-    }
-
     /// <summary>After a failed write or sync nobody knows what the disk holds: nothing more may be acknowledged.</summary>
-    private static void StopAtOnce(ILogger log, Exception error)
+    internal static void StopAtOnce(ILogger log, Exception error)
     {
         NodeLog.DiskFailed(log, error.Message);
         Environment.FailFast($"trefoil: disk failure: {error.Message}");
@@ -365,7 +278,7 @@ public sealed class NodeHost : IAsyncDisposable
         new("replication_mode", config.ReplicationMode), new("replication_ack", config.ReplicationAck), .. config.RangeSettings,
     ];
 
-    private static NodeEndpoints EndpointsOf(NodeConfig config) => new(
+    internal static NodeEndpoints EndpointsOf(NodeConfig config) => new(
         config.Announced, config.AnnounceHostname, config.RespPort, config.ApiPort, config.GatewayPort, config.RpcPort,
         config.SwimPort, config.LineProtocolPort);
 
@@ -383,7 +296,7 @@ public sealed class NodeHost : IAsyncDisposable
             .Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort)),
     ];
 
-    private static Func<ValueTask> Stop(Action action) => () =>
+    internal static Func<ValueTask> Stop(Action action) => () =>
     {
         action();
         return ValueTask.CompletedTask;
@@ -394,5 +307,5 @@ public sealed class NodeHost : IAsyncDisposable
 
     private static string At(NodeConfig config, int port) => new HostPort(config.Bind, port).ToString();
 
-    private static string Version => typeof(NodeHost).Assembly.GetName().Version?.ToString(3) ?? "0.0.0";
+    internal static string Version => typeof(NodeHost).Assembly.GetName().Version?.ToString(3) ?? "0.0.0";
 }

@@ -76,11 +76,11 @@ internal static partial class NodeLog
     [LoggerMessage(42, LogLevel.Error, "assertions: a request failed inside and was answered with 500")]
     public static partial void RequestFaulted(ILogger log, Exception fault);
 
-    [LoggerMessage(43, LogLevel.Error, "assertions: a call of another node failed inside and was answered with INTERNAL")]
+    [LoggerMessage(43, LogLevel.Error, "a call of another node failed inside and was answered with INTERNAL")]
     public static partial void CallFaulted(ILogger log, Exception fault);
 
-    [LoggerMessage(44, LogLevel.Information, "assertions: range {Range} compared with {Peer}: {Received} records came, {Sent} went, {Bytes} bytes")]
-    public static partial void RangeCompared(ILogger log, ulong range, string peer, long received, long sent, long bytes);
+    [LoggerMessage(44, LogLevel.Information, "assertions: range {Range} compared with {Peer}: {Received} records came, {Sent} went, {Bytes} bytes, {Ms} ms")]
+    public static partial void RangeCompared(ILogger log, ulong range, string peer, long received, long sent, long bytes, long ms);
 
     [LoggerMessage(45, LogLevel.Debug, "assertions: range {Range} not compared with {Peer}: {Failure}")]
     public static partial void RangeNotCompared(ILogger log, ulong range, string peer, string failure);
@@ -88,14 +88,38 @@ internal static partial class NodeLog
     [LoggerMessage(46, LogLevel.Warning, "assertions: {Verdict}")]
     public static partial void ClockJudged(ILogger log, string verdict);
 
+    [LoggerMessage(47, LogLevel.Error, "assertions: comparing ranges with other nodes failed inside; it is tried again")]
+    public static partial void ComparingFaulted(ILogger log, Exception fault);
+
     [LoggerMessage(50, LogLevel.Warning, "time series are off: {Reason} (timeseries = false says the same in silence, timeseries = true refuses to start)")]
     public static partial void TimeSeriesOff(ILogger log, string reason);
 
     [LoggerMessage(51, LogLevel.Information, "time series: HTTP {Address}, back in {Milliseconds} ms, {Replayed} records replayed from the log, torn bytes dropped {TornBytes}")]
     public static partial void TimeSeriesReady(ILogger log, string address, long milliseconds, long replayed, long tornBytes);
 
+    [LoggerMessage(59, LogLevel.Error, "time series: this node goes on without them: {Reason}")]
+    public static partial void TimeSeriesClosed(ILogger log, string reason);
+
     [LoggerMessage(52, LogLevel.Error, "time series: a request failed inside and was answered with 500")]
     public static partial void PointRequestFaulted(ILogger log, Exception fault);
+
+    [LoggerMessage(53, LogLevel.Information, "time series: databases, types and deletions compared with {Peer}: {Received} records came, {Sent} went, {Refused} were refused")]
+    public static partial void SchemaCompared(ILogger log, string peer, long received, long sent, long refused);
+
+    [LoggerMessage(54, LogLevel.Debug, "time series: databases, types and deletions not compared with {Peer}: {Failure}")]
+    public static partial void SchemaNotCompared(ILogger log, string peer, string failure);
+
+    [LoggerMessage(55, LogLevel.Warning, "time series: field {Field} of {Measurement} in {Database} is {Type} on all nodes: this one had taken {Was}, and what came so is no longer shown")]
+    public static partial void TypeReplaced(ILogger log, string field, string measurement, string database, string type, string was);
+
+    [LoggerMessage(56, LogLevel.Information, "time series: {Shards} shards differed from those of {Peer}: {Bytes} bytes {Direction}, {Refused} points were refused, {Ms} ms")]
+    public static partial void ShardsCompared(ILogger log, string peer, int shards, long bytes, string direction, long refused, long ms);
+
+    [LoggerMessage(57, LogLevel.Debug, "time series: not compared with {Peer}: {Failure}")]
+    public static partial void ShardsNotCompared(ILogger log, string peer, string failure);
+
+    [LoggerMessage(58, LogLevel.Information, "time series: shard {Shard} is kept by other nodes, which have all that was here of it: it is gone from this one")]
+    public static partial void ShardLetGo(ILogger log, int shard);
 
     [LoggerMessage(30, LogLevel.Warning, "seed {Address}: {Problem}")]
     public static partial void SeedFailed(ILogger log, string address, string problem);

@@ -143,7 +143,7 @@ internal sealed class TomlParser
                 _current = table.Value;
                 return true;
             default:
-                return _scanner.Fail($"the table '{key.Name}' is already defined", key.At);
+                return _scanner.Fail($"the table '{key.Name}' is already defined: write it once, or [[{key.Name}]] for each of several", key.At);
         }
     }
 
@@ -195,7 +195,7 @@ internal sealed class TomlParser
         var last = key[^1];
         if (table.Find(last.Name) is { } earlier)
         {
-            return _scanner.Fail($"the key '{last.Name}' is already defined at {earlier.At}", last.At);
+            return _scanner.Fail($"the key '{last.Name}' is already defined at {earlier.At}: keep one", last.At);
         }
 
         _scanner.SkipBlanks();

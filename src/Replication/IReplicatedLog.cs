@@ -31,7 +31,10 @@ public interface IReplicatedLog
     /// <returns>The cursor behind the last byte given; <paramref name="from"/> itself if there is nothing.</returns>
     LogCursor Read(LogCursor from, int maxBytes, ByteWriter target);
 
-    /// <summary>Primary: appends the epoch record; commands are recorded from here on.</summary>
+    /// <summary>
+    /// Primary: appends the epoch record; commands are recorded from here on. Of a copy that was no cut yet (<see cref="ConsistentLsn"/>) nothing
+    /// stays, and whatever part of that a crash leaves behind is no cut either.
+    /// </summary>
     /// <returns>The epoch record's LSN.</returns>
     ulong BeginEpoch(ClusterId cluster, ulong epoch);
 

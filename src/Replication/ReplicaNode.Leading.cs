@@ -31,6 +31,11 @@ public sealed partial class ReplicaNode
             return;
         }
 
+        if (!IsWhole)
+        {
+            Note(ReplicaEvent.Dropped, $"half a copy: it ends at {_log.LastLsn}, needs records up to {_log.ConsistentLsn}, and nobody has them for it any more", effects);
+        }
+
         var first = _log.BeginEpoch(_cluster, view.Epoch);
         _shipped = (default, default, []);
         _floor = view.Epoch; // Never again.

@@ -23,7 +23,7 @@ public sealed partial class ReplicaNode
         HeldLsn = _lead is { Serving: true } serving ? HeldFor(serving) : 0,
         LastEpoch = _log.History.LastEpoch(_cluster),
         LastLsn = _log.LastLsn,
-        Consistent = _installing is null && !_stuck && _log.ConsistentLsn <= _log.LastLsn,
+        Consistent = _installing is null && !_stuck && IsWhole,
         LinkUp = _follow?.IsAlive(_now, _config.LinkTimeout) ?? false,
         LastHeard = _follow?.LastHeard,
         PrimaryLsn = _follow is { } follow ? Math.Max(follow.PrimaryLsn, _log.LastLsn) : 0,

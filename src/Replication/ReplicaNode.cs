@@ -51,6 +51,10 @@ public sealed partial class ReplicaNode
             ? Later(going.StableSince + _config.HandOverSettle, _now + TimeSpan.FromMilliseconds(1))
         : _nextHousekeeping;
 
+    /// <summary>The core that takes this one's place when a hard reset has given the node another id.</summary>
+    /// <remarks>The log is the same, and so is a snapshot that it is installing: an epoch begun before that has ended would be overwritten by it.</remarks>
+    public ReplicaNode As(NodeId self) => new(self, _config, _log, _now) { _installing = _installing, _counter = _counter };
+
     /// <summary>Takes one input. Call <see cref="Tick"/> after each batch of them.</summary>
     public void Handle(TimeSpan now, ReplicaInput input, List<ReplicaEffect> effects)
     {
@@ -200,10 +204,20 @@ public sealed partial class ReplicaNode
 
     /// <summary>
     /// An epoch is begun by the process that was elected, once: the position on which it was chosen must be this process's, and a second
-    /// beginning would give one epoch two contents.
+    /// beginning would give one epoch two contents. The log is asked too: who lost its copy of the topology may see an election again that it has won.
     /// </summary>
+    /// <remarks>
+    /// Half a copy serves nobody. In a vacant shard (<see cref="ShardView.IsVacant"/>) nobody can complete it either, and it is let go of
+    /// (<see cref="IReplicatedLog.BeginEpoch"/>). No slot loses its last holder by that: half a copy was never counted for a record, so whoever sent it, and the
+    /// replica set, held all that it has. If they die, the slots stay with this shard through elections, force and recovery, and a shard with slots is
+    /// not vacant. They leave it only to an owner that has their keys, or because an operator gave them up: by CLUSTER DELSLOTS, or by removing their owner,
+    /// which CLUSTER FORGET refuses while it has replicas, and which leaves that owner its own disk.
+    /// </remarks>
     private bool MayBegin(ShardView view) =>
-        view.Epoch > _floor && _electionSeen == view.Epoch && _installing is null && _log.ConsistentLsn <= _log.LastLsn;
+        view.Epoch > _floor && _electionSeen == view.Epoch && _installing is null && (IsWhole || view.IsVacant) && _log.History.LastEpoch(_cluster) < view.Epoch;
+
+    /// <summary>What is here is a state that the log was in.</summary>
+    private bool IsWhole => _log.ConsistentLsn <= _log.LastLsn;
 
     private ulong NextNumber() => ((ulong)_config.Incarnation << 32) | ++_counter;
 

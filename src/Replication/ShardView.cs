@@ -20,4 +20,8 @@ public sealed record ShardView(
     ulong ConfigVersion,
     IReadOnlyList<NodeId> ReplicaSet,
     ReplicationMode Mode,
-    IReadOnlyList<NodeId> Members);
+    IReadOnlyList<NodeId> Members)
+{
+    /// <summary>The shard has no slot and no other member (<see cref="Topology.IsVacant"/>) when this is shown: not told again when that alone changes.</summary>
+    public bool IsVacant { get; init; }
+}

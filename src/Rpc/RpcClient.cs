@@ -66,8 +66,24 @@ public sealed class RpcClient : IDisposable
     /// <param name="take">Told of one message after the other; the next is read after it.</param>
     /// <param name="within">How long all of it may take; the peer is told.</param>
     /// <param name="cancellation">Nobody wants to know any more: it throws.</param>
-    public async Task<GrpcStatus> StreamAsync<TRequest, TResponse>(
+    public Task<GrpcStatus> StreamAsync<TRequest, TResponse>(
         HostPort peer, RpcMethod<TRequest, TResponse> method, TRequest request, Action<TResponse> take, TimeSpan within, CancellationToken cancellation)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        ArgumentNullException.ThrowIfNull(take);
+        ValueTask Take(TResponse message)
+        {
+            take(message);
+            return ValueTask.CompletedTask;
+        }
+
+        return StreamAsync(peer, method, request, Take, within, cancellation);
+    }
+
+    /// <summary>The same for who may not have room for the next message yet: while it waits the peer does, once some megabytes are on their way.</summary>
+    public async Task<GrpcStatus> StreamAsync<TRequest, TResponse>(
+        HostPort peer, RpcMethod<TRequest, TResponse> method, TRequest request, Func<TResponse, ValueTask> take, TimeSpan within, CancellationToken cancellation)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
@@ -132,7 +148,7 @@ public sealed class RpcClient : IDisposable
         return message;
     }
 
-    private static async Task<GrpcStatus> ReadAsync<TResponse>(Stream body, Action<TResponse> take, CancellationToken ended)
+    private static async Task<GrpcStatus> ReadAsync<TResponse>(Stream body, Func<TResponse, ValueTask> take, CancellationToken ended)
         where TResponse : class, IMessage<TResponse>, new()
     {
         var header = new byte[GrpcFrame.HeaderSize];
@@ -156,7 +172,7 @@ public sealed class RpcClient : IDisposable
                 await body.ReadExactlyAsync(bytes.AsMemory(0, length), ended);
                 var message = new TResponse();
                 message.MergeFrom(bytes.AsSpan(0, length));
-                take(message);
+                await take(message);
             }
             catch (InvalidProtocolBufferException error)
             {

@@ -27,7 +27,6 @@ public sealed class RpcServer : IAsyncDisposable
     private const int WindowBytes = 8 << 20; // of a connection and of a call: a message of the greatest length comes without a pause
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<string, RpcHandler> _handlers;
     private readonly CallProof _proof;
     private readonly TimeProvider _time;
     private readonly Action<Exception> _faulted;
@@ -35,12 +34,12 @@ public sealed class RpcServer : IAsyncDisposable
     private readonly AcceptedSockets _sockets;
     private readonly ServiceProvider _services;
     private readonly KestrelServer _kestrel;
+    private volatile Dictionary<string, RpcHandler> _handlers = []; // replaced whole, looked up, never walked
     private int _calls;
     private bool _isDisposed;
 
-    private RpcServer(IPEndPoint port, IReadOnlyList<RpcHandler> handlers, CallProof proof, TimeProvider time, Action<Exception> faulted)
+    private RpcServer(IPEndPoint port, CallProof proof, TimeProvider time, Action<Exception> faulted)
     {
-        _handlers = handlers.ToDictionary(handler => handler.Path);
         (_proof, _time, _faulted) = (proof, time, faulted);
         _services = new ServiceCollection().AddLogging().BuildServiceProvider();
         var logs = _services.GetRequiredService<ILoggerFactory>();
@@ -54,21 +53,23 @@ public sealed class RpcServer : IAsyncDisposable
         _kestrel = new KestrelServer(Options.Create(options), _sockets, logs);
     }
 
-    /// <summary>Starts to answer; it binds nothing.</summary>
+    /// <summary>Starts to answer what is added; it binds nothing.</summary>
     /// <param name="port">Where the sockets that it is given are accepted: for messages only.</param>
-    /// <param name="handlers">What it answers.</param>
     /// <param name="proof">Of the cluster's secret.</param>
     /// <param name="time">Deadlines run on it.</param>
     /// <param name="faulted">Told of an exception that a call ended in.</param>
     /// <param name="cancellation">Of the start.</param>
     public static async Task<RpcServer> StartAsync(
-        IPEndPoint port, IReadOnlyList<RpcHandler> handlers, CallProof proof, TimeProvider time, Action<Exception> faulted, CancellationToken cancellation)
+        IPEndPoint port, CallProof proof, TimeProvider time, Action<Exception> faulted, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(handlers);
-        var server = new RpcServer(port, handlers, proof, time, faulted);
+        var server = new RpcServer(port, proof, time, faulted);
         await server._kestrel.StartAsync(new Application(server), cancellation);
         return server;
     }
+
+    /// <summary>Answers these methods too from now on; until then they are <see cref="GrpcCode.Unimplemented"/>. One thread adds.</summary>
+    public void Add(IReadOnlyList<RpcHandler> handlers) =>
+        _handlers = _handlers.Values.Concat(handlers).ToDictionary(handler => handler.Path);
 
     /// <summary>Takes over a connection that begins with HTTP/2, of which nothing has been read. Any thread.</summary>
     public void Accept(Socket socket) => _sockets.Add(socket);

@@ -24,11 +24,16 @@ internal sealed class ClusterFileShards(int shardCount, List<TomlError> errors)
 
         foreach (var node in nodes)
         {
+            var copies = new HashSet<int>(); // Who is named twice would count for two.
             foreach (var (shard, at) in Shards(node, "replica_shards"))
             {
                 if (primaries[shard] == node)
                 {
                     errors.Add(new TomlError(at, $"'{node.Node.Name}' is the primary of shard {shard}: remove it from its replica_shards"));
+                }
+                else if (!copies.Add(shard))
+                {
+                    errors.Add(new TomlError(at, $"shard {shard} is twice in the replica_shards of '{node.Node.Name}': keep it in one place"));
                 }
             }
         }

@@ -124,6 +124,25 @@ internal static class MigrationRules
         return topology;
     }
 
+    /// <summary>A primary was forced on the shard, whose log may lack the removal of keys that had moved away: they are removed once more.</summary>
+    /// <remarks>Not where a slot has come back, or is on its way: its keys are wanted now.</remarks>
+    public static Topology Doubted(Topology topology, NodeId shard)
+    {
+        var primary = topology.FindShard(shard)!.Primary;
+        foreach (var record in topology.Migrations)
+        {
+            var open = record with { IsClean = false };
+            if (record.IsClean && open.Cleaner == shard && topology.Migrations.Count(other => !other.IsClean) < MigrationRecord.MaxOpen
+                && record.Ranges.SelectMany(Slots).All(slot => !topology.Owns(primary, slot) && topology.MigrationOf(slot) is null)
+                && !topology.Marks.Any(mark => record.Contains(mark.Slot)))
+            {
+                topology = With(topology, open);
+            }
+        }
+
+        return topology;
+    }
+
     /// <summary>The cluster is to begin anew with what is left of it: nothing goes on by itself.</summary>
     public static Topology Ended(Topology topology, string reason) => topology with
     {

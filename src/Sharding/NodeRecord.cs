@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Sharding;
 
 /// <summary>What the topology knows about one member.</summary>
-/// <remarks>Health is not here: it changes without consensus and belongs to Membership.</remarks>
+/// <remarks>Health is not here: it changes without consensus and belongs to Membership. All that is agreed on is a long absence (<see cref="IsAway"/>).</remarks>
 public sealed record NodeRecord
 {
     /// <summary>Longest zone label, in bytes of UTF-8.</summary>
@@ -42,14 +43,23 @@ public sealed record NodeRecord
     /// <summary>The shard it serves: the same for a primary and its replicas.</summary>
     public NodeId ShardId { get; init; }
 
-    /// <summary>It keeps assertions: ranges may be given to it. Announced after the join (<see cref="TopologyCommand.KeepAssertions"/>).</summary>
+    /// <summary>It keeps assertions: ranges may be given to it. Announced after the join (<see cref="TopologyCommand.KeepRanges"/>).</summary>
     public bool KeepsAssertions { get; init; }
+
+    /// <summary>It keeps time series: shards of them may be given to it. Announced as <see cref="KeepsAssertions"/> is.</summary>
+    public bool KeepsTimeSeries { get; init; }
+
+    /// <summary>It has been dead for a while, as all have agreed: of the owners of a shard of time series, others are asked first.</summary>
+    public bool IsAway { get; init; }
 
     /// <summary>The 40 hex digits RESP shows.</summary>
     public string RespId { get; private init; } = "";
 
     /// <summary>True unless it copies another node.</summary>
     public bool IsPrimary => PrimaryId.IsNone;
+
+    /// <summary>Whether ranges of this kind may be given to it.</summary>
+    public bool Keeps(RangeKind kind) => kind == RangeKind.Assertions ? KeepsAssertions : KeepsTimeSeries;
 
     /// <summary>The 32 hex digits of <paramref name="id"/> and the first 8 of the BLAKE3 of its 16 bytes.</summary>
     /// <remarks>Redis' ids have 40 digits and clients check the length; a digest makes the tail a checksum of the head.</remarks>

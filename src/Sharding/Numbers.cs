@@ -1,11 +1,12 @@
 namespace Trefoil.Sharding;
 
-/// <summary>Lists of numbers as people write them: <c>shards 3-5, 9 have</c>.</summary>
-internal static class Numbers
+/// <summary>Lists of numbers as people write them.</summary>
+public static class Numbers
 {
-    /// <summary>The noun, the ascending <paramref name="numbers"/> with runs joined, and has or have.</summary>
-    public static string Plural(string noun, IReadOnlyList<int> numbers)
+    /// <summary>Ascending numbers with runs joined: <c>3-5, 9</c>. Empty for none.</summary>
+    public static string Runs(IEnumerable<int> numbers)
     {
+        ArgumentNullException.ThrowIfNull(numbers);
         var runs = new List<SlotRange>();
         foreach (var number in numbers)
         {
@@ -19,6 +20,10 @@ internal static class Numbers
             }
         }
 
-        return numbers.Count == 1 ? $"{noun} {runs[0]} has" : $"{noun}s {string.Join(", ", runs)} have";
+        return string.Join(", ", runs);
     }
+
+    /// <summary>The noun, the numbers, and has or have: <c>shards 3-5, 9 have</c>.</summary>
+    internal static string Plural(string noun, IReadOnlyList<int> numbers) =>
+        numbers.Count == 1 ? $"{noun} {Runs(numbers)} has" : $"{noun}s {Runs(numbers)} have";
 }

@@ -32,6 +32,9 @@ public static class Refusals
     /// <summary>Slots for a replica.</summary>
     public const string NotPrimary = "ERR Target node is not a master";
 
+    /// <summary>A mark of a replica.</summary>
+    public const string OnlyWithMasters = "ERR Please use SETSLOT only with masters.";
+
     /// <summary>A slot number outside 0..16383, or a range whose end is before its start.</summary>
     public const string InvalidSlot = "ERR Invalid or out of range slot";
 
@@ -89,8 +92,11 @@ public static class Refusals
     /// <summary>A second DefineRanges.</summary>
     public const string RangesDefined = "ERR The ranges of assertions are defined already";
 
+    /// <summary>A second DefineTimeSeries.</summary>
+    public const string TimeSeriesDefined = "ERR The shards of time series are defined already";
+
     /// <summary>No shard, or more than <see cref="Ranges.MetaRange.MaxShards"/>.</summary>
-    public const string InvalidShardCount = "ERR Assertions need 1 to 1024 shards";
+    public const string InvalidShardCount = "ERR There must be 1 to 1024 shards";
 
     /// <summary>The range was changed since the proposer looked at it, or is no more.</summary>
     public const string RangeChanged = "TRYAGAIN The range has changed meanwhile";
@@ -116,8 +122,9 @@ public static class Refusals
     /// <summary>Nobody has this id.</summary>
     public static string UnknownNode(string respId) => $"ERR Unknown node {respId}";
 
-    /// <summary>A range for a member that keeps no assertions.</summary>
-    public static string KeepsNone(string respId) => $"ERR Node {respId} keeps no assertions";
+    /// <summary>A range for a member that keeps none of its kind.</summary>
+    public static string KeepsNone(string respId, Ranges.RangeKind kind) =>
+        $"ERR Node {respId} keeps no {(kind == Ranges.RangeKind.Assertions ? "assertions" : "time series")}";
 
     /// <summary>The peer of a mark is no member.</summary>
     public static string StrangeNode(string respId) => $"ERR I don't know about node {respId}";

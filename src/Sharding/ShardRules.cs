@@ -107,7 +107,8 @@ internal static class ShardRules
         }
 
         var elected = shard with { IsElecting = false, Candidate = NodeId.None, IsForced = false, ReplicaSet = Sorted(promote.ReplicaSet) };
-        return (Led(topology, elected, promote.Node), CommandResult.Ok);
+        var next = Led(topology, elected, promote.Node);
+        return (shard.IsForced ? MigrationRules.Doubted(next, shard.Id) : next, CommandResult.Ok);
     }
 
     /// <summary>A shard of its own for a node that has just become a member, or whose shard has <paramref name="ended"/>.</summary>
@@ -181,11 +182,15 @@ internal static class ShardRules
     };
 
     /// <summary>The mode that the settings ask for.</summary>
-    public static ReplicationMode ModeOf(Topology topology) => topology.SettingOf(ModeSetting) switch
+    public static ReplicationMode ModeOf(Topology topology) => Parse(topology.SettingOf(ModeSetting)) ?? ReplicationMode.Asynchronous;
+
+    /// <summary>The mode of this name in settings; null for any other.</summary>
+    public static ReplicationMode? Parse(string? name) => name switch
     {
+        "asynchronous" => ReplicationMode.Asynchronous,
         "quorum" => ReplicationMode.Quorum,
         "synchronous" => ReplicationMode.Synchronous,
-        _ => ReplicationMode.Asynchronous,
+        _ => null,
     };
 
     /// <summary>What every topology keeps to; a map from a file has no shards.</summary>

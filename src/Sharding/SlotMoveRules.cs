@@ -34,9 +34,14 @@ internal static class SlotMoveRules
             return Refuse(topology, Refusals.InvalidSlot);
         }
 
-        if (topology.Find(mark.Holder) is null)
+        if (topology.Find(mark.Holder) is not { } holder)
         {
             return Refuse(topology, Refusals.UnknownNode(NodeRecord.RespIdOf(mark.Holder)));
+        }
+
+        if (!holder.IsPrimary)
+        {
+            return Refuse(topology, Refusals.OnlyWithMasters);
         }
 
         if (topology.Owns(mark.Holder, mark.Slot) != (mark.Kind == SlotMarkKind.Migrating))

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Sharding;
 
@@ -71,10 +72,16 @@ public sealed record Topology
     /// <summary>Who keeps the assertions about which subjects; without a shard where no member ever kept any.</summary>
     public MetaRange Ranges { get; internal init; } = MetaRange.None;
 
+    /// <summary>Who keeps which shards of time series, one range a shard; without a shard where no member ever kept any.</summary>
+    public MetaRange TimeSeries { get; internal init; } = MetaRange.None;
+
+    /// <summary>Which shard of <see cref="TimeSeries"/> a point is in: fixed when they are defined; null before.</summary>
+    public ShardPlacement? Placement { get; internal init; }
+
     /// <summary>How many of the 16384 slots have an owner.</summary>
     public int AssignedSlots => HashSlot.Count - Slots.CountOf(0);
 
-    /// <summary>The id that the next range gets: above every id ever given.</summary>
+    /// <summary>The id that the next range of any kind gets: above every id ever given.</summary>
     internal ulong NextRangeId { get; init; } = 1;
 
     internal NodeRecord[] Members { get; init; } = [];
@@ -150,6 +157,9 @@ public sealed record Topology
     /// <summary>Who is in a shard, in its replica set or not: sorted by id.</summary>
     public IEnumerable<NodeRecord> MembersOf(ShardRecord shard) => Members.Where(node => node.ShardId == shard.Id);
 
+    /// <summary>Nobody but its primary is in a shard, and it owns no slot: whatever keys are there, no client of this cluster waits for them.</summary>
+    public bool IsVacant(ShardRecord shard) => SlotCountOf(shard.Primary) == 0 && !MembersOf(shard).Any(node => node.Id != shard.Primary);
+
     /// <summary>The replication mode that the settings ask for; a shard's own may still be on its way there.</summary>
     public ReplicationMode WantedMode => ShardRules.ModeOf(this);
 
@@ -188,6 +198,9 @@ public sealed record Topology
         return FindShard(record.Source) is { IsElecting: false } source && source.Epoch == record.SourceEpoch
             && FindShard(record.Target) is { IsElecting: false } target && target.Epoch == record.TargetEpoch;
     }
+
+    /// <summary>Who keeps the ranges of a kind.</summary>
+    public MetaRange MapOf(RangeKind kind) => kind == RangeKind.Assertions ? Ranges : TimeSeries;
 
     /// <summary>The slot (0..16383) of a key.</summary>
     public static int SlotOf(ReadOnlySpan<byte> key) => HashSlot.Of(key);

@@ -27,10 +27,14 @@ internal static class TopologyCodec
     /// <summary>As <see cref="FormatWithMigrations"/>, then who keeps assertions, and the ranges.</summary>
     private const byte FormatWithRanges = 5;
 
+    /// <summary>As <see cref="FormatWithRanges"/>, then who keeps time series, and their shards.</summary>
+    private const byte FormatWithTimeSeries = 6;
+
     public static void Write(ByteWriter writer, Topology topology)
     {
-        var hasRanges = RangeCodec.IsNeeded(topology);
-        writer.Byte(hasRanges ? FormatWithRanges : FormatWithMigrations);
+        var hasTimeSeries = TimeSeriesCodec.IsNeeded(topology);
+        var hasRanges = hasTimeSeries || RangeCodec.IsNeeded(topology);
+        writer.Byte(hasTimeSeries ? FormatWithTimeSeries : hasRanges ? FormatWithRanges : FormatWithMigrations);
         writer.Varint(topology.Version);
         writer.Cluster(topology.ClusterId);
         writer.Text(topology.ClusterName);
@@ -60,7 +64,7 @@ internal static class TopologyCodec
         writer.Varint((ulong)topology.Shards.Count);
         foreach (var shard in topology.Shards)
         {
-            WriteShard(writer, shard);
+            ShardRecordCodec.Write(writer, shard);
         }
 
         WriteMarks(writer, topology.Marks);
@@ -69,13 +73,18 @@ internal static class TopologyCodec
         {
             RangeCodec.WritePart(writer, topology);
         }
+
+        if (hasTimeSeries)
+        {
+            TimeSeriesCodec.WritePart(writer, topology);
+        }
     }
 
     public static bool TryRead(ref ByteReader reader, [NotNullWhen(true)] out Topology? topology)
     {
         topology = null;
         var format = reader.Byte();
-        if (format is < Format or > FormatWithRanges)
+        if (format is < Format or > FormatWithTimeSeries)
         {
             reader.Fail();
             return false;
@@ -93,7 +102,7 @@ internal static class TopologyCodec
         read = read with { Slots = ReadSlots(ref reader, read.Members.Length) };
         read = read with { Removed = ReadRemoved(ref reader) };
         read = read with { Settings = ReadSettings(ref reader) };
-        read = format >= FormatWithShards ? read with { Shards = ReadShards(ref reader) } : ShardRules.Alone(read);
+        read = format >= FormatWithShards ? read with { Shards = ShardRecordCodec.ReadAll(ref reader) } : ShardRules.Alone(read);
         if (format != Format)
         {
             read = read with { Marks = ReadMarks(ref reader, atLeastOne: format == FormatWithMarks) };
@@ -104,9 +113,14 @@ internal static class TopologyCodec
             read = read with { Migrations = MigrationRecordCodec.ReadRecords(ref reader) };
         }
 
-        if (format == FormatWithRanges)
+        if (format >= FormatWithRanges)
         {
-            read = RangeCodec.ReadPart(ref reader, read);
+            read = RangeCodec.ReadPart(ref reader, read, isNeeded: format == FormatWithRanges);
+        }
+
+        if (format == FormatWithTimeSeries)
+        {
+            read = TimeSeriesCodec.ReadPart(ref reader, read);
         }
 
         if (reader.Failed || !IsConsistent(read))
@@ -255,77 +269,6 @@ internal static class TopologyCodec
 
     public static SlotMark ReadMark(ref ByteReader reader) => new(
         reader.UInt16(), reader.Node(), reader.Bool() ? SlotMarkKind.Importing : SlotMarkKind.Migrating, reader.Node());
-
-    private static void WriteShard(ByteWriter writer, ShardRecord shard)
-    {
-        writer.Node(shard.Id);
-        writer.Node(shard.Primary);
-        writer.Varint(shard.Epoch);
-        writer.Bool(shard.IsElecting);
-        if (shard.IsElecting)
-        {
-            writer.Node(shard.Candidate);
-            writer.Bool(shard.IsForced);
-        }
-
-        writer.Varint(shard.ConfigVersion);
-        WriteReplicaSet(writer, shard.ReplicaSet);
-        writer.Byte((byte)shard.Mode);
-    }
-
-    private static List<ShardRecord> ReadShards(ref ByteReader reader)
-    {
-        var shards = new List<ShardRecord>();
-        for (var left = reader.Count(Topology.MaxNodes); left > 0 && !reader.Failed; left--)
-        {
-            var (id, primary, epoch, isElecting) = (reader.Node(), reader.Node(), reader.Varint(), reader.Bool());
-            shards.Add(new ShardRecord
-            {
-                Id = id,
-                Primary = primary,
-                Epoch = epoch,
-                IsElecting = isElecting,
-                Candidate = isElecting ? reader.Node() : NodeId.None,
-                IsForced = isElecting && reader.Bool(),
-                ConfigVersion = reader.Varint(),
-                ReplicaSet = ReadReplicaSet(ref reader),
-                Mode = ReadMode(ref reader),
-            });
-        }
-
-        return shards;
-    }
-
-    public static void WriteReplicaSet(ByteWriter writer, IReadOnlyList<NodeId> set)
-    {
-        writer.Varint((ulong)set.Count);
-        foreach (var member in set)
-        {
-            writer.Node(member);
-        }
-    }
-
-    public static NodeId[] ReadReplicaSet(ref ByteReader reader)
-    {
-        var set = new List<NodeId>();
-        for (var left = reader.Count(ShardRecord.MaxMembers); left > 0 && !reader.Failed; left--)
-        {
-            set.Add(reader.Node());
-        }
-
-        return [.. set];
-    }
-
-    public static ReplicationMode ReadMode(ref ByteReader reader)
-    {
-        var mode = (ReplicationMode)reader.Byte();
-        if (mode > ReplicationMode.Synchronous)
-        {
-            reader.Fail();
-        }
-
-        return mode;
-    }
 
     /// <summary>Strictly ascending: equal topologies have equal bytes.</summary>
     private static SlotMarks ReadMarks(ref ByteReader reader, bool atLeastOne)

@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Sharding;
 
@@ -114,15 +115,24 @@ public abstract record TopologyCommand(RequestId Request)
     /// </param>
     public sealed record CleanMigration(RequestId Request, MigrationId Migration, ulong Epoch) : TopologyCommand(Request);
 
-    /// <summary>A member says whether it keeps assertions.</summary>
-    public sealed record KeepAssertions(RequestId Request, NodeId Node, bool Keeps) : TopologyCommand(Request);
+    /// <summary>A member says whether it keeps ranges of a kind.</summary>
+    public sealed record KeepRanges(RequestId Request, RangeKind Kind, NodeId Node, bool Keeps) : TopologyCommand(Request);
 
-    /// <summary>The first ranges, one a shard; once in the life of a cluster.</summary>
+    /// <summary>The first ranges of assertions, one a shard; once in the life of a cluster.</summary>
     /// <param name="Request">Makes the command idempotent.</param>
     /// <param name="Owners">By shard: members that keep assertions. All of them serve.</param>
     public sealed record DefineRanges(RequestId Request, IReadOnlyList<IReadOnlyList<NodeId>> Owners) : TopologyCommand(Request);
 
-    /// <summary>Two ranges in the place of one, if nobody changed it since <paramref name="Generation"/>; answers with the id of the right one.</summary>
+    /// <summary>The shards of time series; once in the life of a cluster.</summary>
+    /// <param name="Request">Makes the command idempotent.</param>
+    /// <param name="Strategy">Which shard a point is in.</param>
+    /// <param name="Owners">By shard: members that keep time series. All of them serve.</param>
+    public sealed record DefineTimeSeries(RequestId Request, ShardingStrategy Strategy, IReadOnlyList<IReadOnlyList<NodeId>> Owners) : TopologyCommand(Request);
+
+    /// <summary>A member has been dead for a while, or is back: see <see cref="NodeRecord.IsAway"/>.</summary>
+    public sealed record MarkAway(RequestId Request, NodeId Node, bool IsAway) : TopologyCommand(Request);
+
+    /// <summary>Two ranges of assertions in the place of one, if nobody changed it since <paramref name="Generation"/>; answers with the id of the right one.</summary>
     /// <param name="Request">Makes the command idempotent.</param>
     /// <param name="Range">The range; its left part keeps the id.</param>
     /// <param name="Generation">As the proposer saw it.</param>

@@ -45,6 +45,9 @@ public static class TopologyCommandCodec
         MergeRanges = 27,
         MoveRange = 28,
         RangeCaughtUp = 29,
+        KeepTimeSeries = 30,
+        DefineTimeSeries = 31,
+        MarkAway = 32,
     }
 
     /// <summary>The command as bytes of their own.</summary>
@@ -215,7 +218,7 @@ public static class TopologyCommandCodec
                 Start(writer, Kind.ChangeReplicaSet, change);
                 writer.Node(change.Shard);
                 writer.Varint(change.ConfigVersion);
-                TopologyCodec.WriteReplicaSet(writer, change.ReplicaSet);
+                ShardRecordCodec.WriteReplicaSet(writer, change.ReplicaSet);
                 writer.Byte((byte)change.Mode);
                 break;
             case TopologyCommand.BeginElection begin:
@@ -230,7 +233,7 @@ public static class TopologyCommandCodec
                 writer.Node(promote.Shard);
                 writer.Varint(promote.Epoch);
                 writer.Node(promote.Node);
-                TopologyCodec.WriteReplicaSet(writer, promote.ReplicaSet);
+                ShardRecordCodec.WriteReplicaSet(writer, promote.ReplicaSet);
                 break;
             default:
                 WriteMigrationCommand(writer, command);
@@ -282,8 +285,8 @@ public static class TopologyCommandCodec
     {
         switch (command)
         {
-            case TopologyCommand.KeepAssertions keep:
-                Start(writer, Kind.KeepAssertions, keep);
+            case TopologyCommand.KeepRanges keep:
+                Start(writer, keep.Kind == RangeKind.Assertions ? Kind.KeepAssertions : Kind.KeepTimeSeries, keep);
                 writer.Node(keep.Node);
                 writer.Bool(keep.Keeps);
                 break;
@@ -316,6 +319,16 @@ public static class TopologyCommandCodec
                 writer.Varint(told.Generation);
                 writer.Node(told.Node);
                 break;
+            case TopologyCommand.DefineTimeSeries define:
+                Start(writer, Kind.DefineTimeSeries, define);
+                TimeSeriesCodec.WriteStrategy(writer, define.Strategy);
+                RangeCodec.WriteShards(writer, define.Owners);
+                break;
+            case TopologyCommand.MarkAway mark:
+                Start(writer, Kind.MarkAway, mark);
+                writer.Node(mark.Node);
+                writer.Bool(mark.IsAway);
+                break;
             default:
                 throw new ArgumentException($"Not a command with bytes: {command.GetType().Name}", nameof(command));
         }
@@ -336,7 +349,10 @@ public static class TopologyCommandCodec
 
     private static TopologyCommand? ReadRangeCommand(Kind kind, RequestId request, ref ByteReader reader) => kind switch
     {
-        Kind.KeepAssertions => new TopologyCommand.KeepAssertions(request, reader.Node(), reader.Bool()),
+        Kind.KeepAssertions => new TopologyCommand.KeepRanges(request, RangeKind.Assertions, reader.Node(), reader.Bool()),
+        Kind.KeepTimeSeries => new TopologyCommand.KeepRanges(request, RangeKind.TimeSeries, reader.Node(), reader.Bool()),
+        Kind.DefineTimeSeries => new TopologyCommand.DefineTimeSeries(request, TimeSeriesCodec.ReadStrategy(ref reader), RangeCodec.ReadShards(ref reader)),
+        Kind.MarkAway => new TopologyCommand.MarkAway(request, reader.Node(), reader.Bool()),
         Kind.DefineRanges => new TopologyCommand.DefineRanges(request, RangeCodec.ReadShards(ref reader)),
         Kind.SplitRange => new TopologyCommand.SplitRange(request, reader.Varint(), reader.Varint(), RangeCodec.ReadBound(ref reader)),
         Kind.MergeRanges => new TopologyCommand.MergeRanges(request, reader.Varint(), reader.Varint(), reader.Varint(), reader.Varint()),
@@ -349,10 +365,10 @@ public static class TopologyCommandCodec
     {
         Kind.Replicate => new TopologyCommand.Replicate(request, reader.Node(), reader.Node()),
         Kind.ChangeReplicaSet => new TopologyCommand.ChangeReplicaSet(
-            request, reader.Node(), reader.Varint(), TopologyCodec.ReadReplicaSet(ref reader), TopologyCodec.ReadMode(ref reader)),
+            request, reader.Node(), reader.Varint(), ShardRecordCodec.ReadReplicaSet(ref reader), ShardRecordCodec.ReadMode(ref reader)),
         Kind.BeginElection => new TopologyCommand.BeginElection(request, reader.Node(), reader.Varint(), reader.Node(), reader.Bool()),
         Kind.Promote => new TopologyCommand.Promote(
-            request, reader.Node(), reader.Varint(), reader.Node(), TopologyCodec.ReadReplicaSet(ref reader)),
+            request, reader.Node(), reader.Varint(), reader.Node(), ShardRecordCodec.ReadReplicaSet(ref reader)),
         _ => ReadMigrationCommand(kind, request, ref reader),
     };
 

@@ -1,6 +1,7 @@
 using System.Collections;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Sharding;
 
@@ -49,12 +50,14 @@ internal static class TopologyRules
             TopologyCommand.CompleteMigration complete => MigrationRules.Complete(topology, complete),
             TopologyCommand.AbortMigration abort => MigrationRules.Abort(topology, abort),
             TopologyCommand.CleanMigration clean => MigrationRules.Clean(topology, clean),
-            TopologyCommand.KeepAssertions keep => RangeRules.Keep(topology, keep),
+            TopologyCommand.KeepRanges keep => RangeRules.Keep(topology, keep),
             TopologyCommand.DefineRanges define => RangeRules.Define(topology, define),
             TopologyCommand.SplitRange split => RangeRules.Split(topology, split),
             TopologyCommand.MergeRanges merge => RangeRules.Merge(topology, merge),
             TopologyCommand.MoveRange move => RangeRules.Move(topology, move),
             TopologyCommand.RangeCaughtUp told => RangeRules.CaughtUp(topology, told),
+            TopologyCommand.DefineTimeSeries define => RangeRules.Define(topology, define),
+            TopologyCommand.MarkAway mark => RangeRules.MarkAway(topology, mark),
             _ => throw new ArgumentException($"Not a command of these rules: {command.GetType().Name}", nameof(command)),
         };
     }
@@ -76,7 +79,7 @@ internal static class TopologyRules
             return Refuse(topology, problem);
         }
 
-        var first = found.First with { MemberId = Math.Max(1, found.First.MemberId), KeepsAssertions = false };
+        var first = Fresh(found.First) with { MemberId = Math.Max(1, found.First.MemberId) };
         var next = topology with
         {
             ClusterId = found.Cluster,
@@ -108,7 +111,7 @@ internal static class TopologyRules
 
         var taken = topology.Members.Any(node => node.ConfigEpoch == add.Record.ConfigEpoch);
         var epoch = taken ? topology.CurrentEpoch + 1 : add.Record.ConfigEpoch;
-        var record = add.Record with { MemberId = topology.NextMemberId, ConfigEpoch = epoch, KeepsAssertions = false };
+        var record = Fresh(add.Record) with { MemberId = topology.NextMemberId, ConfigEpoch = epoch };
         var position = ~topology.IndexOf(record.Id);
         var next = WithMembers(topology, [.. topology.Members[..position], record, .. topology.Members[position..]]) with
         {
@@ -274,12 +277,12 @@ internal static class TopologyRules
             return Refuse(topology, Refusals.InvalidSetting);
         }
 
-        if (set.Key == ShardRules.ModeSetting && set.Value is not ("" or "asynchronous" or "quorum" or "synchronous"))
+        if (set.Key == ShardRules.ModeSetting && set.Value.Length > 0 && ShardRules.Parse(set.Value) is null)
         {
             return Refuse(topology, Refusals.InvalidMode);
         }
 
-        if (RangeSettings.Problem(set.Key, set.Value) is { } problem)
+        if ((RangeSettings.Problem(set.Key, set.Value) ?? PointSettings.Problem(set.Key, set.Value)) is { } problem)
         {
             return Refuse(topology, problem);
         }
@@ -327,6 +330,9 @@ internal static class TopologyRules
         record.Problem()
         ?? (record.ConfigEpoch > long.MaxValue ? Refusals.InvalidEpoch(record.ConfigEpoch) : null)
         ?? (record.MemberId > long.MaxValue ? Refusals.InvalidCluster : null);
+
+    /// <summary>Without what a member says only once it is one: a command's bytes do not hold it.</summary>
+    private static NodeRecord Fresh(NodeRecord record) => record with { KeepsAssertions = false, KeepsTimeSeries = false, IsAway = false };
 
     private static string? Malformed(IReadOnlyList<SlotRange> ranges) =>
         ranges.All(range => range.IsValid) ? null : Refusals.InvalidSlot;

@@ -1,6 +1,7 @@
 using Trefoil.Consensus;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Simulator;
 
@@ -25,7 +26,9 @@ internal sealed class Healing(Simulation world)
         }
 
         var proposed = world.Now;
-        while (!world.Workload.IsQuiet)
+
+        // Owners of ranges in a cluster without a majority go on for ever to say that they have caught up.
+        while (world.Workload.Awaits(node => CanAgree(node.Identity.Cluster)))
         {
             world.RunUntil(world.Now + Pause);
             world.Workload.CheckAnswers();
@@ -36,8 +39,18 @@ internal sealed class Healing(Simulation world)
         AwaitShards();
         foreach (var cluster in world.Options.Ranges ? LivingClusters().Where(Works) : [])
         {
-            world.Ranges.AwaitOwners(() => MembersOf(cluster));
+            world.Ranges.AwaitOwners(RangeKind.Assertions, () => MembersOf(cluster));
             world.Claims.Oracle.AwaitAgreement(() => MembersOf(cluster));
+        }
+
+        foreach (var cluster in world.Options.TimeSeries ? LivingClusters().Where(Works) : [])
+        {
+            world.Ranges.AwaitOwners(RangeKind.TimeSeries, () => MembersOf(cluster));
+        }
+
+        if (world.Options.Points)
+        {
+            world.Points.Oracle.AwaitAgreement();
         }
 
         if (!world.Churns && LivingClusters().All(CanAgree))

@@ -21,6 +21,7 @@ internal static class Layers
         "disk" or "flip" or "full" => "disk",
         "keys" or "log" or "snapshot" or "expire" => "keys",
         "claim" => "claims",
+        "points" => "points",
         "heal" or "step" or "judge" => "world",
         "send" or "receive" when detail is ControlMessage.Raft => "raft",
         "store" when detail is ControlEffect.Persist => "raft",

@@ -48,6 +48,10 @@ internal sealed class ShadowLog(ClusterId cluster)
             {
                 UnwrittenFrom = Math.Min(UnwrittenFrom, first.Index);
             }
+            else if (effect is ControlEffect.Persist { Write: { Snapshot: not null, SnapshotReplacesLog: true } })
+            {
+                UnwrittenFrom = 0;
+            }
         }
     }
 
@@ -66,7 +70,7 @@ internal sealed class ShadowLog(ClusterId cluster)
 
     public void Write(RaftWrite write)
     {
-        UnwrittenFrom = write.Entries.Count > 0 ? ulong.MaxValue : UnwrittenFrom;
+        UnwrittenFrom = write.Entries.Count > 0 || write.SnapshotReplacesLog ? ulong.MaxValue : UnwrittenFrom;
         if (write.Snapshot is { } snapshot && write.SnapshotReplacesLog)
         {
             Reset(snapshot);

@@ -23,7 +23,15 @@ internal sealed partial class SimulatedNode
     /// </remarks>
     public void FailDisk(int call)
     {
-        if (_world.Options.Shards && _world.Plan.AckDurable && _random.Chance(0.5))
+        if (_world.Options.Points && _random.Chance(0.3))
+        {
+            Points.Disk.FailAt(call);
+        }
+        else if (_world.Options.Ranges && _random.Chance(0.3))
+        {
+            Claims.Disk.FailAt(call);
+        }
+        else if (_world.Options.Shards && _world.Plan.AckDurable && _random.Chance(0.5))
         {
             Keys.Disk.FailAt(call);
         }
@@ -38,6 +46,8 @@ internal sealed partial class SimulatedNode
     {
         _disk.IsFull = isFull;
         Keys.Disk.IsFull = isFull;
+        Points.Disk.IsFull = isFull;
+        Claims.Disk.IsFull = isFull;
     }
 
     /// <summary>What one sync takes, now.</summary>
@@ -54,8 +64,9 @@ internal sealed partial class SimulatedNode
     /// </remarks>
     public bool FlipBit()
     {
-        var isKeys = _world.Options.Shards && _random.Chance(0.6);
-        var disk = isKeys ? Keys.Disk : _disk;
+        var isClaims = _world.Options.Ranges && _random.Chance(0.8);
+        var isKeys = !isClaims && _world.Options.Shards && _random.Chance(0.6);
+        var (disk, torn) = isClaims ? (Claims.Disk, TornClaims) : isKeys ? (Keys.Disk, TornKeys) : (_disk, (Func<MemoryDisk, long>)TornControl);
         var files = disk.DurableFiles().Where(file => file.Length > 0).ToList();
         for (var attempt = 0; files.Count > 0 && attempt < FlipAttempts; attempt++)
         {
@@ -63,7 +74,7 @@ internal sealed partial class SimulatedNode
             var bit = (_random.Below((int)length) * 8L) + _random.Below(8);
             var (sound, damaged) = (disk.Clone(), disk.Clone());
             damaged.FlipBit(path, bit);
-            if (isKeys ? TornKeys(damaged) <= TornKeys(sound) : TornControl(damaged) <= TornControl(sound))
+            if (torn(damaged) <= torn(sound))
             {
                 disk.FlipBit(path, bit);
                 IsDamaged = true;
@@ -82,7 +93,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Nobody goes on with a file once a sync of it has failed.</summary>
     public void CheckSyncs()
     {
-        if (_disk.UsesAfterFailedSync + Keys.Disk.UsesAfterFailedSync > 0)
+        if (_disk.UsesAfterFailedSync + Keys.Disk.UsesAfterFailedSync + Claims.Disk.UsesAfterFailedSync + Points.Disk.UsesAfterFailedSync > 0)
         {
             throw new OracleViolation($"n{Index} went on writing to a file after a sync of it had failed");
         }
@@ -92,8 +103,13 @@ internal sealed partial class SimulatedNode
     private static long TornControl(MemoryDisk disk) =>
         ControlStore.Open(disk, Simulation.ClusterName, new Prng(1)) is ControlOpenResult.Opened(var store, var restore) ? Closed(store, restore.Log?.TornBytes ?? 0) : 0;
 
-    private static long TornKeys(MemoryDisk disk) =>
-        Wal.Open(disk, KeyStorageOptions.LogDirectory, new WalOptions { RollsByItself = false }, static (_, _, _) => { }) is WalOpenResult.Opened(var log, var found)
+    private static long TornKeys(MemoryDisk disk) => TornLog(disk, KeyStorageOptions.LogDirectory);
+
+    private static long TornClaims(MemoryDisk disk) =>
+        disk.DurableFiles().Select(file => Path.GetDirectoryName(file.Path)!).Distinct().Sum(directory => TornLog(disk, directory));
+
+    private static long TornLog(MemoryDisk disk, string directory) =>
+        Wal.Open(disk, directory, new WalOptions { RollsByItself = false }, static (_, _, _) => { }) is WalOpenResult.Opened(var log, var found)
             ? Closed(log, found.TornBytes) : 0;
 
     private static long Closed(IDisposable store, long torn)

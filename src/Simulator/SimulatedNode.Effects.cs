@@ -78,7 +78,7 @@ internal sealed partial class SimulatedNode
                 _world.Note("note", Index, -1, (ulong)note.Event, note);
                 _world.Oracles.Noted(this, note);
                 break;
-            case ControlEffect.Evict or ControlEffect.Admit or ControlEffect.Rebase or ControlEffect.GossipVersion:
+            case ControlEffect.Evict or ControlEffect.Admit or ControlEffect.Rebase or ControlEffect.Join or ControlEffect.GossipVersion:
                 PerformGossip(effect);
                 break;
             default:
@@ -162,6 +162,9 @@ internal sealed partial class SimulatedNode
             case ControlEffect.Admit admit:
                 _world.Note("swim", Index, -1, admit.Node.Low, admit);
                 _swim!.Admit(admit.Node);
+                break;
+            case ControlEffect.Join join:
+                _swim!.Join(join.Seeds);
                 break;
             case ControlEffect.GossipVersion gossip:
                 _swim!.SetVersion(gossip.Version);

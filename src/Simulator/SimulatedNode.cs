@@ -2,9 +2,11 @@ using Trefoil.ControlPlane;
 using Trefoil.Membership;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Simulator.Claims;
 using Trefoil.Simulator.Clients;
 using Trefoil.Simulator.Keys;
+using Trefoil.Simulator.Points;
 using Trefoil.Simulator.Ranges;
 using Trefoil.Simulator.Shards;
 using Trefoil.Simulator.Slots;
@@ -47,6 +49,7 @@ internal sealed partial class SimulatedNode
         Replica = new SimulatedReplica(this, world, random.Fork());
         Migrations = new SimulatedMigrations(this, world, random.Fork());
         Claims = new SimulatedClaims(this, world);
+        Points = new SimulatedPoints(this, world);
         Connections = new NodeConnections(world.Queue, () => world.Now, new Prng((world.Options.Seed * 64) + (ulong)index))
         {
             PostponedWhilePaused = PostponedWhilePaused,
@@ -85,6 +88,9 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Its assertions; started only if the run has ranges of them.</summary>
     public SimulatedClaims Claims { get; }
+
+    /// <summary>Its points of time series; started only if the run has them.</summary>
+    public SimulatedPoints Points { get; }
 
     /// <summary>Its clients.</summary>
     public NodeConnections Connections { get; }
@@ -160,7 +166,17 @@ internal sealed partial class SimulatedNode
         if (_world.Options.Ranges)
         {
             Claims.Start();
-            Later(new ControlInput.KeepsAssertions(RangeOperators.Keeps(this)));
+            Later(new ControlInput.KeepsRanges(RangeKind.Assertions, RangeOperators.Keeps(this)));
+        }
+
+        if (_world.Options.Points)
+        {
+            Points.Start();
+        }
+
+        if (_world.Options.TimeSeries)
+        {
+            Later(new ControlInput.KeepsRanges(RangeKind.TimeSeries, RangeOperators.Keeps(this)));
         }
 
         Wake(_world.Now);
@@ -178,6 +194,7 @@ internal sealed partial class SimulatedNode
         _disk.Crash(_random, mode);
         Keys.Crash(mode);
         Claims.Crash(mode);
+        Points.Crash(mode);
         _world.Oracles.Crashed(this);
     }
 

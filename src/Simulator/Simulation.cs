@@ -3,6 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Simulator.Claims;
 using Trefoil.Simulator.Clients;
 using Trefoil.Simulator.Planting;
+using Trefoil.Simulator.Points;
 using Trefoil.Simulator.Ranges;
 using Trefoil.Simulator.Slots;
 
@@ -38,7 +39,8 @@ public sealed class Simulation
         Plan = FaultPlan.Draw(random.Fork(), options.FaultPhase, count);
         Plan = options.Scenario?.Over(Plan, options.Seed) ?? Plan;
         Plan = options.CrashStep is null ? Plan : Plan.Quiet();
-        Plan = options.Ranges ? Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. RangeOperators.Settings] } } : Plan;
+        Plan = options.Ranges ? Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. RangeOperators.SettingsOf(options.Seed)] } } : Plan;
+        Plan = options.TimeSeries ? Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. ShardOperators.Settings] } } : Plan;
         Network = new VirtualNetwork(this, random.Fork(), count + ClientTraffic.Machines);
         Streams = new VirtualStreams(this);
         Oracles = new Oracles(this);
@@ -49,6 +51,8 @@ public sealed class Simulation
         Nodes = [.. Enumerable.Range(0, count).Select(index => new SimulatedNode(this, index, random.Fork()))];
         Ranges = new RangeOperators(this, random.Fork());
         Claims = new ClaimTraffic(this, new Prng(options.Seed + (1UL << 41)));
+        TimeSeries = new ShardOperators(this, new Prng(options.Seed + (1UL << 42)));
+        Points = new PointTraffic(this, new Prng(options.Seed + (1UL << 44)));
     }
 
     internal SimulationOptions Options { get; }
@@ -81,6 +85,10 @@ public sealed class Simulation
     internal RangeOperators Ranges { get; }
 
     internal ClaimTraffic Claims { get; }
+
+    internal ShardOperators TimeSeries { get; }
+
+    internal PointTraffic Points { get; }
 
     /// <summary>Members come and go in this run.</summary>
     internal bool Churns => !Options.Shards || Options.Churn;
@@ -166,6 +174,16 @@ public sealed class Simulation
         {
             Ranges.Start();
             Claims.Start();
+        }
+
+        if (Options.TimeSeries)
+        {
+            TimeSeries.Start();
+        }
+
+        if (Options.Points)
+        {
+            Points.Start();
         }
 
         Faults.Start();

@@ -1,3 +1,4 @@
+using Trefoil.Replication.Quorums;
 using Trefoil.Sharding;
 
 namespace Trefoil.Simulator;
@@ -24,7 +25,10 @@ public sealed class SimulationCounts
         Progress.CopiesRead, Progress.Transactions, Progress.HistoriesJudged, Progress.CollectionsJudged, Progress.Expirations, Progress.Redirections,
         Progress.Operated, Progress.KeyByKey, Progress.KeysMigrated, Fault.KilledPrimary,
         Progress.RangesDefined, Progress.RangesSplit, Progress.RangesMerged, Progress.RangesMoved, Progress.RangesJudged,
-        Progress.ClaimsAcknowledged, Progress.ClaimsCompared, Progress.ClaimsMoved, Progress.ClaimsJudged,
+        Progress.ShardsDefined, Progress.ShardsMoved,
+        Progress.ClaimsAcknowledged, Progress.ClaimsCompared, Progress.ClaimsMoved, Progress.ClaimsJudged, Progress.HintsKept, Progress.HintsDelivered, Progress.ClaimDisksRefused,
+        Progress.PointsAny, Progress.PointsOne, Progress.PointsQuorum, Progress.PointsAll, Progress.PointsRefused, Progress.PointHintsKept, Progress.PointHintsDelivered,
+        Progress.PointHintsRefused, Progress.PointsCompared, Progress.PointsDiffered, Progress.PointsMoved, Progress.PointsSealed, Progress.PointsJudged,
     ];
 
     /// <summary>The counts in order of their names.</summary>
@@ -136,14 +140,41 @@ public sealed class SimulationCounts
         public const string RangesMerged = "ranges: merged";
         public const string RangesMoved = "ranges: given other owners";
         public const string RangesJudged = "ranges: maps judged";
+        public const string ShardsDefined = "ranges: shards of time series defined";
+        public const string ShardsMoved = "ranges: shards of time series given other owners";
         public const string ClaimsAcknowledged = "assertions: writes acknowledged";
         public const string ClaimsCompared = "assertions: comparisons of owners";
         public const string ClaimsMoved = "assertions: records moved by comparisons";
         public const string ClaimsJudged = "assertions: acknowledged records looked for at owners";
+        public const string PointsAny = "points: values acknowledged, any";
+        public const string PointsOne = "points: values acknowledged, one";
+        public const string PointsQuorum = "points: values acknowledged, quorum";
+        public const string PointsAll = "points: values acknowledged, all";
+        public const string PointsRefused = "points: writes that too few owners had";
+        public const string PointHintsKept = "points: hints kept";
+        public const string PointHintsRefused = "points: hints without room";
+        public const string PointHintsDelivered = "points: hints replayed";
+        public const string PointsCompared = "points: comparisons of owners";
+        public const string PointsDiffered = "points: comparisons that found differences";
+        public const string PointsMoved = "points: batches moved by comparisons";
+        public const string PointsSealed = "points: seals";
+        public const string PointsJudged = "points: acknowledged values looked for at owners";
+        public const string HintsKept = "assertions: writes kept for members that were away";
+        public const string HintsDelivered = "assertions: kept writes brought to their members";
+        public const string ClaimDisksRefused = "assertions: damaged disks refused";
         public const string Undecided = "clients: histories with too many lost answers to judge (excused)";
         public const string Converged = "clusters converged after healing";
         public const string Excused = "clusters without a majority left (excused from converging)";
         public const string Stranded = "nodes offered to a cluster that cannot answer (excused from converging)";
+
+        /// <summary>The count of values of points that were acknowledged at this level.</summary>
+        public static string AcknowledgedPoints(Consistency level) => level switch
+        {
+            Consistency.Any => PointsAny,
+            Consistency.One => PointsOne,
+            Consistency.Quorum => PointsQuorum,
+            _ => PointsAll,
+        };
 
         /// <summary>The count of writes that were acknowledged in this mode.</summary>
         public static string Acknowledged(ReplicationMode mode) => mode switch

@@ -28,6 +28,12 @@ public sealed record SimulationOptions
     /// <summary>Most members keep assertions, whose ranges split, merge and move.</summary>
     public bool Ranges { get; init; }
 
+    /// <summary>Most members keep time series, whose shards get other owners: the control plane's part of it alone.</summary>
+    public bool TimeSeries { get; init; }
+
+    /// <summary>Nodes keep points of time series, and clients write them, by a map of shards that nobody changes.</summary>
+    public bool Points { get; init; }
+
     /// <summary>Says what the seeds have in common; null leaves everything to the seed. <see cref="Scenario.OptionsOf"/> sets the options that go with it.</summary>
     public Scenario? Scenario { get; init; }
 

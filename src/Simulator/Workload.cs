@@ -20,8 +20,8 @@ internal sealed class Workload(Simulation world, Prng random)
     private ulong _lastToken;
     private bool _stopped;
 
-    /// <summary>Nothing waits for an answer.</summary>
-    public bool IsQuiet => _open.Count == 0;
+    /// <summary>Something that one of these nodes was asked for waits for its answer.</summary>
+    public bool Awaits(Func<SimulatedNode, bool> among) => _open.Values.Any(asked => among(asked.Node));
 
     public void Start()
     {

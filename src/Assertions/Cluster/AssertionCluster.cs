@@ -18,6 +18,7 @@ public sealed class AssertionCluster : IDisposable
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<(HostPort Peer, NodeId KeptFor), RecordSender> _senders = new();
+    private readonly AssertionService _service;
     private readonly ClusterAccess _access;
     private readonly TimeProvider _time;
     private volatile ClusterMap? _map;
@@ -29,7 +30,7 @@ public sealed class AssertionCluster : IDisposable
     /// <param name="time">For deadlines.</param>
     public AssertionCluster(AssertionService service, ClusterAccess access, TimeProvider time)
     {
-        (_access, _time, Http) = (access, time, new PeerHttp(time));
+        (_service, _access, _time, Http) = (service, access, time, new PeerHttp(time));
         Writer = new ReplicatedWriter(service, SendAsync, time);
     }
 
@@ -64,6 +65,9 @@ public sealed class AssertionCluster : IDisposable
 
     /// <summary>Why this node's clock cannot be trusted, and nothing is accepted here; null while it can.</summary>
     public string? ClockProblem { get; set; }
+
+    /// <summary>Up to when all that other owners accepted is here too, ms since 1970.</summary>
+    public long OthersThroughMs { set => _service.OthersThroughMs = value; }
 
     /// <summary>Begins to compare all ranges with all their living owners; completes with true if that went well.</summary>
     public Func<Task<bool>>? Compare { get; set; }
@@ -113,6 +117,29 @@ public sealed class AssertionCluster : IDisposable
         }
 
         return Map;
+    }
+
+    /// <summary>A map that knows of the change for which members would not answer (<c>stale_route</c>): they told of it, else the news of it is awaited.</summary>
+    /// <param name="old">The map by which they were asked.</param>
+    /// <param name="answers">What they said; others may be among it.</param>
+    /// <param name="cancellation">Nobody waits for it any more: it throws.</param>
+    public Task<ClusterMap> MapAfterAsync(ClusterMap old, IReadOnlyList<PeerAnswer?> answers, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(old);
+        ArgumentNullException.ThrowIfNull(answers);
+        foreach (var answer in answers)
+        {
+            if (answer is { IsStaleRoute: true } && RangeNews.Read(answer.Body, old.Topology.ClusterId) is { Count: > 0 } news)
+            {
+                lock (_gate)
+                {
+                    // Until the topology changes, which brings the same.
+                    _map = Map.With(news);
+                }
+            }
+        }
+
+        return MapSinceAsync(old.RangesVersion + 1, cancellation);
     }
 
     /// <summary>Has the cluster agree on a change of ranges; null if that takes longer.</summary>

@@ -34,13 +34,19 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
             }
         }
 
-        if (exchange.Map.ServesAll || exchange.IsPassedOn)
+        var request = new PeerRequest("GET", "/v1/assertions/" + id, [new(Passage.Header, new Passage(exchange.Map.RangesVersion, []).ToString())]);
+        var (answer, problem) = default((PeerAnswer?, Invalid?));
+        if (exchange.Home is { } home)
         {
-            return (null, null);
+            // Made a moment ago, perhaps, and on its way to here.
+            answer = await cluster.Http.AskAsync(home.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted);
         }
 
-        var request = new PeerRequest("GET", "/v1/assertions/" + id, [new(Passage.Header, new Passage(exchange.Map.RangesVersion, []).ToString())]);
-        var (answer, problem) = await AskAllAsync(exchange, request);
+        if (answer is not { Status: StatusCodes.Status200OK } && !exchange.Map.ServesAll && !exchange.IsPassedOn)
+        {
+            (answer, problem) = await AskAllAsync(exchange, request);
+        }
+
         if (answer is not { Status: StatusCodes.Status200OK })
         {
             return (null, problem);
@@ -64,7 +70,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         return map.Answers(map.RangeOf(claim.Subject.Span));
     }
 
-    /// <summary>The best answer of the owners of all ranges: found, else removed, else not found if every range was asked.</summary>
+    /// <summary>The best answer of the owners of all ranges: removed, else found, else not found if every range was asked.</summary>
     private async Task<(PeerAnswer? Answer, Invalid? Problem)> AskAllAsync(Exchange exchange, PeerRequest request)
     {
         var failed = new List<Primitives.NodeId>();
@@ -74,8 +80,8 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
             var answers = await Task.WhenAll(asked.Select(node => cluster.Http.AskAsync(exchange.Map.Find(node)!.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)));
             var best = answers.Where(answer => answer is { Status: < 500 }).MinBy(answer => answer!.Status switch
             {
-                < 400 => 0,
-                StatusCodes.Status410Gone => 1,
+                StatusCodes.Status410Gone => 0, // whoever still has the content has not heard yet that it was removed
+                < 400 => 1,
                 StatusCodes.Status404NotFound => 3,
                 _ => 2,
             });

@@ -16,6 +16,7 @@ public sealed record ClusterPeer(NodeId Id, HostPort Api, HostPort Rpc, bool IsA
 public sealed class ClusterMap
 {
     private readonly Dictionary<NodeId, ClusterPeer> _peers; // looked up, never walked
+    private readonly bool _hasCaughtUp;
 
     /// <summary>A view of a topology.</summary>
     /// <param name="self">This node.</param>
@@ -23,16 +24,13 @@ public sealed class ClusterMap
     /// <param name="isAlive">What membership thinks of another node.</param>
     /// <param name="answersAlone">False while this node lacks what was written in its absence: others are asked first.</param>
     public ClusterMap(NodeId self, Topology topology, Func<NodeId, bool> isAlive, bool answersAlone)
+        : this(self, topology, topology.Ranges, PeersOf(self, topology, isAlive), answersAlone)
     {
-        ArgumentNullException.ThrowIfNull(topology);
-        ArgumentNullException.ThrowIfNull(isAlive);
-        (Self, Topology) = (self, topology);
-        Peers =
-        [
-            .. topology.Nodes.Where(node => node.Id != self).Select(node => new ClusterPeer(
-                node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.ApiPort), new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort),
-                isAlive(node.Id), node.KeepsAssertions)),
-        ];
+    }
+
+    private ClusterMap(NodeId self, Topology topology, MetaRange ranges, IReadOnlyList<ClusterPeer> peers, bool answersAlone)
+    {
+        (Self, Topology, Ranges, Peers, _hasCaughtUp) = (self, topology, ranges, peers, answersAlone);
         _peers = Peers.ToDictionary(peer => peer.Id);
         IsAlone = Ranges.Ranges.All(range => range.Owners.All(owner => owner.Node == self));
         AnswersAlone = answersAlone || IsAlone;
@@ -46,14 +44,14 @@ public sealed class ClusterMap
     /// <summary>This node.</summary>
     public NodeId Self { get; }
 
-    /// <summary>What was agreed on.</summary>
+    /// <summary>What was agreed on, as far as this node has heard.</summary>
     public Topology Topology { get; }
 
     /// <summary>The newest change of any range: two nodes with the same one have the same ranges.</summary>
     public ulong RangesVersion { get; }
 
-    /// <summary>Who keeps which subjects; without a shard on a node that keeps all there is.</summary>
-    public MetaRange Ranges => Topology.Ranges;
+    /// <summary>Who keeps which subjects; without a shard on a node that keeps all there is. May be newer than the topology's: see <see cref="With"/>.</summary>
+    public MetaRange Ranges { get; }
 
     /// <summary>All other members, by id.</summary>
     public IReadOnlyList<ClusterPeer> Peers { get; }
@@ -66,6 +64,20 @@ public sealed class ClusterMap
 
     /// <summary>This node answers for every subject there is.</summary>
     public bool ServesAll { get; }
+
+    /// <summary>This map with ranges that another member knows to have changed.</summary>
+    /// <param name="news">All that changed since <see cref="RangesVersion"/>, as that member knows them.</param>
+    public ClusterMap With(IReadOnlyList<RangeDescriptor> news)
+    {
+        ArgumentNullException.ThrowIfNull(news);
+        var ranges = Ranges;
+        foreach (var range in news.Where(range => range.Shard < ranges.ShardCount))
+        {
+            ranges = ranges.Merge(range);
+        }
+
+        return ReferenceEquals(ranges, Ranges) ? this : new ClusterMap(Self, Topology, ranges, Peers, _hasCaughtUp);
+    }
 
     /// <summary>Another member; null if there is none of this id.</summary>
     public ClusterPeer? Find(NodeId id) => _peers.GetValueOrDefault(id);
@@ -93,4 +105,11 @@ public sealed class ClusterMap
         living.AddRange(others);
         return living;
     }
+
+    private static IReadOnlyList<ClusterPeer> PeersOf(NodeId self, Topology topology, Func<NodeId, bool> isAlive) =>
+    [
+        .. topology.Nodes.Where(node => node.Id != self).Select(node => new ClusterPeer(
+            node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.ApiPort), new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort),
+            isAlive(node.Id), node.KeepsAssertions)),
+    ];
 }

@@ -31,24 +31,25 @@ internal sealed class MergedConcepts(AssertionCluster cluster)
         }
 
         var failed = new List<NodeId>();
-        while (Speakers.Choose(map, default, failed) is { } speakers)
+        for (var turn = 0; turn < MergedReads.MaxTurns && Speakers.Choose(map, default, failed) is { } speakers; turn++)
         {
             var passage = new Passage(map.RangesVersion, speakers);
             var parts = await Task.WhenAll(speakers.Select(node => AskAsync(exchange, route, map, passage, node)));
-            if (parts.All(part => part is not null))
+            if (parts.All(part => part.Pages is not null))
             {
-                await WriteAsync(exchange, parts!);
+                await WriteAsync(exchange, [.. parts.Select(part => part.Pages!)]);
                 return;
             }
 
-            failed.AddRange(speakers.Where((_, i) => parts[i] is null));
+            failed.AddRange(speakers.Where((_, i) => parts[i] is { Pages: null, Refusal: not { IsStaleRoute: true } }));
+            map = parts.Any(part => part.Refusal is { IsStaleRoute: true }) ? await cluster.MapAfterAsync(map, [.. parts.Select(part => part.Refusal)], exchange.Aborted) : map;
         }
 
         await exchange.RefuseAsync(OwnerCalls.Unreachable("an owner of some of the ranges"));
     }
 
-    /// <summary>All pages of one node; null if it does not answer.</summary>
-    private async Task<List<JsonElement>?> AskAsync(Exchange exchange, Route route, ClusterMap map, Passage passage, NodeId node)
+    /// <summary>All pages of one node; none if it does not answer, or refuses.</summary>
+    private async Task<(List<JsonElement>? Pages, PeerAnswer? Refusal)> AskAsync(Exchange exchange, Route route, ClusterMap map, Passage passage, NodeId node)
     {
         var pages = new List<JsonElement>();
         for (string? cursor = null; pages.Count < MaxChildren / PageSize; cursor = pages[^1].GetProperty("next").GetString())
@@ -60,7 +61,7 @@ internal sealed class MergedConcepts(AssertionCluster cluster)
                 : await cluster.Http.AskAsync(map.Find(node)!.Api, OwnerCalls.RequestOf(exchange, passage, target: text), OwnerCalls.TurnOf(exchange), exchange.Aborted);
             if (answer is not { Status: StatusCodes.Status200OK })
             {
-                return null;
+                return (null, answer);
             }
 
             pages.Add(JsonDocument.Parse(answer.Body).RootElement);
@@ -70,7 +71,7 @@ internal sealed class MergedConcepts(AssertionCluster cluster)
             }
         }
 
-        return pages;
+        return (pages, null);
     }
 
     private static Task WriteAsync(Exchange exchange, IReadOnlyList<List<JsonElement>> parts)

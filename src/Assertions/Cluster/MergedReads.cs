@@ -12,7 +12,7 @@ namespace Trefoil.Assertions.Cluster;
 internal sealed class MergedReads(AssertionCluster cluster)
 {
     /// <summary>How often it begins again, because a node did not answer or the ranges have changed.</summary>
-    private const int MaxTurns = 3;
+    public const int MaxTurns = 3;
 
     /// <summary>Which subjects this node speaks for in an answer of several.</summary>
     public static SubjectRule RuleOf(ClusterMap map, Passage passage)
@@ -51,16 +51,14 @@ internal sealed class MergedReads(AssertionCluster cluster)
                 return;
             }
 
-            if (answers.FirstOrDefault(answer => answer is { Status: >= 400 and < 500 and not StatusCodes.Status421MisdirectedRequest }) is { } refusal)
+            if (answers.FirstOrDefault(answer => answer is { Status: >= 400 and < 500, IsStaleRoute: false }) is { } refusal)
             {
                 await exchange.PassOnAsync(refusal);
                 return;
             }
 
             failed.AddRange(others.Where((_, i) => answers[i] is null or { Status: >= 500 }));
-            map = answers.Any(answer => answer is { Status: StatusCodes.Status421MisdirectedRequest })
-                ? await cluster.MapSinceAsync(map.RangesVersion + 1, exchange.Aborted)
-                : map;
+            map = answers.Any(answer => answer is { IsStaleRoute: true }) ? await cluster.MapAfterAsync(map, answers, exchange.Aborted) : map;
         }
 
         await exchange.RefuseAsync(OwnerCalls.Unreachable("an owner of some of the ranges"));

@@ -26,22 +26,25 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
         {
             var range = map.RangeOf(subject.Span);
             exchange.Map = map;
-            if (range is null || map.Answers(range))
+            var home = range is null ? null : HomeOf(exchange, range);
+            if (range is null || (home is null && map.Answers(range)))
             {
                 return (null, null);
             }
 
-            var answer = await AskAsync(exchange, map, range, body);
-            if (answer is { Status: StatusCodes.Status421MisdirectedRequest } && !isRetry)
+            var answer = await AskAsync(exchange, map, range, home, body);
+            if (answer is { IsStaleRoute: true } && !isRetry)
             {
-                // Who was asked knows of a newer change than this node did.
-                map = await cluster.MapSinceAsync(map.RangesVersion + 1, exchange.Aborted);
+                map = await cluster.MapAfterAsync(map, [answer], exchange.Aborted);
                 continue;
             }
 
             return answer is not null || range.IsOwnedBy(map.Self) ? (answer, null) : (null, Unreachable($"who keeps {subject}"));
         }
     }
+
+    /// <summary>Where the session of a write has its earlier ones, if that node serves the range.</summary>
+    public static ClusterPeer? HomeOf(Exchange exchange, RangeDescriptor range) => exchange.Home is { } home && range.IsServedBy(home.Id) ? home : null;
 
     /// <summary>The refusal when nobody who could answer did.</summary>
     public static Invalid Unreachable(string who) => new(ProblemCodes.OwnersUnreachable, "", $"{who} cannot be reached now: send it again in a second");
@@ -74,11 +77,14 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
         return half > ShortestTurn ? half : left;
     }
 
-    private async Task<PeerAnswer?> AskAsync(Exchange exchange, ClusterMap map, RangeDescriptor range, ReadOnlyMemory<byte> body)
+    /// <summary>What one of them answers; null if none does, or if all are busy or behind and this node can do it as well.</summary>
+    private async Task<PeerAnswer?> AskAsync(Exchange exchange, ClusterMap map, RangeDescriptor range, ClusterPeer? home, ReadOnlyMemory<byte> body)
     {
         PeerAnswer? last = null;
         var request = RequestOf(exchange, new Passage(map.RangesVersion, []), body);
-        foreach (var peer in map.OwnersOf(range))
+        var canAnswer = map.Answers(range) || (request.Method == HttpMethods.Get && range.IsOwnedBy(map.Self));
+        IEnumerable<ClusterPeer> owners = home is null ? map.OwnersOf(range) : map.Answers(range) ? [home] : map.OwnersOf(range).Where(peer => peer != home).Prepend(home);
+        foreach (var peer in owners)
         {
             if (await cluster.Http.AskAsync(peer.Api, request, TurnOf(exchange), exchange.Aborted) is { } answer)
             {
@@ -88,8 +94,12 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
                     break;
                 }
             }
+            else if (peer == home)
+            {
+                exchange.KeepToken(); // It has died, perhaps, and membership does not know yet.
+            }
         }
 
-        return last;
+        return canAnswer && last is { Status: StatusCodes.Status503ServiceUnavailable } ? null : last;
     }
 }

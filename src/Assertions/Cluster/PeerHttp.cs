@@ -17,6 +17,9 @@ public sealed record PeerRequest(string Method, string Target, IReadOnlyList<Key
 /// <param name="Body">All of it.</param>
 public sealed record PeerAnswer(int Status, IReadOnlyList<KeyValuePair<string, string>> Headers, ReadOnlyMemory<byte> Body)
 {
+    /// <summary>The member does not keep what it was asked about: whoever asked went by an old map.</summary>
+    public bool IsStaleRoute => Status == (int)HttpStatusCode.MisdirectedRequest;
+
     /// <summary>The value of a header; null if there is none.</summary>
     public string? Header(string name)
     {

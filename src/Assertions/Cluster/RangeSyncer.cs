@@ -16,6 +16,10 @@ public sealed class RangeSyncer : IAsyncDisposable
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan SizingInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>What failed inside rests for so long: it may fail again, and each time is told.</summary>
+    private static readonly TimeSpan FaultPause = TimeSpan.FromSeconds(1);
 
     /// <summary>A pause that others may have taken for this node's end: they wrote without it since.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
@@ -25,9 +29,11 @@ public sealed class RangeSyncer : IAsyncDisposable
     private readonly AssertionCluster _cluster;
     private readonly SyncSides _sides;
     private readonly SyncPlan _plan;
+    private readonly Watermarks _watermarks = new();
     private readonly TimeProvider _time;
     private readonly long _began;
-    private readonly Action<ulong, NodeId, SyncReport> _compared;
+    private readonly Action<SyncPair, SyncReport, TimeSpan> _compared;
+    private readonly Action<Exception> _faulted;
     private readonly RangeTrees _trees;
     private readonly RangeSizing _sizing;
     private readonly StrayRecords _strays;
@@ -44,13 +50,16 @@ public sealed class RangeSyncer : IAsyncDisposable
     /// <param name="sides">Answers what is asked of this node, and asks others.</param>
     /// <param name="random">Spreads comparisons.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="compared">Told of each comparison that moved something or failed: the range, with whom, what came of it.</param>
-    public RangeSyncer(AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<ulong, NodeId, SyncReport> compared)
+    /// <param name="compared">Told of each comparison that moved something or failed: what came of it, and how long it took.</param>
+    /// <param name="faulted">Told of what should not happen; the work that ended in it begins again.</param>
+    public RangeSyncer(
+        AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
         ArgumentNullException.ThrowIfNull(cluster);
+        _faulted = faulted;
         (_trees, _sizing, _strays) = (trees, new RangeSizing(cluster.Map.Self), new StrayRecords(trees, sides));
         (_cluster, _sides, _time, _compared, _plan, _began) = (cluster, sides, time, compared, new SyncPlan(random), time.GetTimestamp());
-        cluster.AnswersAlone = false;
+        (cluster.AnswersAlone, cluster.OthersThroughMs) = (false, 0);
         cluster.Missed = node => Hurry(node);
         cluster.Compare = CompareAllAsync;
         _running = Task.Run(RunAsync);
@@ -80,11 +89,33 @@ public sealed class RangeSyncer : IAsyncDisposable
             }
 
             last = now;
-            Begin(now);
+            await GuardAsync(() =>
+            {
+                Begin(now);
+                return Task.CompletedTask;
+            });
             await Task.Delay(Tick, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await Task.WhenAll([.. _sessions, _counting, _resizing]);
+    }
+
+    /// <summary>Does a piece of the work. Nobody looks at the task itself, so what it throws is told here, and ends nothing else.</summary>
+    private async Task GuardAsync(Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        {
+            // The node is stopping.
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            _faulted(error);
+            await Task.Delay(FaultPause, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private void Begin(TimeSpan now)
@@ -95,17 +126,18 @@ public sealed class RangeSyncer : IAsyncDisposable
         if (_trees.IsWaiting)
         {
             // A walk over the store: what is compared before it is over is refused, and tried again.
-            _counting = _counting.IsCompleted ? Task.Run(_trees.Build) : _counting;
+            _counting = _counting.IsCompleted ? GuardAsync(() => Task.Run(_trees.Build)) : _counting;
         }
 
         if (now - _sized >= SizingInterval && _resizing.IsCompleted)
         {
-            (_sized, _resizing) = (now, ResizeAsync(map, now));
+            (_sized, _resizing) = (now, GuardAsync(() => ResizeAsync(map, now)));
         }
 
         lock (_gate)
         {
-            _plan.Update(map, now);
+            _plan.Update(RangeTargets.Of(map), now);
+            _cluster.OthersThroughMs = _watermarks.Lowest(map);
             while (_sessions.Count < MaxAtOnce && _plan.Begin(now) is { } pair)
             {
                 _sessions.Add(CompareAsync(map, pair));
@@ -120,12 +152,34 @@ public sealed class RangeSyncer : IAsyncDisposable
         _cluster.AnswersAlone = true;
     }
 
+    /// <summary>Compares, and has it done again later whatever became of it.</summary>
     private async Task CompareAsync(ClusterMap map, SyncPair pair)
     {
         await Task.Yield();
-        var (range, peer) = (map.Ranges.Find(pair.Range), map.Find(pair.Node)!);
+        var isComplete = false;
+        await GuardAsync(async () => isComplete = await MakeEqualAsync(map, pair));
+        lock (_gate)
+        {
+            _plan.End(pair, isComplete, Now);
+        }
+    }
+
+    /// <summary>True if what the other had when it began is here now, and the other way round.</summary>
+    private async Task<bool> MakeEqualAsync(ClusterMap map, SyncPair pair)
+    {
+        var (range, peer, began) = (map.Ranges.Find(pair.Set), map.Find(pair.Node)!, Now);
+        var accepted = await _cluster.Records.AcceptedThroughAsync(peer.Rpc, AskTimeout, _stop.Token);
         var report = await _sides.CompareAsync(range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation), peer, _stop.Token);
+        var took = Now - began;
         var isComplete = report.Failure is null && (report.IsEqual || report.Passes > 1);
+        if (isComplete)
+        {
+            lock (_gate)
+            {
+                _watermarks.Raise(pair, accepted);
+            }
+        }
+
         if (isComplete && range?.IsServedBy(map.Self) == false && range.IsServedBy(peer.Id))
         {
             await PromoteAsync(map.Self, range);
@@ -133,13 +187,10 @@ public sealed class RangeSyncer : IAsyncDisposable
 
         if (report.Failure is not null || report.RecordsReceived + report.RecordsSent > 0)
         {
-            _compared(pair.Range, peer.Id, report);
+            _compared(pair, report, took);
         }
 
-        lock (_gate)
-        {
-            _plan.End(pair, isComplete, Now);
-        }
+        return isComplete;
     }
 
     /// <summary>Gives away what others keep. Splits what has grown and merges what has become small, of the ranges for which this node has the word.</summary>

@@ -12,6 +12,9 @@ public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, 
     /// <summary>Which range.</summary>
     public RangeDescriptor? Range => range;
 
+    /// <summary>It goes to every member, not to owners alone: others may still have what it is about from the time when they were owners.</summary>
+    public bool IsForAll { get; init; }
+
     /// <summary>The place of its first record among those of the request.</summary>
     public int First { get; private set; }
 

@@ -92,7 +92,7 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
             // Whoever is thought dead is not asked: what it misses it gets when it is back.
             foreach (var peer in map.Peers.Where(peer => peer.IsAlive))
             {
-                Send(peer, NodeId.None, [.. writes.Where(write => write.Range?.IsOwnedBy(peer.Id) == true)]);
+                Send(peer, NodeId.None, [.. writes.Where(write => write.Range?.IsOwnedBy(peer.Id) == true || (write.IsForAll && peer.KeepsAssertions))]);
             }
         }
 

@@ -73,13 +73,20 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
             return;
         }
 
-        exchange.IsPassedOn = true;
+        exchange.Passage = passage;
         exchange.Map = await cluster.MapSinceAsync(passage.RangesVersion, exchange.Aborted);
+        if (route.Method == "GET" && !exchange.Map.AnswersAlone)
+        {
+            // Whoever asks goes to another owner: what was removed while this node was away must not be seen again.
+            await exchange.RefuseAsync(new Invalid(ProblemCodes.NotCaughtUp, "", $"this node ({service.Self}) was away, and compares what it has with the others"));
+            return;
+        }
+
         if (passage.Among.Count > 0)
         {
             if (exchange.Map.RangesVersion != passage.RangesVersion)
             {
-                await exchange.RefuseAsync(StaleRoute(exchange.Map));
+                await exchange.RefuseStaleAsync();
                 return;
             }
 
@@ -87,16 +94,12 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         }
         else if (route.About == About.Subjects && exchange.Parameter("subject") is { } subject && exchange.Map.RangeOf(subject.Span) is { } range && !range.IsOwnedBy(exchange.Map.Self))
         {
-            await exchange.RefuseAsync(StaleRoute(exchange.Map));
+            await exchange.RefuseStaleAsync();
             return;
         }
 
         await route.Handle(exchange);
     }
-
-    /// <summary>The refusal of what was passed on to a node that does not keep it.</summary>
-    public static Invalid StaleRoute(ClusterMap map) => new(
-        ProblemCodes.StaleRoute, "", $"this node ({map.Self}) does not keep the range, as of change {map.RangesVersion}: look at /v1/cluster/ranges again");
 
     /// <summary>A session sees what it has written: its token names a record, by when and where it was accepted.</summary>
     private Invalid? Session(Exchange exchange, Route route, out ClusterPeer? elsewhere)
@@ -118,10 +121,22 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
             return null;
         }
 
-        // What is written is no question: an act on a claim that is not here is taken to where the claim is.
-        var writer = exchange.Map.Find(min.Node);
-        elsewhere = route.Method == "GET" ? writer : null;
-        return writer is not null ? null : NotCaughtUp(min);
+        var home = exchange.Map.Find(min.Node);
+        if (route.Method == "GET")
+        {
+            elsewhere = home;
+        }
+        else if (home is { IsAlive: true })
+        {
+            exchange.Home = home;
+        }
+        else
+        {
+            // Written here, and the next read compares with everybody, as the token of a node that is away makes it.
+            exchange.KeepToken();
+        }
+
+        return home is not null ? null : NotCaughtUp(min);
     }
 
     /// <summary>The node that accepted it surely has it. If that one is away, its records are where this node has looked for them since.</summary>

@@ -4,20 +4,22 @@ using Trefoil.Replication.Merkle;
 namespace Trefoil.Assertions.Cluster;
 
 /// <summary>The two sides of a comparison: this node's records, and a peer that is asked for its own.</summary>
+/// <param name="turns">Keeps both from comparing the same from both ends.</param>
 /// <param name="here">Answers for this node.</param>
 /// <param name="there">Asks a peer's <c>rpc_port</c>; one that is away refuses.</param>
-public sealed class SyncSides(Func<SyncRequest, Task<SyncAnswer>> here, Func<HostPort, SyncRequest, CancellationToken, Task<SyncAnswer>> there)
+public sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer>> here, Func<HostPort, SyncRequest, CancellationToken, Task<SyncAnswer>> there)
 {
     /// <summary>Makes a set of records equal on both, as far as that goes; or only gives the peer what it lacks.</summary>
     public async Task<SyncReport> CompareAsync(SetName set, ClusterPeer peer, CancellationToken ended, bool givesOnly = false)
     {
         ArgumentNullException.ThrowIfNull(peer);
         var session = new SyncSession(set, givesOnly);
+        using var turn = givesOnly ? null : turns.Begin(new SyncPair(set.Id, peer.Id));
         try
         {
             while (!ended.IsCancellationRequested && session.Next() is { } step)
             {
-                session.Handle(step.Side == SyncSide.Local ? await here(step.Request) : await there(peer.Rpc, step.Request, ended));
+                session.Handle(step.Side == SyncSide.Local ? await here(step.Request) : await AskAsync(turn, peer, step.Request, ended));
             }
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
@@ -26,5 +28,17 @@ public sealed class SyncSides(Func<SyncRequest, Task<SyncAnswer>> here, Func<Hos
         }
 
         return ended.IsCancellationRequested ? session.Report with { Failure = "this node is stopping" } : session.Report;
+    }
+
+    private async Task<SyncAnswer> AskAsync(SyncTurns.Turn? turn, ClusterPeer peer, SyncRequest request, CancellationToken ended)
+    {
+        if (turn is not { IsAnswered: false } || request is not SyncRequest.GetSubtree first)
+        {
+            return await there(peer.Rpc, request, ended);
+        }
+
+        var answer = await there(peer.Rpc, first with { Beginner = turns.Self }, ended);
+        turn.IsAnswered = true;
+        return answer;
     }
 }

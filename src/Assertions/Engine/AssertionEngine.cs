@@ -75,6 +75,21 @@ public static partial class AssertionEngine
             : new Invalid(RefusalCodes.NotTheAuthor, "/agent", $"{retraction.Id} was asserted by {Name(claim.Agent)}, not by {Name(retraction.Agent)}"));
     }
 
+    /// <summary>Whether an administrator can retract it: there is content to take back.</summary>
+    public static Invalid? CheckRetraction(AssertionReader reader, PostedRemoval removal)
+    {
+        ArgumentNullException.ThrowIfNull(removal);
+        return FindClaim(reader, removal.Id, out _);
+    }
+
+    /// <summary>Whether an administrator can redact it: it is known, its content perhaps gone already.</summary>
+    public static Invalid? CheckRedaction(AssertionReader reader, PostedRemoval removal)
+    {
+        ArgumentNullException.ThrowIfNull(reader);
+        ArgumentNullException.ThrowIfNull(removal);
+        return Missing(reader, removal.Id) is { Code: RefusalCodes.UnknownAssertion } unknown ? unknown : null;
+    }
+
     /// <summary>The record of a vote that was checked.</summary>
     public static Record RecordOf(PostedVote vote, HybridTime at)
     {
@@ -89,6 +104,20 @@ public static partial class AssertionEngine
         return new Record.Retraction(retraction.Id, retraction.Agent, at);
     }
 
+    /// <summary>The record of an administrator's retraction that was checked.</summary>
+    public static Record RetractionOf(PostedRemoval removal, HybridTime at)
+    {
+        ArgumentNullException.ThrowIfNull(removal);
+        return new Record.Retraction(removal.Id, AgentKey.Administrator, at);
+    }
+
+    /// <summary>The record of a redaction that was checked.</summary>
+    public static Record RedactionOf(PostedRemoval removal, HybridTime at)
+    {
+        ArgumentNullException.ThrowIfNull(removal);
+        return new Record.Redaction(removal.Id, at);
+    }
+
     /// <summary>The record of a step that was checked.</summary>
     public static Record RecordOf(PostedStep step, HybridTime at)
     {
@@ -96,8 +125,9 @@ public static partial class AssertionEngine
         return new Record.LifecycleEvent(step.Id, step.State, at, step.Agent);
     }
 
+    /// <summary>Why there is no content. Of a redaction every node hears, also one that never had the assertion.</summary>
     private static Invalid Missing(AssertionReader reader, AssertionId id) =>
-        reader.Contains(id)
+        reader.Contains(id) || reader.Find(new RecordKey(id, RecordKind.Redaction)) is not null
             ? new Invalid(RefusalCodes.Redacted, "/id", $"the content of {id} was removed, for ever")
             : new Invalid(RefusalCodes.UnknownAssertion, "/id", $"no assertion {id} is known here");
 

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Assertions.Cluster;
@@ -84,6 +85,10 @@ public sealed class AssertionApi : IDisposable
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested || _stopping.IsCancellationRequested)
         {
             // The client has gone, or we have.
+        }
+        catch (ConnectionResetException)
+        {
+            context.Abort(); // The client has gone in the middle of its body.
         }
         catch (BadHttpRequestException error)
         {

@@ -19,6 +19,7 @@ public sealed class AssertionService : IDisposable
     private HybridTime _visible;
     private HybridTime _last;
     private int _inFlight;
+    private long _othersThroughMs = long.MaxValue; // nobody compares: there are none
 
     /// <summary>Starts the pump.</summary>
     /// <param name="store">Opened; nobody else writes to it.</param>
@@ -65,9 +66,15 @@ public sealed class AssertionService : IDisposable
         }
     }
 
-    /// <summary>What was known up to this instant, ms since 1970, is final on a node that is alone: nothing that waits for the disk is older.</summary>
+    /// <summary>What was known up to this instant, ms since 1970, is final: here and on the other owners nothing is accepted any more that is older.</summary>
+    public long StableThroughMs => Math.Min(AcceptedThroughMs, OthersThroughMs);
+
+    /// <summary>Up to when all that other owners accepted is here too. Whoever compares with them says so.</summary>
+    public long OthersThroughMs { get => Interlocked.Read(ref _othersThroughMs); set => Interlocked.Exchange(ref _othersThroughMs, value); }
+
+    /// <summary>All that this node accepted up to this instant is visible: nothing that waits for the disk is older.</summary>
     /// <remarks>On an idle node that takes a reading of the clock, which keeps all later ones behind it: the wall clock alone may be set back.</remarks>
-    public long StableThroughMs
+    public long AcceptedThroughMs
     {
         get
         {

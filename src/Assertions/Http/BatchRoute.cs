@@ -42,9 +42,9 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         }
 
         var lines = Read(body, count);
-        if (!exchange.Map.IsAlone && await _parts.PassOnAsync(exchange, lines) is { } stale)
+        if (!exchange.Map.IsAlone && !await _parts.PassOnAsync(exchange, lines))
         {
-            await exchange.RefuseAsync(stale);
+            await exchange.RefuseStaleAsync();
             return;
         }
 

@@ -34,7 +34,7 @@ internal sealed class ContentRouting(AssertionCluster cluster)
                 return false;
             }
 
-            await exchange.RefuseAsync(RequestRouting.StaleRoute(exchange.Map));
+            await exchange.RefuseStaleAsync();
             return true;
         }
 

@@ -33,11 +33,23 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>The cluster as it was when the request came.</summary>
     public ClusterMap Map { get; set; } = null!;
 
+    /// <summary>What came with it from the node that passed it on; null: a client's own.</summary>
+    public Passage? Passage { get; set; }
+
     /// <summary>Another node passed it on: it is answered here or not at all.</summary>
-    public bool IsPassedOn { get; set; }
+    public bool IsPassedOn => Passage is not null;
 
     /// <summary>Which subjects are answered for, where several nodes answer together; null: all.</summary>
     public SubjectRule? Only { get; set; }
+
+    /// <summary>Another node, there as far as is known, where the session of a write has its earlier ones: so this one goes there too, where it can. Null: none.</summary>
+    public ClusterPeer? Home { get; set; }
+
+    /// <summary>The session token that the answer has instead of this node's, which would not cover what the client has seen; null: none.</summary>
+    public string? KeptToken { get; set; }
+
+    /// <summary>The answer has the client's own token: the node that it names is away, so that the next read compares with all others.</summary>
+    public void KeepToken() => KeptToken = context.Request.Headers["X-Trefoil-Min-Hlc"];
 
     /// <summary>When its client stops waiting, after it came.</summary>
     public TimeSpan Within { get; init; } = RequestDeadline.ForReads;
@@ -113,7 +125,17 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     public Task AnswerAsync(int status, Action<Utf8JsonWriter> write) => AnswerAsync(status, "application/json", write);
 
     /// <summary>Answers with a problem (RFC 9457) that has a stable code.</summary>
-    public Task RefuseAsync(Invalid invalid)
+    public Task RefuseAsync(Invalid invalid) => RefuseAsync(invalid, _ => { });
+
+    /// <summary>As <see cref="RefuseAsync(Invalid)"/>, about the whole request.</summary>
+    public Task RefuseAsync(string code, string reason) => RefuseAsync(new Invalid(code, "", reason));
+
+    /// <summary>Refuses what was passed on to a node that does not keep it, and tells the sender of the ranges that have changed.</summary>
+    public Task RefuseStaleAsync() => RefuseAsync(
+        new Invalid(ProblemCodes.StaleRoute, "", $"this node ({Map.Self}) does not keep the range, as of change {Map.RangesVersion}: look at /v1/cluster/ranges again"),
+        json => json.WriteString(RangeNews.Member, RangeNews.Write(Map, Passage!.RangesVersion)));
+
+    private Task RefuseAsync(Invalid invalid, Action<Utf8JsonWriter> more)
     {
         var (status, title) = ProblemCodes.Of(invalid.Code);
         context.Response.Headers.CacheControl = "no-store";
@@ -122,11 +144,12 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             context.Response.Headers.RetryAfter = "1";
         }
 
-        return AnswerAsync(status, "application/problem+json", json => WriteProblem(json, invalid, status, title));
+        return AnswerAsync(status, "application/problem+json", json =>
+        {
+            WriteProblem(json, invalid, status, title);
+            more(json);
+        });
     }
-
-    /// <summary>As <see cref="RefuseAsync(Invalid)"/>, about the whole request.</summary>
-    public Task RefuseAsync(string code, string reason) => RefuseAsync(new Invalid(code, "", reason));
 
     /// <summary>The members of a problem.</summary>
     public static void WriteProblem(Utf8JsonWriter json, Invalid invalid, int status, string title)
@@ -150,6 +173,11 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         foreach (var (name, value) in answer.Headers)
         {
             context.Response.Headers[name] = value;
+        }
+
+        if (KeptToken is not null)
+        {
+            WriteToken();
         }
 
         if (answer.Status != StatusCodes.Status304NotModified)
@@ -188,7 +216,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     {
         if (Visible is not null)
         {
-            context.Response.Headers["X-Trefoil-Hlc"] = SessionToken.Write(Visible());
+            context.Response.Headers["X-Trefoil-Hlc"] = KeptToken ?? SessionToken.Write(Visible());
         }
     }
 

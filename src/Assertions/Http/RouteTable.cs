@@ -39,6 +39,8 @@ internal static class RouteTable
             new("POST", "/v1/admin/sync", About.Node, clusters.SyncAsync),
             new("POST", "/v1/admin/split", About.Node, clusters.SplitAsync, "range", "key"),
             new("POST", "/v1/admin/merge", About.Node, clusters.MergeAsync, "left", "right"),
+            new("POST", "/v1/admin/retract", About.Content, write.RetractForAllAsync),
+            new("POST", "/v1/admin/redact", About.Content, write.RedactAsync),
             new("GET", "/healthz", About.Node, OperationRoutes.HealthAsync) { IsAlwaysOpen = true },
             new("GET", "/readyz", About.Node, operation.ReadyAsync) { IsAlwaysOpen = true },
             new("GET", "/metrics", About.Node, operation.MetricsAsync) { IsAlwaysOpen = true },

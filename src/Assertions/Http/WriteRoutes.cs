@@ -66,11 +66,19 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
             json.WriteString("state", Lifecycles.NameOf(step.State));
         });
 
+    public Task RetractForAllAsync(Exchange exchange) => ActAsync<PostedRemoval>(
+        exchange, ActJson.TryReadRemoval, removal => removal.Id, AssertionEngine.CheckRetraction, AssertionEngine.RetractionOf,
+        (json, removal) => json.WriteString("id", removal.Id.ToString()));
+
+    public Task RedactAsync(Exchange exchange) => ActAsync<PostedRemoval>(
+        exchange, ActJson.TryReadRemoval, removal => removal.Id, AssertionEngine.CheckRedaction, AssertionEngine.RedactionOf,
+        (json, removal) => json.WriteString("id", removal.Id.ToString()), isForAll: true);
+
     private delegate Invalid? Reading<T>(ReadOnlySpan<byte> utf8, out T? posted);
 
     private async Task ActAsync<T>(
         Exchange exchange, Reading<T> read, Func<T, AssertionId> idOf, Func<AssertionReader, T, Invalid?> check, Func<T, HybridTime, Record> recordOf,
-        Action<Utf8JsonWriter, T> answer)
+        Action<Utf8JsonWriter, T> answer, bool isForAll = false)
         where T : class
     {
         if (await exchange.BodyAsync(ActJson.MaxBytes, InvalidCodes.BodyTooLarge) is not { } body)
@@ -99,7 +107,8 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
             return;
         }
 
-        var write = new RangeWrite(subject is { } about ? exchange.Map.RangeOf(about.Span) : null, (clock, records) => records.Add(recordOf(posted!, clock())));
+        var range = subject is { } about ? exchange.Map.RangeOf(about.Span) : null;
+        var write = new RangeWrite(range, (clock, records) => records.Add(recordOf(posted!, clock()))) { IsForAll = isForAll };
         if (await StoreAsync(exchange, AckLevel.Quorum, write) is not { } outcome)
         {
             return;

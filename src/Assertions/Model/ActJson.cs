@@ -12,6 +12,8 @@ public static class ActJson
 
     private static readonly FieldTable RetractionFields = new(1, "id", "agent");
 
+    private static readonly FieldTable RemovalFields = new(1, "id");
+
     private static readonly FieldTable StepFields = new(2, "id", "state", "agent");
 
     public static Invalid? TryReadVote(ReadOnlySpan<byte> utf8, out PostedVote? vote) =>
@@ -19,6 +21,9 @@ public static class ActJson
 
     public static Invalid? TryReadRetraction(ReadOnlySpan<byte> utf8, out PostedRetraction? retraction) =>
         TryRead(utf8, RetractionFields, read => new PostedRetraction(read.Id, read.Agent), out retraction);
+
+    public static Invalid? TryReadRemoval(ReadOnlySpan<byte> utf8, out PostedRemoval? removal) =>
+        TryRead(utf8, RemovalFields, read => new PostedRemoval(read.Id), out removal);
 
     public static Invalid? TryReadStep(ReadOnlySpan<byte> utf8, out PostedStep? step) =>
         TryRead(utf8, StepFields, read => new PostedStep(read.Id, read.Agent, read.State), out step);

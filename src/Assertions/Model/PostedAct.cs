@@ -9,5 +9,8 @@ public sealed record PostedVote(AssertionId Id, AgentKey Agent, int ValuePpm);
 /// <summary>A retraction as a client sent it: <c>{"id":"…","agent":"…"}</c>.</summary>
 public sealed record PostedRetraction(AssertionId Id, AgentKey Agent);
 
+/// <summary>What an administrator retracts or redacts, as a client sent it: <c>{"id":"…"}</c>.</summary>
+public sealed record PostedRemoval(AssertionId Id);
+
 /// <summary>A step of the lifecycle as a client sent it: <c>{"id":"…","agent":"…","state":"Approved"}</c>.</summary>
 public sealed record PostedStep(AssertionId Id, AgentKey Agent, Lifecycle State);

@@ -129,13 +129,8 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
         return Task.FromResult<RpcAnswer<FetchResponse>>(answer);
     }
 
-    public Task<RpcAnswer<PingResponse>> PingAsync(PingRequest request, CancellationToken ended)
-    {
-        var self = new byte[NodeId.Size];
-        service.Self.Write(self);
-        return Task.FromResult<RpcAnswer<PingResponse>>(
-            new PingResponse { NodeId = UnsafeByteOperations.UnsafeWrap(self), AssertionCount = (ulong)service.Counts.Claims, ClockMs = (ulong)service.NowMs });
-    }
+    public Task<RpcAnswer<PingResponse>> PingAsync(PingRequest request, CancellationToken ended) => Task.FromResult<RpcAnswer<PingResponse>>(
+        new PingResponse { NodeId = SyncMessages.Write(service.Self), AssertionCount = (ulong)service.Counts.Claims, ClockMs = (ulong)service.NowMs, AcceptedThroughMs = (ulong)service.AcceptedThroughMs });
 
     public Task<RpcAnswer<GetLeavesResponse>> GetLeavesAsync(GetLeavesRequest request, CancellationToken ended)
     {

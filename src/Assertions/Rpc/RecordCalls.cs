@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
@@ -11,7 +12,8 @@ using Trefoil.Wire.Grpc;
 namespace Trefoil.Assertions.Rpc;
 
 /// <summary>The calls between members: records of every kind, as they are stored.</summary>
-internal sealed class RecordCalls(AssertionService service, Action<HybridTime> observe, Func<NodeId, IReadOnlyList<Record>, bool>? keep = null)
+internal sealed class RecordCalls(
+    AssertionService service, Action<HybridTime> observe, Func<NodeId, IReadOnlyList<Record>, Task<bool>>? keep = null, SyncTurns? turns = null)
 {
     /// <summary>Takes records as other members have them; each is checked, and one that is wrong does not keep back the others.</summary>
     public async Task<RpcAnswer<StoreRecordsResponse>> StoreAsync(StoreRecordsRequest request, CancellationToken ended)
@@ -36,7 +38,7 @@ internal sealed class RecordCalls(AssertionService service, Action<HybridTime> o
 
         if (!request.HintFor.IsEmpty)
         {
-            if (request.HintFor.Length != NodeId.Size || keep is null || !keep(NodeId.Read(request.HintFor.Span), records))
+            if (request.HintFor.Length != NodeId.Size || keep is null || !await keep(NodeId.Read(request.HintFor.Span), records))
             {
                 return new GrpcStatus(GrpcCode.ResourceExhausted, "there is no room for records of that member: nothing counts as kept");
             }
@@ -58,24 +60,28 @@ internal sealed class RecordCalls(AssertionService service, Action<HybridTime> o
     }
 
     /// <summary>What is below nodes of a range's tree.</summary>
-    public Task<RpcAnswer<SubtreeResponse>> GetSubtreeAsync(SubtreeRequest request, CancellationToken ended)
+    public async Task<RpcAnswer<SubtreeResponse>> GetSubtreeAsync(SubtreeRequest request, CancellationToken ended)
     {
         if (request.Nodes.Count > SyncLimits.NodesPerRequest)
         {
-            return Task.FromResult<RpcAnswer<SubtreeResponse>>(TooMany("nodes", request.Nodes.Count, SyncLimits.NodesPerRequest));
+            return TooMany("nodes", request.Nodes.Count, SyncLimits.NodesPerRequest);
         }
 
         if (SyncMessages.Read(request) is not { } question)
         {
-            return Task.FromResult<RpcAnswer<SubtreeResponse>>(
-                new GrpcStatus(GrpcCode.InvalidArgument, $"level is at most {DigestTree.Levels}, a node at most {ushort.MaxValue}"));
+            return new GrpcStatus(GrpcCode.InvalidArgument, $"level is at most {DigestTree.Levels}, a node at most {ushort.MaxValue}");
         }
 
-        return Task.FromResult<RpcAnswer<SubtreeResponse>>(service.Answers.Answer(question) switch
+        if (turns is not null && !question.Beginner.IsNone)
+        {
+            await turns.AwaitAsync(new SyncPair(request.RangeId, question.Beginner), ended);
+        }
+
+        return service.Answers.Answer(question) switch
         {
             SyncAnswer.Subtree answer => SyncMessages.Write(answer),
             var refused => Refused(refused, request.RangeId),
-        });
+        };
     }
 
     /// <summary>Sends the records that are asked for, page by page. No snapshot is held while the connection takes one.</summary>

@@ -27,7 +27,7 @@ public sealed class SyncClient(RpcClient calls)
         {
             var first = next;
             var request = Take(records, ref next);
-            request.HintFor = hintFor.IsNone ? ByteString.Empty : Bytes(hintFor);
+            request.HintFor = SyncMessages.Write(hintFor);
             parts.Add(StoreAsync(peer, request, first, within, cancellation));
         }
 
@@ -84,6 +84,13 @@ public sealed class SyncClient(RpcClient calls)
         return answer.IsOk && answer.Message.ClockMs > 0 ? ClockReading.Of(sent, (long)answer.Message.ClockMs, time.GetUtcNow().ToUnixTimeMilliseconds()) : null;
     }
 
+    /// <summary>Up to when all that a peer accepted can be fetched from it, ms since 1970; 0 if it does not say.</summary>
+    public async Task<long> AcceptedThroughAsync(HostPort peer, TimeSpan within, CancellationToken cancellation)
+    {
+        var answer = await calls.CallAsync(peer, SyncMethods.Ping, new PingRequest(), within, cancellation);
+        return answer.IsOk ? (long)answer.Message.AcceptedThroughMs : 0;
+    }
+
     /// <summary>As many records as one message takes. All are written into one array, since most posts are many small ones.</summary>
     private static StoreRecordsRequest Take(IReadOnlyList<Record> records, ref int next)
     {
@@ -102,13 +109,6 @@ public sealed class SyncClient(RpcClient calls)
         }
 
         return request;
-    }
-
-    private static ByteString Bytes(NodeId id)
-    {
-        var bytes = new byte[NodeId.Size];
-        id.Write(bytes);
-        return UnsafeByteOperations.UnsafeWrap(bytes);
     }
 
     private static SyncAnswer Answer(HostPort peer, GrpcStatus status, SyncAnswer? answer) =>

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Trefoil.Assertions.Rpc.Messages;
+using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 
 namespace Trefoil.Assertions.Rpc;
@@ -7,19 +8,36 @@ namespace Trefoil.Assertions.Rpc;
 /// <summary>The questions and answers of a <see cref="SyncSession"/> as messages. What a peer sends need not make sense: whoever reads it looks.</summary>
 internal static class SyncMessages
 {
+    /// <summary>A member's id, or nothing for none.</summary>
+    public static ByteString Write(NodeId node)
+    {
+        if (node.IsNone)
+        {
+            return ByteString.Empty;
+        }
+
+        var bytes = new byte[NodeId.Size];
+        node.Write(bytes);
+        return UnsafeByteOperations.UnsafeWrap(bytes);
+    }
+
     public static SubtreeRequest Write(SyncRequest.GetSubtree request) => new()
     {
         RangeId = request.Set.Id,
         Generation = request.Set.Generation,
         Level = (uint)request.Level,
         Nodes = { request.Nodes.Select(node => (uint)node) },
+        Beginner = Write(request.Beginner),
     };
 
     /// <summary>Null if a number is none that a node can have.</summary>
     public static SyncRequest.GetSubtree? Read(SubtreeRequest request) =>
         request.Level > DigestTree.Levels || request.Nodes.Any(node => node > ushort.MaxValue)
             ? null
-            : new SyncRequest.GetSubtree(new SetName(request.RangeId, request.Generation), (int)request.Level, [.. request.Nodes.Select(node => (ushort)node)]);
+            : new SyncRequest.GetSubtree(new SetName(request.RangeId, request.Generation), (int)request.Level, [.. request.Nodes.Select(node => (ushort)node)])
+            {
+                Beginner = request.Beginner.Length == NodeId.Size ? NodeId.Read(request.Beginner.Span) : NodeId.None,
+            };
 
     public static SubtreeResponse Write(SyncAnswer.Subtree answer) => new()
     {

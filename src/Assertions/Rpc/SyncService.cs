@@ -13,11 +13,13 @@ public static class SyncService
     /// <param name="service">Where records are kept.</param>
     /// <param name="cluster">Those who keep the rest; null: nobody.</param>
     /// <param name="observe">Takes in when others accepted something, so that what is accepted here later stands behind it.</param>
-    /// <param name="keep">Keeps records for a member that is away, durable on return; false if there is no room. Null: none are kept.</param>
+    /// <param name="keep">Keeps records for a member that is away, true once they are durable, false if there is no room. Null: none are kept.</param>
+    /// <param name="turns">Comparisons of this node, for which those that others begin wait; null: there are none.</param>
     public static IReadOnlyList<RpcHandler> Handlers(
-        AssertionService service, AssertionCluster? cluster, Action<HybridTime> observe, Func<NodeId, IReadOnlyList<Record>, bool>? keep = null)
+        AssertionService service, AssertionCluster? cluster, Action<HybridTime> observe, Func<NodeId, IReadOnlyList<Record>, Task<bool>>? keep = null,
+        SyncTurns? turns = null)
     {
-        var (assertions, records) = (new AssertionCalls(service, cluster, observe), new RecordCalls(service, observe, keep));
+        var (assertions, records) = (new AssertionCalls(service, cluster, observe), new RecordCalls(service, observe, keep, turns));
         return
         [
             RpcHandler.Unary(SyncMethods.Gossip, assertions.GossipAsync),

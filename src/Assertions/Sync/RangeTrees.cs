@@ -79,48 +79,19 @@ public sealed class RangeTrees
     }
 
     /// <summary>Builds the trees that are waiting, by one walk over the claims between their bounds: about three seconds per million. Commits and readers go on.</summary>
+    /// <exception cref="IOException">The store cannot be read. They wait again.</exception>
     public void Build()
     {
         lock (_building)
         {
             var targets = new Dictionary<ulong, RangeTree>();
-            OrderedSnapshot snapshot;
-            MetaRange map;
-            lock (_gate)
+            try
             {
-                foreach (var (id, tree) in _trees)
-                {
-                    if (tree.State == TreeState.Waiting)
-                    {
-                        tree.State = TreeState.Building;
-                        targets.Add(id, tree);
-                    }
-                }
-
-                if (targets.Count == 0)
-                {
-                    return;
-                }
-
-                (snapshot, map) = (_store.Snapshot(), _map);
+                Fill(targets);
             }
-
-            using (snapshot)
+            finally
             {
-                var counted = targets.Keys.ToDictionary(id => id, _ => new RangeTree());
-                using (var scan = new RangeScan(snapshot, map))
-                {
-                    scan.Run(counted);
-                }
-
-                lock (_gate)
-                {
-                    foreach (var (id, tree) in targets)
-                    {
-                        tree.Unite(counted[id]);
-                        tree.State = TreeState.Complete;
-                    }
-                }
+                Forget(targets);
             }
         }
     }
@@ -197,6 +168,63 @@ public sealed class RangeTrees
             }
 
             return tree.State == TreeState.Complete ? null : $"Range {set.Id} is still being counted: try again.";
+        }
+    }
+
+    private void Fill(Dictionary<ulong, RangeTree> targets)
+    {
+        OrderedSnapshot snapshot;
+        MetaRange map;
+        lock (_gate)
+        {
+            foreach (var (id, tree) in _trees)
+            {
+                if (tree.State == TreeState.Waiting)
+                {
+                    tree.State = TreeState.Building;
+                    targets.Add(id, tree);
+                }
+            }
+
+            if (targets.Count == 0)
+            {
+                return;
+            }
+
+            (snapshot, map) = (_store.Snapshot(), _map);
+        }
+
+        using (snapshot)
+        {
+            var counted = targets.Keys.ToDictionary(id => id, _ => new RangeTree());
+            using (var scan = new RangeScan(snapshot, map))
+            {
+                scan.Run(counted);
+            }
+
+            lock (_gate)
+            {
+                foreach (var (id, tree) in targets)
+                {
+                    tree.Unite(counted[id]);
+                    tree.State = TreeState.Complete;
+                }
+            }
+        }
+    }
+
+    /// <summary>Trees whose walk was broken off have only what came during it: new ones take their place, and wait.</summary>
+    private void Forget(Dictionary<ulong, RangeTree> targets)
+    {
+        lock (_gate)
+        {
+            foreach (var (id, tree) in _trees.ToList())
+            {
+                if (tree.State == TreeState.Building && targets.ContainsValue(tree))
+                {
+                    _trees[id] = new RangeTree();
+                }
+            }
         }
     }
 

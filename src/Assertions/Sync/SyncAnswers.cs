@@ -15,12 +15,8 @@ public sealed class SyncAnswers
     /// <summary>Answers at once, from what is committed. <see cref="SyncRequest.StoreRecords"/> goes the way of all writes: <see cref="ReceivedRecords"/>.</summary>
     public SyncAnswer Answer(SyncRequest request) => request switch
     {
-        SyncRequest.GetSubtree { Level: < 0 or > DigestTree.Levels } subtree => new SyncAnswer.Refused($"There is no level {subtree.Level}: 0 to {DigestTree.Levels}."),
-        SyncRequest.GetSubtree { Nodes.Count: < 1 or > SyncLimits.NodesPerRequest } => new SyncAnswer.Refused($"Ask for 1 to {SyncLimits.NodesPerRequest} nodes."),
-        SyncRequest.GetSubtree subtree when subtree.Nodes.Any(node => node >= DigestTree.NodesOf(subtree.Level)) =>
-            new SyncAnswer.Refused($"Level {subtree.Level} has {DigestTree.NodesOf(subtree.Level)} nodes."),
+        { Problem: { } problem } => new SyncAnswer.Refused(problem),
         SyncRequest.GetSubtree subtree => Subtree(subtree),
-        SyncRequest.FetchRecords { Records.Count: < 1 or > SyncLimits.RecordsPerRequest } => new SyncAnswer.Refused($"Ask for 1 to {SyncLimits.RecordsPerRequest} records."),
         SyncRequest.FetchRecords fetch => Fetch(fetch),
         _ => throw new ArgumentException($"{request?.GetType()} is not answered here", nameof(request)),
     };

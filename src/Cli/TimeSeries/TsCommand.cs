@@ -17,6 +17,8 @@ internal static class TsCommand
             Write(time, terminal),
             Query(time),
             Databases(time),
+            new ClusterOptions(time, terminal).Looking("shards", "Show who keeps which points, in a cluster without a cluster file. A password is taken from REDISCLI_AUTH.", ShardsVerb.RunAsync),
+            new Command("config", "Look at cluster files: maps of who keeps which points, for clusters without consensus.") { CheckConfig() },
         };
 
     private static Command Write(TimeProvider time, Terminal terminal)
@@ -59,6 +61,14 @@ internal static class TsCommand
 
         return failure;
     });
+
+    private static Command CheckConfig()
+    {
+        var file = new Argument<string>("file") { Description = "A cluster file, as serve --cluster-file takes it." };
+        var command = new Command("check", "Read a cluster file as a node would, and print who keeps which shards. With errors it names them all, with their places, and exits 2.") { file };
+        command.Does((parsed, cancellation) => ConfigVerb.CheckAsync(parsed.GetRequiredValue(file), parsed.InvocationConfiguration.Output, cancellation));
+        return command;
+    }
 
     private static Option<string> Database() => new("--db") { Description = "The database; writing creates it if there is none.", HelpName = "NAME", DefaultValueFactory = _ => "trefoil" };
 

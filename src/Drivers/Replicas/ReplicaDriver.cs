@@ -17,10 +17,8 @@ public sealed class ReplicaDriver : IDisposable
 
     private readonly string _clusterName;
     private readonly HostPort _self;
-    private readonly IReplicatedLog _log;
     private readonly PeerTransport _transport;
     private readonly ReplicaCallbacks _callbacks;
-    private readonly Func<NodeId, IReplicatedLog, TimeSpan, ReplicaNode> _create;
     private readonly TimeProvider _time;
     private readonly long _start;
     private readonly Thread _thread;
@@ -39,25 +37,21 @@ public sealed class ReplicaDriver : IDisposable
     private volatile ReplicaStatus _status = new();
 
     /// <summary>Builds the driver; <see cref="Start"/> lets it run.</summary>
-    /// <param name="create">Makes the core for this node's id; again when a hard reset gives it another.</param>
-    /// <param name="log">What is shipped, or filled; touched by this driver's thread only.</param>
+    /// <param name="node">The core, made at time zero; it and its log are touched by this driver's thread only.</param>
     /// <param name="transport">Sends; its <see cref="PeerTransport.ReplicaReceived"/> must call <see cref="Take"/>.</param>
     /// <param name="clusterName">For the envelope.</param>
     /// <param name="self">Where peers reach this node.</param>
     /// <param name="first">The topology that the node knew when it started: an epoch that began before then is never begun again.</param>
-    /// <param name="selfId">This node.</param>
     /// <param name="callbacks">Where everything else goes.</param>
     /// <param name="time">The monotonic clock.</param>
     public ReplicaDriver(
-        Func<NodeId, IReplicatedLog, TimeSpan, ReplicaNode> create, IReplicatedLog log, PeerTransport transport, string clusterName, HostPort self,
-        Topology first, NodeId selfId, ReplicaCallbacks callbacks, TimeProvider time)
+        ReplicaNode node, PeerTransport transport, string clusterName, HostPort self, Topology first, ReplicaCallbacks callbacks, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(create);
+        ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(time);
-        (_create, _log, _transport, _clusterName, _self, _callbacks, _time) = (create, log, transport, clusterName, self, callbacks, time);
-        (_first, _place) = (first, new Place(first, selfId));
+        (_node, _transport, _clusterName, _self, _callbacks, _time) = (node, transport, clusterName, self, callbacks, time);
+        (_first, _place) = (first, new Place(first, node.Self));
         _start = time.GetTimestamp();
-        _node = create(selfId, log, TimeSpan.Zero);
         _thread = new Thread(Run) { IsBackground = true, Name = "replica", Priority = ThreadPriority.AboveNormal };
     }
 
@@ -199,14 +193,17 @@ public sealed class ReplicaDriver : IDisposable
         if (self != _node.Self)
         {
             _callbacks.Deposed();
-            _node = _create(self, _log, Now);
+            _node = _node.As(self);
             _view = null;
         }
 
         var shard = topology.ShardOf(self);
         var view = shard is null ? null : new ShardView(
             shard.Id, shard.Primary, shard.Epoch, shard.IsElecting, shard.ConfigVersion, shard.ReplicaSet, shard.Mode,
-            [.. topology.MembersOf(shard).Select(member => member.Id)]);
+            [.. topology.MembersOf(shard).Select(member => member.Id)])
+        {
+            IsVacant = topology.IsVacant(shard),
+        };
         var changed = new ReplicaInput.ShardChanged(topology.ClusterId, view, topology.WantedMode, topology.Version);
         if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && Same(before.Shard, view))
         {
@@ -223,7 +220,7 @@ public sealed class ReplicaDriver : IDisposable
 
     private static bool Same(ShardView? one, ShardView? other) => one is null || other is null
         ? ReferenceEquals(one, other)
-        : one with { ReplicaSet = other.ReplicaSet, Members = other.Members } == other
+        : one with { ReplicaSet = other.ReplicaSet, Members = other.Members, IsVacant = other.IsVacant } == other
             && one.ReplicaSet.SequenceEqual(other.ReplicaSet) && one.Members.SequenceEqual(other.Members);
 
     /// <summary>Fenced: tells the control plane where the log ends, again while the election lasts, since what an install is doing changes it.</summary>

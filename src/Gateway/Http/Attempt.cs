@@ -1,17 +1,69 @@
+using System.Net;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Http;
 
 /// <summary>One request to one node, and what came of it.</summary>
-/// <param name="Node">Who was asked.</param>
-/// <param name="Answer">The head of the answer; its body is still to be read. Null if there was none.</param>
-/// <param name="Failure">Why not.</param>
-/// <param name="WasSent">The node may have got the request.</param>
-internal sealed record Attempt(HostPort Node, HttpResponseMessage? Answer, string Failure, bool WasSent)
+/// <param name="node">Who is asked.</param>
+/// <param name="gone">The client waits no more.</param>
+internal sealed class Attempt(HostPort node, CancellationToken gone) : IDisposable
 {
-    /// <summary>There was none in the time that the node had.</summary>
-    public bool IsLate { get; init; }
+    private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(gone);
+
+    public HostPort Node => node;
+
+    /// <summary>The head of the answer; its body is still to be read. Null if there was none.</summary>
+    public HttpResponseMessage? Answer { get; set; }
+
+    /// <summary>Why not.</summary>
+    public string Failure { get; private set; } = "";
+
+    /// <summary>The node may have got the request.</summary>
+    public bool WasSent { get; private set; } = true;
+
+    /// <summary>The node has had its time.</summary>
+    public bool IsLate { get; private set; }
 
     /// <summary>The node is there and says that it cannot now: it is starting, stopping, or has too much to do.</summary>
-    public bool IsRefusal => Answer?.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable;
+    public bool IsRefusal => Answer?.StatusCode == HttpStatusCode.ServiceUnavailable;
+
+    /// <summary>Nobody waits for this node any more.</summary>
+    public CancellationToken Ended => _ended.Token;
+
+    /// <summary>There is no answer.</summary>
+    public void Fail(Exception error)
+    {
+        // Cancelled, but not by us: there was no connection in time.
+        var isUnconnected = error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError }
+            || (error is OperationCanceledException && !_ended.IsCancellationRequested);
+        WasSent = !isUnconnected;
+        Failure = IsLate ? $"{node}: no answer in time" : _ended.IsCancellationRequested ? $"{node}: not waited for" : $"{node}: {error.Message}";
+    }
+
+    /// <summary>Ends it as the node's failure.</summary>
+    public void BeLate()
+    {
+        IsLate = true;
+        GiveUp();
+    }
+
+    /// <summary>Ends it, which says nothing of the node.</summary>
+    public void GiveUp()
+    {
+        try
+        {
+            _ended.Cancel();
+        }
+        catch (ObjectDisposedException)
+        {
+            // Answered at the last moment.
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Answer?.Dispose();
+        _ended.Dispose();
+    }
 }

@@ -1,133 +1,121 @@
-using System.Globalization;
+using System.Runtime.ExceptionServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Gateway.Http;
 
-/// <summary>Takes a request to a node that keeps what it is about, and its answer back, both as they are.</summary>
-internal sealed class Forwarder(Func<Topology> topology, NodeCalls calls, TimeProvider time)
+/// <summary>Takes a request to a node that can answer it, and its answer back, both as they are.</summary>
+internal sealed class Forwarder(Route route, Func<SeenCluster> cluster, BodyMemory memory, Prng random, Deadlines deadlines, TimeProvider time) : IDisposable
 {
     /// <summary>Nodes that one request is sent to at most, one after the other.</summary>
     public const int MostAttempts = 3;
 
-    public const string TimeoutHeader = "X-Request-Timeout"; // seconds; what is left of them travels on
+    private volatile Nodes _nodes = new(SeenCluster.Empty, []);
 
-    /// <summary>Claims are named by what they say: posting one again stores nothing twice.</summary>
-    private static readonly string[] Repeatable = ["/v1/assertions", "/v1/assert", "/v1/assertions:batch"];
+    public Route Route => route;
 
+    /// <summary>What it knows of the nodes from earlier requests.</summary>
+    public NodeCalls Calls { get; } = new(route.Probe, random, deadlines);
+
+    /// <summary>Answers one request.</summary>
+    /// <param name="context">Of the client.</param>
+    /// <param name="timeout">Until the answer begins, from the end of what is held of the request.</param>
     public async Task ForwardAsync(HttpContext context, TimeSpan timeout)
     {
-        var target = context.Features.Get<IHttpRequestFeature>()!.RawTarget;
-        var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-        var began = time.GetTimestamp();
-        var body = await RequestBody.ReadAsync(context);
-        var (owners, all) = NodesFor(isRead ? Subjects.InQuery(target) : body is null ? null : Subjects.InBody(body.Beginning.Span));
-        calls.Begin(all);
-        var mayRepeat = isRead || Repeatable.Contains(target.Split('?')[0]);
-        var tried = new List<HostPort>();
-        Attempt? last = null;
-        while (tried.Count < MostAttempts && (calls.Choose([.. owners.Except(tried)]) ?? calls.Choose([.. all.Except(tried)]) ?? calls.Choose(all)) is { } node)
+        var target = TargetOf(context);
+        using var body = await RequestBody.ReadAsync(context, memory, route.MostHeld);
+        var isRead = body?.IsWhole != false && route.IsRead(context.Request, body); // what flows through can be sent to one node only
+        var request = new NodeRequest(context, target, body) { IsRead = isRead, IsLong = route.IsLong, Left = timeout };
+        using var attempt = await AskAsync(context, request, body, target);
+        if (request.ClientFault is { } fault)
         {
-            var left = timeout - time.GetElapsedTime(began);
-            if (tried.Count > 0)
-            {
-                // What surely did not reach a node may be sent to another; what may have, only if twice is as good as once.
-                var isWorthIt = last!.Answer is null ? mayRepeat || !last.WasSent : mayRepeat && last.IsRefusal;
-                if (!isWorthIt || body?.IsThere == false || calls.TryRetry(tried.Count) is not { } pause || pause >= left)
-                {
-                    break;
-                }
-
-                last.Answer?.Dispose();
-                await Task.Delay(pause, time, context.RequestAborted);
-                left = timeout - time.GetElapsedTime(began);
-            }
-
-            tried.Add(node);
-
-            // A frozen node must leave time for another.
-            using var patience = new CancellationTokenSource(mayRepeat ? left / (MostAttempts + 1 - tried.Count) : left, time);
-            last = isRead
-                ? await calls.AskReadAsync(node, [.. owners.Except(tried)], to => Request(context, to, target, body, left), patience.Token, context.RequestAborted)
-                : await calls.AskAsync(node, Request(context, node, target, body, left), patience.Token, context.RequestAborted);
-            context.RequestAborted.ThrowIfCancellationRequested();
-            if (last.Answer is not null && !last.IsRefusal)
-            {
-                break;
-            }
+            ExceptionDispatchInfo.Throw(fault);
         }
 
-        await AnswerAsync(context, last);
-    }
-
-    /// <summary>Those that keep the subject, and all that keep any: they too know where to take it.</summary>
-    private (List<HostPort> Owners, List<HostPort> All) NodesFor(byte[]? subject)
-    {
-        var known = topology();
-        var keeping = known.Nodes.Where(node => node.KeepsAssertions).ToList();
-        List<HostPort> all = [.. (keeping.Count > 0 ? keeping : known.Nodes).Select(Api)];
-        var range = subject is null ? null : known.Ranges.Find(subject);
-        List<HostPort> owners = range is null
-            ? all
-            : [.. range.Owners.Where(owner => owner.IsServing).Select(owner => known.Find(owner.Node)).OfType<NodeRecord>().Select(Api)];
-        return (owners, all);
-    }
-
-    private static HostPort Api(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.ApiPort);
-
-    private static HttpRequestMessage Request(HttpContext context, HostPort node, string target, RequestBody? body, TimeSpan left)
-    {
-        var request = new HttpRequestMessage(
-            new HttpMethod(context.Request.Method),
-            new Uri($"http://{node}{target}", new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }))
+        context.RequestAborted.ThrowIfCancellationRequested();
+        if (attempt?.Answer is null)
         {
-            Content = body?.ToContent(),
-        };
-        foreach (var (name, value) in context.Request.Headers)
-        {
-            if (!NodeCalls.IsHopByHop(name) && name != TimeoutHeader && !name.Equals("Content-Length", StringComparison.OrdinalIgnoreCase)
-                && !request.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)value))
-            {
-                request.Content?.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)value);
-            }
-        }
-
-        request.Headers.TryAddWithoutValidation("X-Forwarded-For", context.Connection.RemoteIpAddress?.ToString());
-        request.Headers.TryAddWithoutValidation(TimeoutHeader, left.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture));
-        return request;
-    }
-
-    private static async Task AnswerAsync(HttpContext context, Attempt? last)
-    {
-        if (last?.Answer is not { } answer)
-        {
-            var problem = last is null || !last.WasSent ? Problem.NoNode : last.IsLate ? Problem.TimedOut : Problem.Unreachable;
-            await problem.AnswerAsync(context, last?.Failure ?? "the gateway has not heard of any node yet");
+            var problem = attempt is null || !attempt.WasSent ? Problem.NoNode : attempt.IsLate ? Problem.TimedOut : Problem.Unreachable;
+            await route.RefuseAsync(context, problem, attempt?.Failure ?? "the gateway has not heard of any node yet");
             return;
         }
 
-        using (answer)
+        await NodeAnswer.PassAsync(attempt, Calls, context);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => Calls.Dispose();
+
+    /// <summary>As the client wrote it; clients that take the gateway for a proxy write the whole address.</summary>
+    private static string TargetOf(HttpContext context)
+    {
+        var target = context.Features.Get<IHttpRequestFeature>()!.RawTarget;
+        if (target.StartsWith('/'))
         {
-            var response = context.Response;
-            response.StatusCode = (int)answer.StatusCode;
-            foreach (var (name, values) in answer.Headers.NonValidated.Concat(answer.Content.Headers.NonValidated))
+            return target;
+        }
+
+        var path = target.IndexOf('/', target.IndexOf("://", StringComparison.Ordinal) + 3);
+        return path < 0 ? "/" + context.Request.QueryString : target[path..];
+    }
+
+    /// <summary>Asks one node after the other while that makes sense; the last attempt, null if there is no node.</summary>
+    private async Task<Attempt?> AskAsync(HttpContext context, NodeRequest request, RequestBody? body, string target)
+    {
+        var (began, timeout, nodes) = (time.GetTimestamp(), request.Left, NodesNow());
+        var owners = route.OwnersOf(nodes.Of.Topology, nodes.All, request.IsRead, target, body);
+        bool? mayRepeat = request.IsRead ? true : request.IsLong ? null : await route.IsRepeatableAsync(context.Request, body);
+        Calls.Begin();
+        List<HostPort> tried = [];
+        Attempt? last = null;
+        while ((Calls.Choose(Untried(owners, tried)) ?? Calls.Choose(Untried(nodes.All, tried)) ?? Calls.Choose(nodes.All) ?? Calls.ChooseDead(nodes.All)) is { } node)
+        {
+            tried.Add(node);
+            var share = mayRepeat == true && !request.IsLong ? request.Left / (MostAttempts + 1 - tried.Count) : request.Left; // A frozen node must leave time for another.
+            last = request.IsRead
+                ? await Calls.AskReadAsync(node, () => Untried(owners, tried), request, share)
+                : await Calls.AskAsync(node, request, share);
+            if ((last.Answer is not null && !last.IsRefusal) || request.Gone.IsCancellationRequested || tried.Count == MostAttempts || body?.IsThere == false)
             {
-                if (!NodeCalls.IsHopByHop(name) && name != "Date" && !response.Headers.ContainsKey(name))
-                {
-                    response.Headers[name] = values.ToArray();
-                }
+                break;
             }
 
-            try
+            // What surely did not reach a node may be sent to another; what may have, only if twice is as good as once.
+            if (last.WasSent && !(mayRepeat ??= await route.IsRepeatableAsync(context.Request, body)))
             {
-                await answer.Content.CopyToAsync(response.Body, context.RequestAborted);
+                break;
             }
-            catch (Exception error) when (error is HttpRequestException or IOException)
+
+            if (Calls.TryRetry(tried.Count) is not { } pause || pause >= timeout - time.GetElapsedTime(began))
             {
-                context.Abort(); // Half an answer must not look like a whole one.
+                break;
             }
+
+            last.Dispose();
+            await Task.Delay(pause, time, request.Gone);
+            request.Left = timeout - time.GetElapsedTime(began);
         }
+
+        return last;
     }
+
+    private static IReadOnlyList<HostPort> Untried(IReadOnlyList<HostPort> nodes, List<HostPort> tried) => tried.Count == 0 ? nodes : [.. nodes.Except(tried)];
+
+    private Nodes NodesNow()
+    {
+        var (known, now) = (_nodes, cluster());
+        if (!ReferenceEquals(known.Of, now))
+        {
+            _nodes = known = new Nodes(now, route.NodesOf(now.Topology));
+            Calls.Keep(known.All, [.. now.Dead.Select(now.Topology.Find).OfType<NodeRecord>().Select(route.PortOf)]);
+        }
+
+        return known;
+    }
+
+    /// <summary>The nodes that one view of the cluster names.</summary>
+    private sealed record Nodes(SeenCluster Of, IReadOnlyList<HostPort> All);
 }

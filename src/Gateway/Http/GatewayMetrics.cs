@@ -1,6 +1,6 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
-using Trefoil.Sharding;
 
 namespace Trefoil.Gateway.Http;
 
@@ -10,30 +10,37 @@ internal sealed class GatewayMetrics
     private static readonly double[] Bounds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 5];
     private static readonly string[] Methods = ["GET", "HEAD", "POST", "OPTIONS"];
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<(string Method, int Status), long> _requests = [];
+    private readonly Dictionary<(string Method, int Status), long> _requests = [];
     private readonly long[] _buckets = new long[Bounds.Length + 1];
     private double _seconds;
 
     public void Observe(string method, int status, TimeSpan took)
     {
         method = Methods.Contains(method) ? method : "other";
-        var bucket = Array.FindIndex(Bounds, bound => took.TotalSeconds <= bound);
+        var (bucket, seconds) = (0, took.TotalSeconds);
+        while (bucket < Bounds.Length && seconds > Bounds[bucket])
+        {
+            bucket++;
+        }
+
         lock (_lock)
         {
-            _requests[(method, status)] = _requests.GetValueOrDefault((method, status)) + 1;
-            _buckets[bucket < 0 ? Bounds.Length : bucket]++;
-            _seconds += took.TotalSeconds;
+            CollectionsMarshal.GetValueRefOrAddDefault(_requests, (method, status), out _)++;
+            _buckets[bucket]++;
+            _seconds += seconds;
         }
     }
 
-    public string Write(NodeCalls calls, Topology topology)
+    public string Write(NodeCalls[] calls, SeenCluster cluster)
     {
         var text = new StringBuilder();
-        Single(text, "trefoil_gateway_nodes", "gauge", "Nodes of the cluster that the gateway knows.", topology.Nodes.Count);
-        Single(text, "trefoil_gateway_topology_version", "gauge", "Version of the topology that it routes by.", (long)topology.Version);
-        Single(text, "trefoil_gateway_open_circuits", "gauge", "Nodes that are left alone after failures.", calls.Open);
-        Single(text, "trefoil_gateway_retries_total", "counter", "Requests that were sent to another node after a failure.", calls.Retried);
-        Single(text, "trefoil_gateway_hedged_reads_total", "counter", "Reads that a second node was asked for because the first was slow.", calls.Hedged);
+        Single(text, "trefoil_gateway_nodes", "gauge", "Nodes of the cluster that the gateway knows.", cluster.Topology.Nodes.Count);
+        Single(text, "trefoil_gateway_dead_nodes", "gauge", "Nodes that the others think dead: the gateway asks them last.", cluster.Dead.Count);
+        Single(text, "trefoil_gateway_topology_version", "gauge", "Version of the topology that it routes by.", (long)cluster.Topology.Version);
+        Single(text, "trefoil_gateway_open_circuits", "gauge", "Nodes that are left alone after failures.", calls.Sum(each => each.Open));
+        Single(text, "trefoil_gateway_pending_requests", "gauge", "Requests that no node has answered yet.", calls.Sum(each => each.Pending));
+        Single(text, "trefoil_gateway_retries_total", "counter", "Requests that were sent to another node after a failure.", calls.Sum(each => each.Retried));
+        Single(text, "trefoil_gateway_hedged_reads_total", "counter", "Reads that a second node was asked for because the first was slow.", calls.Sum(each => each.Hedged));
         lock (_lock)
         {
             if (_requests.Count > 0)
@@ -52,7 +59,7 @@ internal sealed class GatewayMetrics
     {
         const string Requests = "trefoil_gateway_requests_total", Duration = "trefoil_gateway_request_duration_seconds";
         text.Append(CultureInfo.InvariantCulture, $"# HELP {Requests} HTTP requests answered.\n# TYPE {Requests} counter\n");
-        foreach (var ((method, status), count) in _requests)
+        foreach (var ((method, status), count) in _requests.OrderBy(pair => pair.Key.Method, StringComparer.Ordinal).ThenBy(pair => pair.Key.Status))
         {
             text.Append(CultureInfo.InvariantCulture, $"{Requests}{{method=\"{method}\",status=\"{status}\"}} {count}\n");
         }

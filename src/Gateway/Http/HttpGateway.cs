@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -13,7 +14,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Trefoil.Gateway.Upstreams;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
+using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Gateway.Http;
 
@@ -24,14 +25,12 @@ public sealed class HttpGateway : IAsyncDisposable
     public const int MostBodyBytes = 17 << 20;
 
     private const int MostConnections = 10_000;
-    private static readonly TimeSpan ForReads = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ForWrites = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(2);
 
     private readonly ServiceProvider _services = new ServiceCollection().AddLogging().BuildServiceProvider();
     private readonly Lock _lock = new();
-    private readonly Func<Topology> _topology;
+    private readonly Func<SeenCluster> _cluster;
     private readonly Func<string> _moreMetrics;
     private readonly ILogger _log;
     private readonly TimeProvider _time;
@@ -39,24 +38,27 @@ public sealed class HttpGateway : IAsyncDisposable
     private readonly Allowances _reads;
     private readonly Allowances _writes;
     private readonly CrossOrigin _origins;
-    private readonly NodeCalls _calls;
-    private readonly Forwarder _forwarder;
+    private readonly Deadlines _deadlines;
+    private readonly Forwarder _assertions;
+    private readonly Forwarder _timeSeries;
     private readonly GatewayMetrics _metrics = new();
     private readonly long _start;
     private KestrelServer _kestrel = null!;
 
-    private HttpGateway(Func<Topology> topology, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
+    private HttpGateway(Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
     {
-        (_topology, _moreMetrics, _log, _time, _random) = (topology, moreMetrics, log, time, random);
+        (_cluster, _moreMetrics, _log, _time, _random) = (cluster, moreMetrics, log, time, random);
         (_reads, _writes, _origins) = (new Allowances(options.ReadsPerSecond), new Allowances(options.WritesPerSecond), new CrossOrigin(options.CorsOrigins));
-        _calls = new NodeCalls(random.Fork(), time);
-        _forwarder = new Forwarder(topology, _calls, time);
+        _deadlines = new Deadlines(time);
+        var memory = new BodyMemory();
+        _assertions = new Forwarder(new AssertionRoute(), cluster, memory, random.Fork(), _deadlines, time);
+        _timeSeries = new Forwarder(new TimeSeriesRoute(), cluster, memory, random.Fork(), _deadlines, time);
         _start = time.GetTimestamp();
     }
 
     /// <summary>Listens on <paramref name="endpoint"/>.</summary>
     /// <param name="endpoint">Where.</param>
-    /// <param name="topology">The cluster as it is known now; any thread asks.</param>
+    /// <param name="cluster">As it is known now; any thread asks. The same object while nothing has changed.</param>
     /// <param name="options">Who may do what.</param>
     /// <param name="moreMetrics">Text for <c>/metrics</c> besides its own.</param>
     /// <param name="log">Told of requests that failed.</param>
@@ -64,21 +66,21 @@ public sealed class HttpGateway : IAsyncDisposable
     /// <param name="random">For choices and ids.</param>
     /// <exception cref="IOException">The address is in use or not ours.</exception>
     public static async Task<HttpGateway> StartAsync(
-        IPEndPoint endpoint, Func<Topology> topology, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
+        IPEndPoint endpoint, Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(random);
         ArgumentNullException.ThrowIfNull(time);
-        var gateway = new HttpGateway(topology, options, moreMetrics, log, time, random);
+        var gateway = new HttpGateway(cluster, options, moreMetrics, log, time, random);
         var settings = new KestrelServerOptions { ApplicationServices = gateway._services, AddServerHeader = false };
-        settings.Limits.MaxRequestBodySize = MostBodyBytes;
+        settings.Limits.MinRequestBodyDataRate = new MinDataRate(16 << 10, TimeSpan.FromSeconds(10)); // as the nodes'
         settings.Limits.MaxConcurrentConnections = MostConnections;
         settings.Limits.MaxRequestLineSize = 64 << 10; // as the nodes'
         settings.Listen(endpoint, listen => listen.Protocols = HttpProtocols.Http1);
         var logs = gateway._services.GetRequiredService<ILoggerFactory>();
 
         // Nothing here blocks, so a request stays on the thread that read it: each change of threads is a tenth of what a gateway adds.
-        var transport = new SocketTransportOptions { UnsafePreferInlineScheduling = true };
+        var transport = new SocketTransportOptions { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false };
         gateway._kestrel = new KestrelServer(Options.Create(settings), new SocketTransportFactory(Options.Create(transport), logs), logs);
         try
         {
@@ -98,7 +100,9 @@ public sealed class HttpGateway : IAsyncDisposable
         using var deadline = new CancellationTokenSource(StopDeadline);
         await _kestrel.StopAsync(deadline.Token);
         _kestrel.Dispose();
-        _calls.Dispose();
+        _assertions.Dispose();
+        _timeSeries.Dispose();
+        _deadlines.Dispose();
         await _services.DisposeAsync();
     }
 
@@ -106,9 +110,10 @@ public sealed class HttpGateway : IAsyncDisposable
     {
         var began = _time.GetTimestamp();
         var id = Identity.Ensure(context, Draw);
+        var forwarder = TimeSeriesRoute.Has(context.Request.Path.Value) ? _timeSeries : _assertions;
         try
         {
-            await AnswerAsync(context);
+            await AnswerAsync(context, forwarder);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -116,66 +121,73 @@ public sealed class HttpGateway : IAsyncDisposable
         }
         catch (BadHttpRequestException error)
         {
-            await (error.StatusCode == 413 ? Problem.BodyTooLarge : Problem.Malformed).AnswerAsync(context, error.Message);
+            var problem = error.StatusCode switch
+            {
+                StatusCodes.Status413PayloadTooLarge => Problem.BodyTooLarge,
+                StatusCodes.Status408RequestTimeout => Problem.BodyTooSlow,
+                _ => Problem.Malformed,
+            };
+            await forwarder.Route.RefuseAsync(context, problem, error.Message);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             GatewayLog.RequestFaulted(_log, id, error);
-            await Problem.Internal.AnswerAsync(context, $"request {id}");
+            await forwarder.Route.RefuseAsync(context, Problem.Internal, $"request {id}");
         }
 
         var status = context.Response.StatusCode;
         _metrics.Observe(context.Request.Method, status, _time.GetElapsedTime(began));
-        if (status is 502 or 503 or 504)
+        if (status >= 500)
         {
             GatewayLog.RequestFailed(_log, id, context.Request.Method, context.Request.Path, status);
         }
     }
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task AnswerAsync(HttpContext context, Forwarder forwarder)
     {
         switch (context.Request.Path.Value)
         {
             case "/healthz":
                 await TextAsync(context, 200, "ok\n");
                 return;
-            case "/readyz" when _topology().Nodes.Count == 0:
+            case "/readyz" when _cluster().Topology.Nodes.Count == 0:
                 await Problem.NoNode.AnswerAsync(context, "no seed has told the gateway of the cluster yet");
                 return;
             case "/readyz":
                 await TextAsync(context, 200, "ready\n");
                 return;
             case "/metrics":
-                await TextAsync(context, 200, _metrics.Write(_calls, _topology()) + _moreMetrics());
+                await TextAsync(context, 200, _metrics.Write([_assertions.Calls, _timeSeries.Calls], _cluster()) + _moreMetrics());
                 return;
         }
 
-        if (!await _origins.AdmitAsync(context) || !await AllowAsync(context))
+        if (!await _origins.AdmitAsync(context) || !await AllowAsync(context, forwarder.Route))
         {
             return;
         }
 
-        var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-        var timeout = isRead ? ForReads : ForWrites;
-        if (context.Request.Headers[Forwarder.TimeoutHeader] is [{ } asked])
+        var timeout = forwarder.Route.TimeFor(context.Request);
+        if (context.Request.Headers[NodeRequest.TimeoutHeader] is [{ } asked])
         {
             if (!double.TryParse(asked, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) || seconds <= 0)
             {
-                await Problem.BadTimeout.AnswerAsync(context, $"'{asked}' is not: say 2 or 0.5");
+                await forwarder.Route.RefuseAsync(context, Problem.BadTimeout, $"'{asked}' is not: say 2 or 0.5");
                 return;
             }
 
             timeout = seconds < LongestTimeout.TotalSeconds ? TimeSpan.FromSeconds(seconds) : LongestTimeout;
         }
 
-        await _forwarder.ForwardAsync(context, timeout);
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = forwarder.Route.MostBody;
+        await forwarder.ForwardAsync(context, timeout);
     }
 
     /// <summary>A client is who its credentials say, or its address.</summary>
-    private async Task<bool> AllowAsync(HttpContext context)
+    private async Task<bool> AllowAsync(HttpContext context, Route route)
     {
-        var allowances = HttpMethods.IsPost(context.Request.Method) ? _writes : _reads;
-        if (allowances.PerSecond == 0)
+        var load = route.LoadOf(context.Request);
+        var allowances = load == Load.Write ? _writes : _reads;
+        if (allowances.PerSecond == 0 || load == Load.None)
         {
             return true;
         }
@@ -194,7 +206,7 @@ public sealed class HttpGateway : IAsyncDisposable
         if (!allowance.IsGranted)
         {
             headers.RetryAfter = wait;
-            await Problem.RateLimited.AnswerAsync(context, $"{allowances.PerSecond} a second are allowed, twice as many at once");
+            await route.RefuseAsync(context, Problem.RateLimited, $"{allowances.PerSecond} a second are allowed, twice as many at once");
         }
 
         return allowance.IsGranted;
@@ -209,22 +221,31 @@ public sealed class HttpGateway : IAsyncDisposable
         await context.Response.Body.WriteAsync(bytes, context.RequestAborted);
     }
 
-    private ulong Draw()
+    private UInt128 Draw()
     {
         lock (_lock)
         {
-            return _random.Next();
+            return new UInt128(_random.Next(), _random.Next());
         }
     }
 
-    private sealed class Application(HttpGateway gateway) : IHttpApplication<HttpContext>
+    private sealed class Application(HttpGateway gateway) : IHttpApplication<DefaultHttpContext>
     {
-        public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
-
-        public Task ProcessRequestAsync(HttpContext context) => gateway.HandleAsync(context);
-
-        public void DisposeContext(HttpContext context, Exception? exception)
+        /// <summary>One for all requests of a connection, where Kestrel can keep it.</summary>
+        public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
         {
+            var context = (contextFeatures as IHostContextContainer<DefaultHttpContext>)?.HostContext ?? new DefaultHttpContext();
+            if (contextFeatures is IHostContextContainer<DefaultHttpContext> container)
+            {
+                container.HostContext = context;
+            }
+
+            context.Initialize(contextFeatures);
+            return context;
         }
+
+        public Task ProcessRequestAsync(DefaultHttpContext context) => gateway.HandleAsync(context);
+
+        public void DisposeContext(DefaultHttpContext context, Exception? exception) => context.Uninitialize();
     }
 }

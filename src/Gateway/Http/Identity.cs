@@ -13,17 +13,17 @@ internal static class Identity
     private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
 
     /// <summary>Takes what the client sent if it is well formed, else makes it; both stand in the request and in the answer then.</summary>
-    public static string Ensure(HttpContext context, Func<ulong> draw)
+    public static string Ensure(HttpContext context, Func<UInt128> draw)
     {
         var headers = context.Request.Headers;
         if (headers[RequestId] is not [{ Length: > 0 and <= MostCharacters } id] || id.AsSpan().IndexOfAnyExceptInRange('!', '~') >= 0)
         {
-            headers[RequestId] = id = $"{draw():x16}";
+            headers[RequestId] = id = $"{(ulong)draw():x16}";
         }
 
         if (headers[TraceParent] is not [{ } trace] || !IsTraceParent(trace))
         {
-            headers[TraceParent] = trace = $"00-{draw():x16}{draw():x16}-{draw() | 1:x16}-00";
+            headers[TraceParent] = trace = $"00-{draw() | 1:x32}-{(ulong)draw() | 1:x16}-00";
         }
 
         context.Response.Headers[RequestId] = id;

@@ -1,16 +1,17 @@
 using System.Net;
-using Microsoft.AspNetCore.Http;
 using Trefoil.Gateway.Upstreams;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Http;
 
 /// <summary>Requests to nodes: which node, how it went, and a second one beside a slow read.</summary>
-internal sealed class NodeCalls(Prng random, TimeProvider time) : IDisposable
+/// <param name="probe">A path that a node answers at once, whatever else it does.</param>
+/// <param name="random">For choices and pauses.</param>
+/// <param name="deadlines">The clock.</param>
+internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines) : IDisposable
 {
-    /// <summary>They concern one connection, not the request.</summary>
-    private static readonly string[] HopByHop =
-        ["Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Proxy-Authorization", "TE", "Trailer", "Transfer-Encoding", "Upgrade", "Host"];
+    /// <summary>A node that is there answers something easy in this time.</summary>
+    private static readonly TimeSpan ForProbe = TimeSpan.FromSeconds(1);
 
     private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
     {
@@ -24,11 +25,10 @@ internal sealed class NodeCalls(Prng random, TimeProvider time) : IDisposable
     });
 
     private readonly Lock _lock = new();
-    private readonly long _start = time.GetTimestamp();
     private readonly Circuits _circuits = new(random); // these four under _lock
     private readonly AnswerTimes _times = new();
-    private readonly ExtraBudget _retries = new(share: 0.2, reserve: 10);
-    private readonly ExtraBudget _hedges = new(share: 0.05, reserve: 5);
+    private readonly ExtraBudget _retries = new(share: 0.2, first: 10, most: Circuit.MostPending); // all that is under way to a node may fail with it
+    private readonly ExtraBudget _hedges = new(share: 0.05, first: 5, most: 5);
     private long _retried;
     private long _hedged;
 
@@ -43,23 +43,39 @@ internal sealed class NodeCalls(Prng random, TimeProvider time) : IDisposable
         {
             lock (_lock)
             {
-                return _circuits.CountOpen(Now);
+                return _circuits.CountOpen(deadlines.Now);
             }
         }
     }
 
-    private TimeSpan Now => time.GetElapsedTime(_start);
+    /// <summary>Requests that no node has answered yet.</summary>
+    public int Pending
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _circuits.CountPending();
+            }
+        }
+    }
 
-    public static bool IsHopByHop(string header) => HopByHop.Contains(header, StringComparer.OrdinalIgnoreCase);
+    /// <summary>Forgets nodes that are gone, and notes who is thought dead.</summary>
+    public void Keep(IReadOnlyCollection<HostPort> nodes, IReadOnlyCollection<HostPort> dead)
+    {
+        lock (_lock)
+        {
+            _circuits.Keep(nodes, dead);
+        }
+    }
 
-    /// <summary>Counts a request towards what may be done beyond it, and forgets nodes that are gone.</summary>
-    public void Begin(IReadOnlyCollection<HostPort> all)
+    /// <summary>Counts a request towards what may be done beyond it.</summary>
+    public void Begin()
     {
         lock (_lock)
         {
             _retries.Earn();
             _hedges.Earn();
-            _circuits.Keep(all);
         }
     }
 
@@ -78,83 +94,124 @@ internal sealed class NodeCalls(Prng random, TimeProvider time) : IDisposable
         }
     }
 
+    /// <summary>For when nobody else is left: they may be there all the same.</summary>
+    public HostPort? ChooseDead(IReadOnlyList<HostPort> among)
+    {
+        lock (_lock)
+        {
+            return _circuits.ChooseDead(among);
+        }
+    }
+
     public HostPort? Choose(IReadOnlyList<HostPort> among)
     {
         lock (_lock)
         {
-            return _circuits.Choose(among, Now);
+            return _circuits.Choose(among, deadlines.Now);
         }
     }
 
     /// <summary>Asks a node, and if it takes longer than reads usually do one more; the first that answers counts.</summary>
-    public async Task<Attempt> AskReadAsync(
-        HostPort node, IReadOnlyList<HostPort> others, Func<HostPort, HttpRequestMessage> request, CancellationToken late, CancellationToken gone)
+    public async Task<Attempt> AskReadAsync(HostPort node, Func<IReadOnlyList<HostPort>> others, NodeRequest request, TimeSpan most)
     {
-        using var decided = CancellationTokenSource.CreateLinkedTokenSource(gone);
-        var first = AskAsync(node, request(node), late, decided.Token);
-        if (SlowAfter() is not { } slow || others.Count == 0 || await Task.WhenAny(first, Task.Delay(slow, time, decided.Token)) == first
-            || !TryHedge() || Choose(others) is not { } other)
+        var first = new Attempt(node, request.Gone);
+        var asking = AskAsync(first, request, most);
+        if (SlowAfter() is not { } slow)
         {
-            return await first;
+            return await asking;
         }
 
-        var second = AskAsync(other, request(other), late, decided.Token);
-        var winner = await Task.WhenAny(first, second);
+        var isSlow = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using (deadlines.After(slow, isSlow.SetResult))
+        {
+            if (await Task.WhenAny(asking, isSlow.Task) == asking)
+            {
+                return first;
+            }
+        }
+
+        if (Choose(others()) is not { } other || !TryHedge())
+        {
+            return await asking;
+        }
+
+        var second = new Attempt(other, request.Gone);
+        var askingToo = AskAsync(second, request, most);
+        var winner = await await Task.WhenAny(asking, askingToo);
         var loser = winner == first ? second : first;
-        if ((await winner).Answer is null)
+        if (winner.Answer is not null)
         {
-            return await loser;
+            loser.GiveUp();
         }
 
-        // What has been answered is not touched by that: only heads are waited for with this token.
-        await decided.CancelAsync();
-        (await loser).Answer?.Dispose();
-        return await winner;
+        await (loser == first ? asking : askingToo);
+        (winner, loser) = winner.Answer is null ? (loser, winner) : (winner, loser);
+        loser.Dispose();
+        return winner;
     }
 
     /// <summary>Asks one node; returns with the head of its answer.</summary>
-    /// <param name="node">Its HTTP port.</param>
-    /// <param name="request">What is asked; sent once.</param>
-    /// <param name="late">The node has had its time: that is its failure.</param>
-    /// <param name="gone">Nobody wants to know any more: that is not.</param>
-    public async Task<Attempt> AskAsync(HostPort node, HttpRequestMessage request, CancellationToken late, CancellationToken gone)
-    {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late, gone);
-        var began = Now;
-        Note(node, circuit => circuit.Begin());
-        try
-        {
-            var answer = await _http.SendAsync(request, either.Token);
-            Note(node, circuit =>
-            {
-                circuit.Succeed();
-                if (HttpMethods.IsGet(request.Method.Method))
-                {
-                    _times.Observe(Now - began, Now);
-                }
-            });
-            return new Attempt(node, answer, "", WasSent: true);
-        }
-        catch (HttpRequestException error)
-        {
-            Note(node, circuit => circuit.Fail(Now));
-            return new Attempt(node, null, $"{node}: {error.Message}", WasSent: error.HttpRequestError is not (HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError));
-        }
-        catch (OperationCanceledException) when (gone.IsCancellationRequested)
-        {
-            Note(node, circuit => circuit.GiveUp());
-            return new Attempt(node, null, $"{node}: not waited for", WasSent: true);
-        }
-        catch (OperationCanceledException)
-        {
-            // In time for neither the answer nor, if it was not us who gave up, the connection.
-            Note(node, circuit => circuit.Fail(Now));
-            return new Attempt(node, null, $"{node}: no answer in time", WasSent: late.IsCancellationRequested) { IsLate = true };
-        }
-    }
+    /// <param name="node">Who is asked.</param>
+    /// <param name="request">What.</param>
+    /// <param name="most">From the end of the request until the answer begins; more is the node's failure.</param>
+    public Task<Attempt> AskAsync(HostPort node, NodeRequest request, TimeSpan most) => AskAsync(new Attempt(node, request.Gone), request, most);
+
+    /// <summary>Until the returned object is disposed, the attempt ends if its node is there no more.</summary>
+    public SilenceWatch Watch(Attempt attempt) => new(deadlines, () => IsThereAsync(attempt.Node), attempt.BeLate);
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
+
+    private async Task<Attempt> AskAsync(Attempt attempt, NodeRequest request, TimeSpan most)
+    {
+        var began = deadlines.Now;
+        Deadlines.Deadline? late = null;
+        Note(attempt.Node, circuit => circuit.Begin());
+        using var watch = request.NeedsWatch ? Watch(attempt) : null;
+        try
+        {
+            var message = request.To(attempt.Node, sent: () => late = deadlines.After(most, attempt.BeLate));
+            attempt.Answer = await _http.SendAsync(message, attempt.Ended);
+            Note(attempt.Node, circuit => circuit.Succeed());
+            if (request.IsRead)
+            {
+                Observe(began);
+            }
+        }
+        catch (Exception error)
+        {
+            attempt.Fail(error);
+            var isNodes = attempt.IsLate || (request.ClientFault is null && !attempt.Ended.IsCancellationRequested);
+            Note(attempt.Node, isNodes ? circuit => circuit.Fail(deadlines.Now) : circuit => circuit.GiveUp());
+            if (error is not (HttpRequestException or IOException or OperationCanceledException))
+            {
+                throw;
+            }
+        }
+        finally
+        {
+            late?.Dispose();
+        }
+
+        return attempt;
+    }
+
+    /// <summary>Whatever it says: who is frozen or cut off says nothing.</summary>
+    private async Task<bool> IsThereAsync(HostPort node)
+    {
+        using var attempt = new Attempt(node, CancellationToken.None);
+        using var late = deadlines.After(ForProbe, attempt.BeLate);
+        using var message = new HttpRequestMessage(HttpMethod.Get, $"http://{node}{probe}");
+        try
+        {
+            attempt.Answer = await _http.SendAsync(message, attempt.Ended);
+            return true;
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
 
     private void Note(HostPort node, Action<Circuit> what)
     {
@@ -164,11 +221,19 @@ internal sealed class NodeCalls(Prng random, TimeProvider time) : IDisposable
         }
     }
 
+    private void Observe(TimeSpan began)
+    {
+        lock (_lock)
+        {
+            _times.Observe(deadlines.Now - began, deadlines.Now);
+        }
+    }
+
     private TimeSpan? SlowAfter()
     {
         lock (_lock)
         {
-            return _times.Percentile95(Now);
+            return _times.Percentile95(deadlines.Now);
         }
     }
 

@@ -1,59 +1,149 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Gateway.Http;
 
-/// <summary>A request's body: a short one is held and can be sent again, a longer one flows through.</summary>
-internal sealed class RequestBody
+/// <summary>A request's body: a short one is held and can be sent again, a longer one flows through. Dispose it when nothing sends it any more.</summary>
+internal sealed class RequestBody : IDisposable
 {
-    /// <summary>Bytes that are held per request at most.</summary>
-    public const int MostHeld = 64 * 1024;
+    private const int Least = 4 << 10; // held where there is no memory for more
+    private const int First = 64 << 10;
 
     private readonly HttpRequest _request;
+    private readonly BodyMemory _memory;
+    private byte[] _buffer = []; // never from a pool: the kernel may still read it for a node that is not waited for any more
+    private long _taken;
+    private int _length;
     private bool _isUsed;
 
-    private RequestBody(ReadOnlyMemory<byte> beginning, bool isWhole, HttpRequest request) =>
-        (Beginning, IsWhole, _request) = (beginning, isWhole, request);
+    private RequestBody(HttpRequest request, BodyMemory memory) => (_request, _memory) = (request, memory);
 
     /// <summary>What has been read of it.</summary>
-    public ReadOnlyMemory<byte> Beginning { get; }
+    public ReadOnlyMemory<byte> Beginning => _buffer.AsMemory(0, _length);
 
     /// <summary><see cref="Beginning"/> is all of it.</summary>
-    public bool IsWhole { get; }
+    public bool IsWhole { get; private set; }
 
     /// <summary>It can be sent (again).</summary>
     public bool IsThere => IsWhole || !_isUsed;
 
-    public static async Task<RequestBody?> ReadAsync(HttpContext context)
+    /// <summary>Why the rest did not come from the client.</summary>
+    public Exception? Fault { get; private set; }
+
+    /// <summary>Reads a body, or its beginning; null if the request has none.</summary>
+    /// <param name="context">Of the request.</param>
+    /// <param name="memory">What all bodies may take.</param>
+    /// <param name="most">Bytes to hold at most.</param>
+    public static async ValueTask<RequestBody?> ReadAsync(HttpContext context, BodyMemory memory, int most)
     {
-        var request = context.Request;
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true)
         {
             return null;
         }
 
-        var buffer = new byte[request.ContentLength is { } known ? Math.Min(known, MostHeld) : MostHeld];
-        var count = await request.Body.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, context.RequestAborted);
-        return new RequestBody(buffer.AsMemory(0, count), count < buffer.Length || request.ContentLength <= MostHeld, request);
+        var body = new RequestBody(context.Request, memory);
+        try
+        {
+            await body.ReadAsync(most, context.RequestAborted);
+            return body;
+        }
+        catch
+        {
+            body.Dispose();
+            throw;
+        }
     }
 
     /// <summary>The body as it is sent to a node.</summary>
-    public HttpContent ToContent() => IsWhole ? new ReadOnlyMemoryContent(Beginning) : new Flowing(this);
+    /// <param name="sent">Called when it has left, if it flows through.</param>
+    public HttpContent ToContent(Action sent) => IsWhole ? new ReadOnlyMemoryContent(Beginning) : new Flowing(this, sent);
 
-    private sealed class Flowing(RequestBody body) : HttpContent
+    /// <inheritdoc/>
+    public void Dispose()
     {
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        _memory.Return(_taken);
+        _taken = 0;
+    }
+
+    private async Task ReadAsync(int most, CancellationToken gone)
+    {
+        var announced = _request.ContentLength;
+        Grow((int)Math.Min(announced ?? First, most));
+        while (true)
+        {
+            if (_length == announced)
+            {
+                IsWhole = true;
+                return;
+            }
+
+            if (_length == _buffer.Length && (_length >= most || !Grow(Math.Min(2 * _length, most))))
+            {
+                return;
+            }
+
+            var count = await _request.Body.ReadAsync(_buffer.AsMemory(_length), gone);
+            if (count == 0)
+            {
+                IsWhole = true;
+                return;
+            }
+
+            _length += count;
+        }
+    }
+
+    /// <summary>False if there is no memory for it; the first time there always is for a little.</summary>
+    private bool Grow(int size)
+    {
+        if (!_memory.TryTake(size - _taken))
+        {
+            _buffer = _length == 0 ? new byte[Math.Min(size, Least)] : _buffer;
+            return false;
+        }
+
+        _taken = size;
+        Array.Resize(ref _buffer, size);
+        return true;
+    }
+
+    private sealed class Flowing(RequestBody body, Action sent) : HttpContent
+    {
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
         {
             body._isUsed = true;
-            await stream.WriteAsync(body.Beginning);
-            await body._request.Body.CopyToAsync(stream);
+            await stream.WriteAsync(body.Beginning, cancellationToken);
+            var buffer = new byte[First];
+            while (await ReadAsync(buffer, cancellationToken) is > 0 and var count)
+            {
+                await stream.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
+            }
+
+            sent();
         }
 
         protected override bool TryComputeLength(out long length)
         {
             length = body._request.ContentLength ?? 0;
             return body._request.ContentLength is not null;
+        }
+
+        /// <summary>What goes wrong here is the client's, and must not be taken for the node's.</summary>
+        private async ValueTask<int> ReadAsync(byte[] buffer, CancellationToken cancellation)
+        {
+            try
+            {
+                return await body._request.Body.ReadAsync(buffer, cancellation);
+            }
+            catch (IOException error)
+            {
+                body.Fault = error;
+                throw;
+            }
         }
     }
 }

@@ -10,10 +10,13 @@ internal sealed class AnswerTimes
     private const int StepsPerOctave = 4;
     private const int Steps = 26 * StepsPerOctave; // to 67 s
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(100);
 
     private int[] _current = new int[Steps];
     private int[] _last = new int[Steps];
     private TimeSpan _began;
+    private TimeSpan _counted;
+    private TimeSpan? _percentile95;
 
     /// <summary>An answer came after <paramref name="took"/>.</summary>
     public void Observe(TimeSpan took, TimeSpan now)
@@ -22,8 +25,18 @@ internal sealed class AnswerTimes
         _current[Math.Clamp((int)(Math.Log2(Math.Max(1, took.TotalMicroseconds)) * StepsPerOctave), 0, Steps - 1)]++;
     }
 
-    /// <summary>The 95th percentile, rounded up by at most a fifth; null while too few were seen.</summary>
+    /// <summary>The 95th percentile, rounded up by at most a fifth; null while too few were seen. Counted ten times a second at most.</summary>
     public TimeSpan? Percentile95(TimeSpan now)
+    {
+        if (_percentile95 is null || now - _counted >= Fresh)
+        {
+            (_percentile95, _counted) = (Count(now), now);
+        }
+
+        return _percentile95;
+    }
+
+    private TimeSpan? Count(TimeSpan now)
     {
         Turn(now);
         var count = _current.Sum() + _last.Sum();

@@ -129,8 +129,8 @@ internal sealed partial class KeyLog
 
     /// <summary>Appends the epoch's record; from here on commands are recorded, and nobody has acknowledged anything. Returns the record's LSN.</summary>
     /// <remarks>
-    /// Numbers up to <see cref="ConsistentLsn"/> stand in slots already: a copy that is made the primary by force before it got there repeats
-    /// the record until they are used up.
+    /// Numbers up to <see cref="ConsistentLsn"/> stand in slots already: a copy that begins before it got there repeats the record until they are
+    /// used up. The last one shares its group with what follows: a crash keeps both, or a copy that still knows that it is half.
     /// </remarks>
     public ulong BeginEpoch(ClusterId cluster, ulong epoch)
     {
@@ -139,6 +139,11 @@ internal sealed partial class KeyLog
             var record = EpochRecord.Of(cluster, epoch);
             do
             {
+                if (LastLsn + 1 == ConsistentLsn && wal is not null && !_rolling)
+                {
+                    CommitWaiting();
+                }
+
                 Begun(cluster, epoch);
                 Append(record);
             }

@@ -94,8 +94,14 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     /// <inheritdoc/>
     public ulong BeginEpoch(ClusterId cluster, ulong epoch) => Guarded(() =>
     {
-        var lsn = _log.BeginEpoch(cluster, epoch);
+        var wasHalf = !_log.IsConsistent;
+        var lsn = _keys.BeginEpoch(cluster, epoch);
         _log.CommitAll();
+        if (wasHalf && !_log.IsWritten)
+        {
+            _server.Storage!.Snapshots.TryStart(isRewrite: false, out _); // Without a log the next start would find the half copy again.
+        }
+
         return lsn;
     });
 

@@ -27,6 +27,23 @@ public sealed partial class Keyspace
         Unlock(tables);
     }
 
+    /// <summary>From here on commands are recorded, in a new epoch; returns the LSN of its record. Of half a copy no key stays.</summary>
+    internal ulong BeginEpoch(ClusterId cluster, ulong epoch)
+    {
+        if (Log!.IsConsistent)
+        {
+            return Log.BeginEpoch(cluster, epoch);
+        }
+
+        var tables = LockAll();
+        Log.Enter();
+        var lsn = Log.BeginEpoch(cluster, epoch);
+        Clear(tables);
+        Log.Exit();
+        Unlock(tables);
+        return lsn;
+    }
+
     /// <summary>Returns once every command that is running now has ended.</summary>
     internal void Settle() => CountSettled();
 

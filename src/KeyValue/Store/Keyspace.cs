@@ -91,17 +91,19 @@ public sealed partial class Keyspace
     public int CountIn(int slot) => _counts[slot];
 
     /// <summary>Removes every key, as one change. The tables let go of their contents; freeing them is the collector's work, off the hot path.</summary>
-    /// <remarks>A store that follows keeps them: whoever asked was a primary until just now.</remarks>
-    public void Clear()
+    /// <returns>False if the store follows, and keeps them: whoever asked was a primary until just now. Asking beforehand does not tell.</returns>
+    public bool Clear()
     {
         // All locks, in slot order: the log says that no slot has a key, so none may get one between its clearing and the record.
         var tables = LockAll();
-        if (!IsFollowing)
+        var leads = !IsFollowing;
+        if (leads)
         {
             Clear(tables);
         }
 
         Unlock(tables);
+        return leads;
     }
 
     /// <summary>

@@ -2,13 +2,12 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Store;
-using Trefoil.ControlPlane;
-using Trefoil.Drivers.Control;
-using Trefoil.Drivers.Peers;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Hints;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Replication.Merkle;
@@ -96,22 +95,8 @@ internal sealed class AssertionHosting : IAsyncDisposable
         }
     }
 
-    /// <summary>Recovers the leaf, if there is one, opens it to other nodes and tells the cluster: only who can serve its assertions is given ranges.</summary>
-    public static async Task<StartFailure?> RecoverAsync(
-        AssertionHosting? leaf, ControlDriver control, PeerTransport transport, IDisk disk, IClusterSource source, TimeProvider time, Prng random,
-        Action<IOException> diskFailed, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
-    {
-        if (leaf?.Recover(disk, source, time, random, diskFailed, stops) is { } failure)
-        {
-            return failure;
-        }
-
-        await (leaf?.ServePeersAsync(transport, time, random.Fork(), stops, cancellation) ?? Task.CompletedTask);
-        control.Post(new ControlInput.KeepsAssertions(leaf is not null));
-        return null;
-    }
-
-    /// <summary>Reads back what was acknowledged, and serves; the failure if it must not. After the keys, so that a node that says it is ready has both.</summary>
+    /// <summary>Reads back what was acknowledged, and serves clients and other nodes; the failure if it must not. After the keys, so that a node that says it is ready has both.</summary>
+    /// <param name="calls">Of other nodes.</param>
     /// <param name="disk">The data directory.</param>
     /// <param name="source">The cluster, which this node is part of.</param>
     /// <param name="time">The wall clock.</param>
@@ -119,7 +104,7 @@ internal sealed class AssertionHosting : IAsyncDisposable
     /// <param name="diskFailed">Must end the process.</param>
     /// <param name="stops">What is to be done at the end: the leaf is closed before all that was started since it listens.</param>
     public StartFailure? Recover(
-        IDisk disk, IClusterSource source, TimeProvider time, Prng random, Action<IOException> diskFailed, Stack<Func<ValueTask>> stops)
+        RpcServer calls, IDisk disk, IClusterSource source, TimeProvider time, Prng random, Action<IOException> diskFailed, Stack<Func<ValueTask>> stops)
     {
         stops.Push(DisposeAsync);
         var began = time.GetTimestamp();
@@ -146,42 +131,58 @@ internal sealed class AssertionHosting : IAsyncDisposable
             return StartFailure.Failed(((HintOpenResult.Refused)opened).Refusal);
         }
 
-        _hints = new HintKeeper(hints, _cluster, DeliverAsync, time, diskFailed);
+        _hints = new HintKeeper(hints, node => _cluster.Map.Find(node) is { IsAlive: true }, DeliverAsync, time, diskFailed);
         _api.Open(_service, _cluster);
+        ServePeers(calls, time, random.Fork(), stops);
         NodeLog.AssertionsReady(
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
             (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
         return null;
     }
 
-    /// <summary>Answers other nodes, whose calls come on the port between nodes. After <see cref="Recover"/>.</summary>
-    public async Task ServePeersAsync(PeerTransport transport, TimeProvider time, Prng random, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
+    /// <summary>Answers other nodes, and compares with them. Calls end before the store that they read is closed.</summary>
+    private void ServePeers(RpcServer calls, TimeProvider time, Prng random, Stack<Func<ValueTask>> stops)
     {
-        var server = await RpcServer.StartAsync(
-            new IPEndPoint(IPAddress.Parse(_config.Bind), _config.RpcPort), SyncService.Handlers(_service!, _cluster, _clock!.Observe, _hints!.Keep),
-            new CallProof(_config.Secret), time, fault => NodeLog.CallFaulted(_log, fault), cancellation);
-        stops.Push(server.DisposeAsync);
-        transport.Http2Accepted = server.Accept;
+        var turns = new SyncTurns(_service!.Self, time);
+        calls.Add(SyncService.Handlers(_service, _cluster, _clock!.Observe, KeepAsync, turns));
+        stops.Push(calls.DisposeAsync);
         var syncer = new RangeSyncer(
-            _cluster!, _service!.Ranges, new SyncSides(_service.AnswerAsync, (peer, request, ended) => _records!.AskAsync(peer, request, SyncTimeout, ended)),
-            random, time, (range, peer, report) => Tell(range, peer, report));
+            _cluster!, _service!.Ranges, new SyncSides(turns, _service.AnswerAsync, (peer, request, ended) => _records!.AskAsync(peer, request, SyncTimeout, ended)),
+            random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(syncer.DisposeAsync);
         var clocks = new ClockWatch(_cluster!, (peer, ended) => _records!.ReadClockAsync(peer, time, ClockTimeout, ended), time, problem => NodeLog.ClockJudged(_log, problem ?? "its clock agrees with the others' again"));
         stops.Push(clocks.DisposeAsync);
     }
 
-    private async Task<bool> DeliverAsync(HostPort peer, IReadOnlyList<ReadOnlyMemory<byte>> records, CancellationToken ended) =>
-        await _records!.AskAsync(peer, new SyncRequest.StoreRecords(default, records), SyncTimeout, ended) is SyncAnswer.Stored;
+    /// <summary>Keeps records for a member that is away. They are in no range here, and nobody reads them.</summary>
+    private Task<bool> KeepAsync(NodeId target, IReadOnlyList<Record> records) =>
+        _hints!.KeepAsync(target, [.. records.Select(record => (ReadOnlyMemory<byte>)RecordCodec.Encode(record))]);
 
-    private void Tell(ulong range, NodeId peer, SyncReport report)
+    /// <summary>Brings a member what was kept for it; true once whoever must have it has.</summary>
+    private async Task<bool> DeliverAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> records, CancellationToken ended)
+    {
+        var (map, request) = (_cluster!.Map, new SyncRequest.StoreRecords(default, records));
+        foreach (var peer in KeptRecords.Takers(map, target))
+        {
+            if (!peer.IsAlive || await _records!.AskAsync(peer.Rpc, request, SyncTimeout, ended) is not SyncAnswer.Stored)
+            {
+                return false;
+            }
+        }
+
+        return map.Find(target) is not null || await _service!.AnswerAsync(request) is SyncAnswer.Stored;
+    }
+
+    private void Tell(SyncPair pair, SyncReport report, TimeSpan took)
     {
         if (report.Failure is { } failure)
         {
-            NodeLog.RangeNotCompared(_log, range, peer.ToString(), failure);
+            NodeLog.RangeNotCompared(_log, pair.Set, pair.Node.ToString(), failure);
         }
         else
         {
-            NodeLog.RangeCompared(_log, range, peer.ToString(), report.RecordsReceived, report.RecordsSent, report.BytesReceived + report.BytesSent);
+            NodeLog.RangeCompared(
+                _log, pair.Set, pair.Node.ToString(), report.RecordsReceived, report.RecordsSent, report.BytesReceived + report.BytesSent, (long)took.TotalMilliseconds);
         }
     }
 

@@ -210,9 +210,10 @@ public sealed class ConsensusClusterSource : IClusterSource
     internal void HandOverThrough(Func<CancellationToken, ValueTask<CommandResult>> handOver) => _handOver = handOver;
 
     /// <summary>Control thread: there is a new topology.</summary>
-    internal void Publish(Topology topology)
+    public void Publish(Topology topology)
     {
-        _topology = topology;
+        // A full fence, which a volatile write is not: who begins to wait at this moment either sees the new topology or is seen by the event.
+        Interlocked.Exchange(ref _topology, topology);
         TopologyChanged?.Invoke();
     }
 
@@ -229,6 +230,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     {
         Self = self;
         _health.Clear();
+        TopologyChanged?.Invoke();
     }
 
     /// <summary>Where ping and pong times come from; called once, before anything asks.</summary>

@@ -27,6 +27,9 @@ internal sealed class SwimCommands(SwimDriver swim, ConsensusClusterSource sourc
             case ControlEffect.Admit admit:
                 swim.Post(core => core.Admit(admit.Node));
                 break;
+            case ControlEffect.Join join:
+                Join(join.Seeds);
+                break;
             case ControlEffect.GossipVersion gossip:
                 swim.Post(core => core.SetVersion(gossip.Version));
                 break;

@@ -26,6 +26,9 @@ public abstract record ConfigKey(string Name, string Summary)
         string Name, string Summary, Func<NodeConfig, string> Get, Func<NodeConfig, string, NodeConfig> With, params string[] Choices)
         : ConfigKey(Name, Summary)
     {
+        /// <summary>What is wrong with a value, as a sentence; null if nothing is.</summary>
+        public Func<string, string?> Check { get; init; } = static _ => null;
+
         public override string Form => Choices.Length > 0 ? string.Join('|', Choices) : "text";
 
         public override string Default => $"\"{Get(new NodeConfig())}\"";
@@ -34,7 +37,7 @@ public abstract record ConfigKey(string Name, string Summary)
         {
             problem = Choices.Length > 0 && !Choices.Contains(text)
                 ? $"{Name} must be one of {string.Join(", ", Choices)}, not '{text}'"
-                : "";
+                : Check(text) ?? "";
             return problem.Length == 0 ? With(config, text) : null;
         }
     }

@@ -1,4 +1,6 @@
+using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Node.Configuration;
 
@@ -37,6 +39,8 @@ public static class ConfigKeys
             c => c.SwimProfile, (c, v) => c with { SwimProfile = v }, "lan", "wan", "local"),
         new ConfigKey.Text("cluster_file", "a static map (cluster.toml) instead of membership and consensus",
             c => c.ClusterFile, (c, v) => c with { ClusterFile = v }),
+        new ConfigKey.Text("node_id", "which of the cluster file's nodes this one is, so that all may share one file; empty: the file says",
+            c => c.NodeId, (c, v) => c with { NodeId = v }),
         new ConfigKey.Number("max_clients", "client connections at once; one more is refused with an error", 1, 1_000_000,
             c => c.MaxClients, (c, v) => c with { MaxClients = v }),
         new ConfigKey.Text("maxmemory", "bytes that keys and buffers may take, as 500mb or 2gb; 0: no limit",
@@ -55,8 +59,7 @@ public static class ConfigKeys
             c => c.ReplicationAck, (c, v) => c with { ReplicationAck = v }, "received", "durable"),
         new ConfigKey.Automatic("assertions", "assertions and their HTTP API on api_port; auto: if RocksDB is installed",
             c => c.Assertions, (c, v) => c with { Assertions = v }),
-        .. RangeSettings.All.Select(setting => new ConfigKey.Number(
-            setting.Key, setting.Summary + "; as replication_mode", setting.Min, setting.Max, c => c.RangeSetting(setting), (c, v) => c.With(setting, v))),
+        .. Ranges("assertion_"),
         new ConfigKey.Flagged("gateway", "be a gateway too: HTTP clients reach the whole cluster through gateway_port",
             c => c.Gateway, (c, v) => c with { Gateway = v }),
         new ConfigKey.Text("cors_origins", "gateway: origins whose pages may use it from a browser, as https://app.example, separated by commas; *: all; empty: none",
@@ -67,6 +70,14 @@ public static class ConfigKeys
             c => c.HttpGateway.WritesPerSecond, (c, v) => c with { HttpGateway = c.HttpGateway with { WritesPerSecond = v } }),
         new ConfigKey.Automatic("timeseries", "time series and line_protocol_port, where clients of InfluxDB 1.x connect; auto: if RocksDB is installed",
             c => c.TimeSeries, (c, v) => c with { TimeSeries = v }),
+        .. Ranges("timeseries_"),
+        new ConfigKey.Text(PointSettings.ModeKey, "how many owners of a point acknowledge it before its client hears back; as replication_mode",
+            c => c.RangeSetting(PointSettings.ModeKey, "quorum"), (c, v) => c.With(PointSettings.ModeKey, v), "asynchronous", "quorum", "synchronous"),
+        new ConfigKey.Text(PointSettings.StrategyKey, "what decides the shard of a point, in a cluster that has none yet: " + ShardingStrategy.Forms,
+            c => c.RangeSetting(PointSettings.StrategyKey, PointSettings.DefaultStrategy), (c, v) => c.With(PointSettings.StrategyKey, v))
+        {
+            Check = value => ShardingStrategy.Parse(value) is null ? $"{PointSettings.StrategyKey} must be {ShardingStrategy.Forms}, not '{value}'" : null,
+        },
         new ConfigKey.Text("log_level", "least severe level that is logged",
             c => c.LogLevel, (c, v) => c with { LogLevel = v }, "debug", "info", "warn", "error"),
     ];
@@ -95,6 +106,11 @@ public static class ConfigKeys
     {
         HttpGateway = config.HttpGateway with { CorsOrigins = origins.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) },
     };
+
+    /// <summary>What a cluster that this node founds is told of ranges.</summary>
+    private static IEnumerable<ConfigKey> Ranges(string prefix) => RangeSettings.All.Where(setting => setting.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(setting =>
+        new ConfigKey.Number(
+            setting.Key, setting.Summary + "; as replication_mode", setting.Min, setting.Max, c => c.RangeSetting(setting), (c, v) => c.With(setting, v)));
 
     private static ConfigKey.Number Port(
         string name, string summary, Func<NodeConfig, int> get, Func<NodeConfig, int, NodeConfig> with) =>

@@ -47,6 +47,9 @@ public sealed record NodeConfig
     /// <summary>A static map instead of SWIM and Raft; empty for none.</summary>
     public string ClusterFile { get; init; } = "";
 
+    /// <summary>Its name in <see cref="ClusterFile"/>; empty for the one that the file says.</summary>
+    public string NodeId { get; init; } = "";
+
     public int MaxClients { get; init; } = 10_000;
 
     /// <summary>Bytes that keys and buffers may take, with Redis' units; 0: no limit.</summary>
@@ -73,7 +76,7 @@ public sealed record NodeConfig
     /// <summary>Whether assertions and their HTTP port are on; null: if RocksDB is installed.</summary>
     public bool? Assertions { get; init; }
 
-    /// <summary>Settings about ranges of assertions that are not left at their defaults, for a cluster that has none of that name.</summary>
+    /// <summary>Settings about who keeps assertions and time series that are not left at their defaults, for a cluster that has none of that name.</summary>
     public IReadOnlyList<Setting> RangeSettings { get; init; } = [];
 
     /// <summary>Whether this node is a gateway too, on <see cref="GatewayPort"/>.</summary>
@@ -97,18 +100,21 @@ public sealed record NodeConfig
     public int RangeSetting(RangeSetting setting)
     {
         ArgumentNullException.ThrowIfNull(setting);
-        return RangeSettings.FirstOrDefault(each => each.Key == setting.Key) is { Value: { } value } ? int.Parse(value, CultureInfo.InvariantCulture) : setting.Default;
+        return int.Parse(RangeSetting(setting.Key, setting.Default.ToString(CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
     }
+
+    /// <summary>The same of any of them, as text.</summary>
+    public string RangeSetting(string key, string otherwise) => RangeSettings.FirstOrDefault(each => each.Key == key).Value ?? otherwise;
 
     /// <summary>With another value for one setting about ranges.</summary>
     public NodeConfig With(RangeSetting setting, int value)
     {
         ArgumentNullException.ThrowIfNull(setting);
-        return this with
-        {
-            RangeSettings = [.. RangeSettings.Where(each => each.Key != setting.Key), new Setting(setting.Key, value.ToString(CultureInfo.InvariantCulture))],
-        };
+        return With(setting.Key, value.ToString(CultureInfo.InvariantCulture));
     }
+
+    /// <summary>The same of any of them, as text.</summary>
+    public NodeConfig With(string key, string value) => this with { RangeSettings = [.. RangeSettings.Where(each => each.Key != key), new Setting(key, value)] };
 
     /// <summary>The host others reach this node under.</summary>
     public string Announced => AnnounceHost.Length > 0 ? AnnounceHost : Bind;

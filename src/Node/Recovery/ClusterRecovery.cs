@@ -24,7 +24,9 @@ public static class ClusterRecovery
             var topology = ControlRecovery.TopologyOf(restore);
             if (topology.Find(restore.Identity.Node) is null)
             {
-                return (null, "the node of this directory is in no cluster: it can simply be started");
+                return (null, restore.Identity.Cluster.IsNone
+                    ? "the node of this directory is in no cluster: it can simply be started"
+                    : "this node's copy of the topology is damaged: begin with another survivor, and name this one with --keep");
             }
 
             var ids = new List<NodeId> { restore.Identity.Node };

@@ -61,9 +61,8 @@ internal sealed class ShardReplication : IDisposable
             Note = (what, detail) => NodeLog.Replica(log, what.ToString(), detail),
             Fatal = fatal,
         };
-        driver = new ReplicaDriver(
-            (id, copy, now) => new ReplicaNode(id, new ReplicationConfig { Incarnation = start.Boot }, copy, now), replica, transport, clusterName, self,
-            start.First, start.Self, callbacks, server.Time);
+        var core = new ReplicaNode(start.Self, new ReplicationConfig { Incarnation = start.Boot }, replica, TimeSpan.Zero);
+        driver = new ReplicaDriver(core, transport, clusterName, self, start.First, callbacks, server.Time);
         var replication = new ShardReplication(replica, driver, source, log);
         replica.OnAppended(() =>
         {

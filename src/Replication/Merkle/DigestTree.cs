@@ -16,7 +16,9 @@ public sealed class DigestTree
     /// <summary>Leaves; the number of one is the first 16 bits of the positions in it.</summary>
     public const int LeafCount = 1 << (4 * Levels);
 
-    private ulong[]? _leaves; // half a MiB, once there is an item
+    private const int PageSize = 256;
+
+    private ulong[]?[]? _pages; // 256 pages of 256 leaves, each there once it has had an item: small sets are many, and large ones take half a MiB
 
     /// <summary>Of the whole set.</summary>
     public SetDigest Root { get; private set; }
@@ -29,14 +31,14 @@ public sealed class DigestTree
 
     public void Add(ushort leaf, SetDigest item)
     {
-        (_leaves ??= new ulong[LeafCount])[leaf] += item.Short;
+        Leaf(leaf) += item.Short;
         (Root, Count) = (Root + item, Count + 1);
     }
 
     /// <summary>Takes out an item that is in the set; anything else is misuse, and not noticed.</summary>
     public void Remove(ushort leaf, SetDigest item)
     {
-        (_leaves ??= new ulong[LeafCount])[leaf] -= item.Short;
+        Leaf(leaf) -= item.Short;
         (Root, Count) = (Root - item, Count - 1);
     }
 
@@ -45,12 +47,15 @@ public sealed class DigestTree
     {
         ArgumentNullException.ThrowIfNull(other);
         (Root, Count) = (Root + other.Root, Count + other.Count);
-        if (other._leaves is { } leaves)
+        for (var at = 0; at < other._pages?.Length; at++)
         {
-            _leaves ??= new ulong[LeafCount];
-            for (var i = 0; i < leaves.Length; i++)
+            if (other._pages[at] is { } page)
             {
-                _leaves[i] += leaves[i];
+                var own = Page(at);
+                for (var i = 0; i < PageSize; i++)
+                {
+                    own[i] += page[i];
+                }
             }
         }
     }
@@ -63,18 +68,35 @@ public sealed class DigestTree
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)level, (uint)Levels, nameof(level));
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)node, (uint)NodesOf(level), nameof(node));
         var sums = new ulong[FanOut];
-        if (_leaves is not null)
+        var width = LeafCount / NodesOf(level + 1);
+        for (var i = 0; i < FanOut; i++)
         {
-            var width = LeafCount / NodesOf(level + 1);
-            for (var i = 0; i < FanOut; i++)
-            {
-                foreach (var leaf in _leaves.AsSpan(((node * FanOut) + i) * width, width))
-                {
-                    sums[i] += leaf;
-                }
-            }
+            sums[i] = SumOf(((node * FanOut) + i) * width, width);
         }
 
         return sums;
     }
+
+    /// <summary>Of leaves that are whole pages, or lie within one.</summary>
+    private ulong SumOf(int first, int count)
+    {
+        var sum = 0UL;
+        var step = Math.Min(count, PageSize);
+        for (var at = first; at < first + count; at += step)
+        {
+            if (_pages?[at / PageSize] is { } page)
+            {
+                foreach (var leaf in page.AsSpan(at % PageSize, step))
+                {
+                    sum += leaf;
+                }
+            }
+        }
+
+        return sum;
+    }
+
+    private ref ulong Leaf(ushort leaf) => ref Page(leaf / PageSize)[leaf % PageSize];
+
+    private ulong[] Page(int at) => (_pages ??= new ulong[]?[LeafCount / PageSize])[at] ??= new ulong[PageSize];
 }

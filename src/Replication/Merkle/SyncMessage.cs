@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Replication.Merkle;
 
 /// <summary>Which set both sides talk about. Only of the same generation have they the same bounds.</summary>
@@ -21,12 +23,25 @@ public abstract record SyncRequest(SetName Set)
     /// <summary>About what it takes on the wire.</summary>
     public abstract int Bytes { get; }
 
+    /// <summary>Why nobody can answer it; null if it makes sense. Whoever gets it from a peer looks first.</summary>
+    public string? Problem => this switch
+    {
+        GetSubtree { Level: < 0 or > DigestTree.Levels } subtree => $"There is no level {subtree.Level}: 0 to {DigestTree.Levels}.",
+        GetSubtree { Nodes.Count: < 1 or > SyncLimits.NodesPerRequest } => $"Ask for 1 to {SyncLimits.NodesPerRequest} nodes.",
+        GetSubtree subtree when subtree.Nodes.Any(node => node >= DigestTree.NodesOf(subtree.Level)) => $"Level {subtree.Level} has {DigestTree.NodesOf(subtree.Level)} nodes.",
+        FetchRecords { Records.Count: < 1 or > SyncLimits.RecordsPerRequest } => $"Ask for 1 to {SyncLimits.RecordsPerRequest} records.",
+        _ => null,
+    };
+
     /// <summary>What is below nodes of the tree. Answered by <see cref="SyncAnswer.Subtree"/>.</summary>
     /// <param name="Set">Whose records.</param>
     /// <param name="Level">0 (the root) to <see cref="DigestTree.Levels"/> (leaves).</param>
     /// <param name="Nodes">Their numbers in that level; 1..<see cref="SyncLimits.NodesPerRequest"/>.</param>
     public sealed record GetSubtree(SetName Set, int Level, IReadOnlyList<ushort> Nodes) : SyncRequest(Set)
     {
+        /// <summary>Who begins a comparison with this question; none if it goes on with one.</summary>
+        public NodeId Beginner { get; init; }
+
         public override int Bytes => SyncLimits.HeaderBytes + (3 * Nodes.Count);
     }
 

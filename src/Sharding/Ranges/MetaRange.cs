@@ -1,6 +1,6 @@
 namespace Trefoil.Sharding.Ranges;
 
-/// <summary>The map of all ranges: for each subject, who keeps the assertions about it. Immutable.</summary>
+/// <summary>The map of all ranges of a kind: for each subject, who keeps the assertions about it; or who keeps which shard of time series. Immutable.</summary>
 /// <remarks>
 /// <para>The map of a topology covers each shard's key space exactly once (<see cref="IsWhole"/>). One that was pieced together from what somebody heard may
 /// have gaps, where nothing is known.</para>

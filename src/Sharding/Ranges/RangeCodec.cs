@@ -45,7 +45,7 @@ public static class RangeCodec
         Write(writer, topology.Ranges);
     }
 
-    internal static Topology ReadPart(ref ByteReader reader, Topology topology)
+    internal static Topology ReadPart(ref ByteReader reader, Topology topology, bool isNeeded)
     {
         var members = new NodeRecord[topology.Members.Length];
         for (var i = 0; i < members.Length; i++)
@@ -54,7 +54,7 @@ public static class RangeCodec
         }
 
         var read = topology with { Members = members, NextRangeId = reader.Varint(), Ranges = ReadMap(ref reader) };
-        if (!IsNeeded(read))
+        if (isNeeded && !IsNeeded(read))
         {
             reader.Fail(); // Equal topologies have equal bytes.
         }

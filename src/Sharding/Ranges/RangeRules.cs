@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Sharding.Ranges;
 
@@ -9,44 +10,64 @@ namespace Trefoil.Sharding.Ranges;
 /// </remarks>
 internal static class RangeRules
 {
-    public static (Topology, CommandResult) Keep(Topology topology, TopologyCommand.KeepAssertions keep)
+    private static readonly RangeKind[] Kinds = Enum.GetValues<RangeKind>();
+
+    public static (Topology, CommandResult) Keep(Topology topology, TopologyCommand.KeepRanges keep)
     {
         if (topology.Find(keep.Node) is not { } node)
         {
             return Refuse(topology, Refusals.UnknownNode(NodeRecord.RespIdOf(keep.Node)));
         }
 
-        return node.KeepsAssertions == keep.Keeps
+        return node.Keeps(keep.Kind) == keep.Keeps
             ? (topology, TopologyRules.Unchanged)
-            : (TopologyRules.With(topology, node with { KeepsAssertions = keep.Keeps }), CommandResult.Ok);
+            : (TopologyRules.With(topology, keep.Kind == RangeKind.Assertions ? node with { KeepsAssertions = keep.Keeps } : node with { KeepsTimeSeries = keep.Keeps }), CommandResult.Ok);
     }
 
-    public static (Topology, CommandResult) Define(Topology topology, TopologyCommand.DefineRanges define)
+    public static (Topology, CommandResult) MarkAway(Topology topology, TopologyCommand.MarkAway mark)
     {
-        if (topology.Ranges.ShardCount > 0)
+        if (topology.Find(mark.Node) is not { } node)
         {
-            return Refuse(topology, Refusals.RangesDefined);
+            return Refuse(topology, Refusals.UnknownNode(NodeRecord.RespIdOf(mark.Node)));
         }
 
-        if (define.Owners.Count is 0 or > MetaRange.MaxShards)
+        return node.IsAway == mark.IsAway ? (topology, TopologyRules.Unchanged) : (TopologyRules.With(topology, node with { IsAway = mark.IsAway }), CommandResult.Ok);
+    }
+
+    public static (Topology, CommandResult) Define(Topology topology, TopologyCommand.DefineRanges define) => Define(topology, RangeKind.Assertions, define.Owners);
+
+    public static (Topology, CommandResult) Define(Topology topology, TopologyCommand.DefineTimeSeries define)
+    {
+        var (next, result) = Define(topology, RangeKind.TimeSeries, define.Owners);
+        return (ReferenceEquals(next, topology) ? topology : next with { Placement = new ShardPlacement(define.Strategy, define.Owners.Count) }, result);
+    }
+
+    private static (Topology, CommandResult) Define(Topology topology, RangeKind kind, IReadOnlyList<IReadOnlyList<NodeId>> shardOwners)
+    {
+        if (topology.MapOf(kind).ShardCount > 0)
+        {
+            return Refuse(topology, kind == RangeKind.Assertions ? Refusals.RangesDefined : Refusals.TimeSeriesDefined);
+        }
+
+        if (shardOwners.Count is 0 or > MetaRange.MaxShards)
         {
             return Refuse(topology, Refusals.InvalidShardCount);
         }
 
-        if (define.Owners.Select(owners => Problem(topology, owners, [])).FirstOrDefault(problem => problem is not null) is { } problem)
+        if (shardOwners.Select(owners => Problem(topology, kind, owners, [])).FirstOrDefault(problem => problem is not null) is { } problem)
         {
             return Refuse(topology, problem);
         }
 
         RangeDescriptor[][] shards =
         [
-            .. define.Owners.Select((owners, shard) => new[]
+            .. shardOwners.Select((owners, shard) => new[]
             {
                 new RangeDescriptor(
                     topology.NextRangeId + (ulong)shard, shard, default, default, topology.Version + 1, [.. owners.Order().Select(node => new RangeOwner(node, IsServing: true))]),
             }),
         ];
-        return (topology with { Ranges = new MetaRange(shards), NextRangeId = topology.NextRangeId + (ulong)shards.Length }, CommandResult.Ok);
+        return (With(topology, kind, new MetaRange(shards)) with { NextRangeId = topology.NextRangeId + (ulong)shards.Length }, CommandResult.Ok);
     }
 
     /// <summary>The left part keeps the id, the right one gets a new one, which is the answer.</summary>
@@ -94,12 +115,12 @@ internal static class RangeRules
     /// <summary>Who stays serves as before; who comes has to catch up.</summary>
     public static (Topology, CommandResult) Move(Topology topology, TopologyCommand.MoveRange move)
     {
-        if (topology.Ranges.Find(move.Range) is not { } range || range.Generation != move.Generation)
+        if (Find(topology, move.Range) is not var (kind, range) || range.Generation != move.Generation)
         {
             return Refuse(topology, Refusals.RangeChanged);
         }
 
-        if (Problem(topology, move.Owners, range.Owners) is { } problem)
+        if (Problem(topology, kind, move.Owners, range.Owners) is { } problem)
         {
             return Refuse(topology, problem);
         }
@@ -112,19 +133,19 @@ internal static class RangeRules
 
         return range.Owners.SequenceEqual(owners)
             ? (topology, TopologyRules.Unchanged)
-            : (With(topology, range with { Owners = owners }), CommandResult.Ok);
+            : (With(topology, kind, range with { Owners = owners }), CommandResult.Ok);
     }
 
     public static (Topology, CommandResult) CaughtUp(Topology topology, TopologyCommand.RangeCaughtUp told)
     {
-        if (topology.Ranges.Find(told.Range) is not { } range || range.Generation != told.Generation || !range.IsOwnedBy(told.Node))
+        if (Find(topology, told.Range) is not var (kind, range) || range.Generation != told.Generation || !range.IsOwnedBy(told.Node))
         {
             return Refuse(topology, Refusals.RangeChanged);
         }
 
         return range.IsServedBy(told.Node)
             ? (topology, TopologyRules.Unchanged)
-            : (With(topology, range with { Owners = [.. range.Owners.Select(owner => owner.Node == told.Node ? owner with { IsServing = true } : owner)] }), CommandResult.Ok);
+            : (With(topology, kind, range with { Owners = [.. range.Owners.Select(owner => owner.Node == told.Node ? owner with { IsServing = true } : owner)] }), CommandResult.Ok);
     }
 
     /// <summary>The member is gone, whatever it had: its ranges go on with the others.</summary>
@@ -135,27 +156,37 @@ internal static class RangeRules
         Changed(topology, node, owners => [.. owners.Select(owner => owner.Node == node ? owner with { IsServing = false } : owner)]);
 
     /// <summary>What every topology keeps to.</summary>
-    public static bool AreConsistent(Topology topology) => topology.Ranges.IsWhole && topology.Ranges.Ranges.All(range =>
+    public static bool AreConsistent(Topology topology) =>
+        AreConsistent(topology, topology.Ranges) && AreConsistent(topology, topology.TimeSeries)
+        && topology.TimeSeries.Count == topology.TimeSeries.ShardCount && topology.TimeSeries.ShardCount == (topology.Placement?.ShardCount ?? 0)
+        && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).DistinctBy(range => range.Id).Count() == topology.Ranges.Count + topology.TimeSeries.Count;
+
+    private static bool AreConsistent(Topology topology, MetaRange map) => map.IsWhole && map.Ranges.All(range =>
         range.Id > 0 && range.Id < topology.NextRangeId && range.Generation <= topology.Version
         && (range.Owners.Count == 0 || range.Serving > 0)
         && range.Owners.Zip(range.Owners.Skip(1)).All(pair => pair.First.Node < pair.Second.Node)
         && range.Owners.All(owner => topology.Find(owner.Node) is not null));
 
-    private static Topology Changed(Topology topology, NodeId node, Func<IReadOnlyList<RangeOwner>, RangeOwner[]> change) =>
-        topology.Ranges.Ranges.Any(range => range.IsOwnedBy(node))
-            ? topology with
+    private static Topology Changed(Topology topology, NodeId node, Func<IReadOnlyList<RangeOwner>, RangeOwner[]> change)
+    {
+        foreach (var kind in Kinds)
+        {
+            if (topology.MapOf(kind).Ranges.Any(range => range.IsOwnedBy(node)))
             {
-                Ranges = topology.Ranges.Select(range => range.IsOwnedBy(node)
+                topology = With(topology, kind, topology.MapOf(kind).Select(range => range.IsOwnedBy(node)
                     ? range with { Owners = Served(change(range.Owners)), Generation = topology.Version + 1 }
-                    : range),
+                    : range));
             }
-            : topology;
+        }
+
+        return topology;
+    }
 
     /// <summary>When nobody is left who has everything, those who are left have all there is.</summary>
     private static RangeOwner[] Served(RangeOwner[] owners) =>
         owners.Any(owner => owner.IsServing) ? owners : [.. owners.Select(owner => owner with { IsServing = true })];
 
-    private static string? Problem(Topology topology, IReadOnlyList<NodeId> owners, IReadOnlyList<RangeOwner> present)
+    private static string? Problem(Topology topology, RangeKind kind, IReadOnlyList<NodeId> owners, IReadOnlyList<RangeOwner> present)
     {
         if (owners.Count is 0 or > RangeDescriptor.MaxOwners || owners.Distinct().Count() < owners.Count)
         {
@@ -169,17 +200,37 @@ internal static class RangeRules
                 return Refusals.UnknownNode(NodeRecord.RespIdOf(owner));
             }
 
-            if (!node.KeepsAssertions && !present.Any(each => each.Node == owner))
+            if (!node.Keeps(kind) && !present.Any(each => each.Node == owner))
             {
-                return Refusals.KeepsNone(node.RespId);
+                return Refusals.KeepsNone(node.RespId, kind);
             }
         }
 
         return null;
     }
 
-    private static Topology With(Topology topology, RangeDescriptor range) =>
-        topology with { Ranges = topology.Ranges.Replace(topology.Ranges.Find(range.Id)!, 1, range with { Generation = topology.Version + 1 }) };
+    /// <summary>Ids are unique among the ranges of all kinds.</summary>
+    private static (RangeKind Kind, RangeDescriptor Range)? Find(Topology topology, ulong id)
+    {
+        foreach (var kind in Kinds)
+        {
+            if (topology.MapOf(kind).Find(id) is { } range)
+            {
+                return (kind, range);
+            }
+        }
+
+        return null;
+    }
+
+    private static Topology With(Topology topology, RangeKind kind, RangeDescriptor range)
+    {
+        var map = topology.MapOf(kind);
+        return With(topology, kind, map.Replace(map.Find(range.Id)!, 1, range with { Generation = topology.Version + 1 }));
+    }
+
+    private static Topology With(Topology topology, RangeKind kind, MetaRange map) =>
+        kind == RangeKind.Assertions ? topology with { Ranges = map } : topology with { TimeSeries = map };
 
     private static (Topology, CommandResult) Refuse(Topology topology, string error) => (topology, new CommandResult.Refused(error));
 }

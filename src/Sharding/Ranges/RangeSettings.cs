@@ -2,9 +2,9 @@ using System.Globalization;
 
 namespace Trefoil.Sharding.Ranges;
 
-/// <summary>What the cluster's settings say of ranges.</summary>
+/// <summary>What the cluster's settings say of the ranges of one kind.</summary>
 /// <param name="Shards">Shards of a cluster that defines its ranges now: 1..1024. Later it changes nothing.</param>
-/// <param name="Replicas">Owners of each range, 1..16; null: three, or all members that keep assertions if there are fewer.</param>
+/// <param name="Replicas">Owners of each range, 1..16; null: three, or all members that keep such ranges if there are fewer.</param>
 /// <param name="ReplaceAfter">How long an owner may be dead before another takes its place.</param>
 /// <param name="Moves">Ranges that get new owners at a time.</param>
 /// <param name="SplitBytes">A larger range is split.</param>
@@ -16,8 +16,7 @@ public sealed record RangeSettings(
     /// <summary>The owners that a range has unless somebody asks for another number.</summary>
     public const int UsualReplicas = 3;
 
-    /// <summary>Every setting, with what may be set: names once published stay.</summary>
-    public static IReadOnlyList<RangeSetting> All { get; } =
+    private static readonly RangeSetting[] OfAssertions =
     [
         new("assertion_shards", 1, MetaRange.MaxShards, 16, "shards of assertions, in a cluster that has none yet"),
         new("assertion_replicas", 0, RangeDescriptor.MaxOwners, 0, "nodes that keep each assertion; 0: three, or all if there are fewer"),
@@ -28,14 +27,30 @@ public sealed record RangeSettings(
         new("assertion_cool_down", 0, 1_000_000, 600, "seconds for which a range stays as it is before it is merged"),
     ];
 
+    /// <summary>In the order of the others; shards of time series are neither split nor merged.</summary>
+    private static readonly RangeSetting[] OfTimeSeries =
+    [
+        new("timeseries_shards", 1, MetaRange.MaxShards, 16, "shards of time series, in a cluster that has none yet"),
+        new("timeseries_replicas", 0, RangeDescriptor.MaxOwners, 0, "nodes that keep each point; 0: three, or all if there are fewer"),
+        new("timeseries_replace_after", 1, 1_000_000, 300, "seconds after which another node takes the place of one that stays dead"),
+        new("timeseries_moves", 1, MetaRange.MaxShards, 16, "shards of time series that get new owners at a time"),
+    ];
+
+    /// <summary>Every setting, with what may be set: names once published stay.</summary>
+    public static IReadOnlyList<RangeSetting> All { get; } = [.. OfAssertions, .. OfTimeSeries];
+
     /// <summary>What holds in this cluster: settings that nobody made have their defaults.</summary>
-    public static RangeSettings Of(Topology topology)
+    public static RangeSettings Of(Topology topology, RangeKind kind = RangeKind.Assertions)
     {
         ArgumentNullException.ThrowIfNull(topology);
-        int[] values = [.. All.Select(setting => setting.In(topology))];
+        int[] values = [.. (kind == RangeKind.Assertions ? OfAssertions : OfTimeSeries).Select(setting => setting.In(topology))];
+        var (split, merge, coolDown) = kind == RangeKind.Assertions ? (values[4], values[5], values[6]) : (long.MaxValue, 0, 0);
         return new RangeSettings(
-            values[0], values[1] == 0 ? null : values[1], TimeSpan.FromSeconds(values[2]), values[3], values[4], values[5], TimeSpan.FromSeconds(values[6]));
+            values[0], values[1] == 0 ? null : values[1], TimeSpan.FromSeconds(values[2]), values[3], split, merge, TimeSpan.FromSeconds(coolDown));
     }
+
+    /// <summary>The setting that says how many shards there are to be.</summary>
+    public static string ShardsKey(RangeKind kind) => (kind == RangeKind.Assertions ? OfAssertions : OfTimeSeries)[0].Key;
 
     /// <summary>Why a setting may not have this value; null when it may, or is none of these.</summary>
     internal static string? Problem(string key, string value) =>

@@ -33,10 +33,10 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
     private void Turn()
     {
         node.Claims.After(Tick, Turn);
-        var map = new ClusterMap(node.Identity.Node, node.Control.Topology, id => node.Swim.Members.Any(member => member.Id == id && member.IsLive), answersAlone: true);
+        var map = node.Claims.Map;
         Trees.Follow(map.Ranges);
         Trees.Build();
-        _plan.Update(map, node.Clock.Now);
+        _plan.Update(RangeTargets.Of(map), node.Clock.Now);
         Begin(map);
         Give(map);
     }
@@ -46,11 +46,11 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         while (_underWay < MaxAtOnce && _plan.Begin(node.Clock.Now) is { } pair)
         {
             _underWay++;
-            var range = map.Ranges.Find(pair.Range);
+            var range = map.Ranges.Find(pair.Set);
             Compare(new SyncSession(range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation)), map.Find(pair.Node), report =>
             {
                 _underWay--;
-                world.Note("claim", node.Index, -1, pair.Range, $"compared range {pair.Range}: {report}");
+                world.Note("claim", node.Index, -1, pair.Set, $"compared range {pair.Set}: {report}");
                 var isComplete = report.Failure is null && (report.IsEqual || report.Passes > 1);
                 if (isComplete && range?.IsServedBy(map.Self) == false && range.IsServedBy(pair.Node))
                 {
@@ -103,7 +103,7 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
             }
             else if (step.Side == SyncSide.Local)
             {
-                node.Claims.Answer(step.Request, Take);
+                node.Claims.Answer(step.Request, keptFor: default, Take);
             }
             else
             {

@@ -63,7 +63,7 @@ internal sealed class ClaimOracle(Simulation world)
     private string? Lost(IReadOnlyList<SimulatedNode> members, MetaRange map)
     {
         var judged = 0;
-        foreach (var (record, subject, holders) in _acknowledged.Where(each => each.Holders.Any(holder => members.Contains(holder) && Has(holder, each.Record))))
+        foreach (var (record, subject, holders) in _acknowledged.Where(each => each.Holders.Any(holder => members.Contains(holder) && (Has(holder, each.Record) || holder.Claims.Hints.Keeps(each.Record)))))
         {
             foreach (var owner in Serving(members, map.Find(subject)!))
             {

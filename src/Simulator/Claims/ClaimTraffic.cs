@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
@@ -49,6 +50,7 @@ internal sealed class ClaimTraffic
     private void Post(SimulatedNode node)
     {
         var (record, text) = Draw(new HybridTime(node.Clock.WallMs, 0, node.Identity.Node));
+        var level = _random.Below(10) switch { 0 => AckLevel.Local, 1 => AckLevel.All, < 5 => AckLevel.One, _ => AckLevel.Quorum };
         var (subject, topology) = (Encoding.UTF8.GetBytes(text), node.Control.Topology);
         if (topology.Ranges.ShardCount == 0 || topology.Ranges.Find(subject) is not { Owners.Count: > 0 } range)
         {
@@ -57,11 +59,11 @@ internal sealed class ClaimTraffic
 
         if (range.IsOwnedBy(node.Identity.Node))
         {
-            node.Claims.Write(record, subject);
+            node.Claims.After(TimeSpan.Zero, () => node.Claims.Write(level, record, subject));
         }
         else if (topology.Find(range.Preferred(_random.Below(range.Owners.Count)).Node) is { } member && _world.NodeAt(member.Endpoints.Host) is { } owner)
         {
-            _world.Network.Send(_world.Now, node.Index, owner.Index, () => owner.Claims.After(TimeSpan.Zero, () => owner.Claims.Write(record, subject)));
+            _world.Network.Send(_world.Now, node.Index, owner.Index, () => owner.Claims.After(TimeSpan.Zero, () => owner.Claims.Write(level, record, subject)));
         }
     }
 

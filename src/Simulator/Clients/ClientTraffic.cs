@@ -61,6 +61,9 @@ internal sealed class ClientTraffic
     /// <summary>What was acknowledged on the slot's keys can still be there.</summary>
     public bool IsWhole(int slot) => !Operators.Halved.Contains(slot);
 
+    /// <summary>Two keys of the slot that were written together can still be so.</summary>
+    public bool KeepsPairs(int slot) => IsWhole(slot) && !Operators.Doubled.Contains(slot);
+
     /// <summary>Somebody empties nodes in this run (FLUSHALL).</summary>
     public bool Flushes { get; private set; }
 

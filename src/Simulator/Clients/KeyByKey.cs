@@ -15,6 +15,9 @@ internal sealed class KeyByKey(Simulation world, ClusterClient client, Prng rand
     /// <summary>Told that it is over, or given up.</summary>
     public Action Ended { get; init; } = () => { };
 
+    /// <summary>Told of a MIGRATE that may have moved its keys or not.</summary>
+    public Action Unanswered { get; init; } = () => { };
+
     private string Slot { get; } = slot.ToString(CultureInfo.InvariantCulture);
 
     public void Begin()
@@ -59,6 +62,7 @@ internal sealed class KeyByKey(Simulation world, ClusterClient client, Prng rand
             }
             else if (command.Contains("MIGRATE"))
             {
+                Unanswered();
                 Failed(List);
             }
             else

@@ -17,6 +17,9 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
     /// <summary>Slots that were moved key by key: a key whose MIGRATE had no answer may have been in two places.</summary>
     public SortedSet<int> MovedByKey { get; } = [];
 
+    /// <summary>Slots of which a MIGRATE had no answer: its keys may be at both ends, and a transaction at the far end goes by copies that the next MIGRATE replaces, as with Redis.</summary>
+    public SortedSet<int> Doubled { get; } = [];
+
     /// <summary>Slots of which some keys had been moved to a shard that was lost with its only copy, while the rest is served: no protocol could keep those.</summary>
     public SortedSet<int> Halved { get; } = [];
 
@@ -231,7 +234,7 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         if (_open.Add(slot))
         {
             MovedByKey.Add(slot);
-            new KeyByKey(world, client, random, slot, source, target) { Ended = () => _open.Remove(slot) }.Begin();
+            new KeyByKey(world, client, random, slot, source, target) { Ended = () => _open.Remove(slot), Unanswered = () => Doubled.Add(slot) }.Begin();
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class PairWorkload(ClientTraffic traffic) : IWorkload
     public void Judge()
     {
         // With FLUSHALL the register of a pair is emptied at times that nobody knows; its halves are compared all the same.
-        foreach (var pair in _pairs.Where(each => traffic is { IsDurable: true, Flushes: false } && traffic.IsWhole(each.History.Slot)))
+        foreach (var pair in _pairs.Where(each => traffic is { IsDurable: true, Flushes: false } && traffic.KeepsPairs(each.History.Slot)))
         {
             pair.History.Judge($"the pair {pair.First}", traffic.World.Counts);
         }
@@ -92,7 +92,7 @@ internal sealed class PairWorkload(ClientTraffic traffic) : IWorkload
         client.Do(ClientRequest.Read(pair.History.Slot, "MGET", pair.First, pair.Second), patience, answer =>
         {
             ClientTraffic.Require(answer, patience, pair.First);
-            if (answer.Kind == AnswerKind.Done && traffic.IsWhole(pair.History.Slot))
+            if (answer.Kind == AnswerKind.Done && traffic.KeepsPairs(pair.History.Slot))
             {
                 pair.Compare(answer.Reply!);
                 pair.History.Read(client.Index, answer, answer.Reply!.Items![0]);

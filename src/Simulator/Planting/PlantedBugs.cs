@@ -45,6 +45,13 @@ public static class PlantedBugs
         new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 112) { Plant = _ => new KeyBugs.LeaseNotAsked() },
         new("split-off-by-one", "who hears of a split of a range puts the border one key too far", "inbox of the control plane", "`ClusterHistory`: one topology per version", 40, 3) { Plant = _ => new RangeBugs.SplitOffByOne() },
         new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose", "disk of the assertions", "`SimulatedClaims`: what an owner said it keeps is there after a crash", 40, 9) { Plant = _ => new RangeBugs.ClaimsNotSynced() },
+        new("hint-before-sync", "a member says that it keeps a write for another one, and its disk can still lose it", "disk of the hints", "a start: the disk is refused, or `SimulatedHints`", 40, 15) { Plant = _ => new RangeBugs.HintsNotSynced() },
+        new("hint-thrown-away", "a write that was kept for a member is thrown away when the call that brings it times out", "driver of the hints", "`SimulatedHints`: a kept write is given up once its member has it", 40, 15) { Plant = _ => new RangeBugs.HintsThrownAway() },
+        new("point-before-sync", "an owner acknowledges points that its disk can still lose", "disk of the points", "`PointOracle`: what a node keeps is there after a crash", 40, 2) { Plant = _ => new PointBugs.PointsNotSynced() },
+        new("point-hint-as-copy", "points that are kept for an owner count as its copy, where a quorum or all is asked for", "driver of writes", "`PointOracle`: an acknowledged point is with as many owners as its level asks for", 40, 7) { Plant = _ => new PointBugs.HintsAreCopies() },
+        new("point-hint-dropped", "points that were kept for a node are dropped when the call that brings them fails", "driver of the hints", "`PointOracle`: a hint is given up once its node has the points", 40, 2) { Plant = _ => new PointBugs.HintsDropped() },
+        new("point-version-of-receiver", "points count from when they came to a node", "store of the points", "`PointOracle`: what a node keeps is there after a crash, owners are equal", 40, 2) { Plant = _ => new PointBugs.VersionOfTheReceiver() },
+        new("point-window-skipped", "owners never compare the last window of a shard", "driver of comparisons", "`PointOracle`: owners are equal after healing", 40, 12) { Plant = _ => new PointBugs.WindowSkipped() },
         new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 42) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 

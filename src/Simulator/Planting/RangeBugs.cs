@@ -13,6 +13,18 @@ internal static class RangeBugs
         public override IDisk ClaimDisk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { SyncsFiles = false };
     }
 
+    /// <summary>A member says that it keeps a write for another one, and has not asked its disk.</summary>
+    internal sealed class HintsNotSynced : Sabotage
+    {
+        public override IDisk HintDisk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { SyncsFiles = false };
+    }
+
+    /// <summary>What was kept for a member is thrown away once it was sent, whatever came back.</summary>
+    internal sealed class HintsThrownAway : Sabotage
+    {
+        public override bool Delivered(SimulatedNode node, bool isDelivered) => true;
+    }
+
     /// <summary>Who hears of a split puts the border one key too far.</summary>
     internal sealed class SplitOffByOne : Sabotage
     {

@@ -5,6 +5,7 @@ using Trefoil.Migration;
 using Trefoil.Replication;
 using Trefoil.Sharding;
 using Trefoil.Storage;
+using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Simulator.Planting;
 
@@ -23,6 +24,27 @@ internal class Sabotage
 
     /// <summary>What its store of assertions writes to.</summary>
     public virtual IDisk ClaimDisk(SimulatedNode node, IDisk disk) => disk;
+
+    /// <summary>What its store of points writes to.</summary>
+    public virtual IDisk PointDisk(SimulatedNode node, IDisk disk) => disk;
+
+    /// <summary>A hint for an owner that is away counts as that owner's copy of points, at every level.</summary>
+    public virtual bool CountsPointHints => false;
+
+    /// <summary>The version with which points come into its store.</summary>
+    public virtual ulong PointVersion(SimulatedNode node, ulong version) => version;
+
+    /// <summary>Whether points that it kept for another node are taken to have arrived there.</summary>
+    public virtual bool HasPoints(SimulatedNode node, bool isDelivered) => isDelivered;
+
+    /// <summary>What it tells an owner that compares points.</summary>
+    public virtual ShardAnswer Compares(ShardRequest request, ShardAnswer answer) => answer;
+
+    /// <summary>Where it keeps assertions for members that are away.</summary>
+    public virtual IDisk HintDisk(SimulatedNode node, IDisk disk) => disk;
+
+    /// <summary>Whether what was kept for a member is taken to have arrived.</summary>
+    public virtual bool Delivered(SimulatedNode node, bool isDelivered) => isDelivered;
 
     /// <summary>What a process finds of its control plane when it starts.</summary>
     public virtual ControlRestore Restored(SimulatedNode node, ControlRestore restore) => restore;

@@ -11,18 +11,22 @@ internal sealed class RangeOperators(Simulation world, Prng random)
 {
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(90);
 
-    /// <summary>Settings that make ranges few, and owners that stay away replaceable within a run.</summary>
-    public static IReadOnlyList<Setting> Settings { get; } = [new("assertion_shards", "3"), new("assertion_replace_after", "10"), new("assertion_moves", "4")];
+    /// <summary>
+    /// Settings that make ranges few, and owners that stay away replaceable within a run. In every other run that has ranges there are two owners of each: when one
+    /// is away, a write needs somebody to keep it for that one.
+    /// </summary>
+    public static IReadOnlyList<Setting> SettingsOf(ulong seed) =>
+        [new("assertion_shards", "3"), new("assertion_replace_after", "10"), new("assertion_moves", "4"), new("assertion_replicas", seed % 4 == 3 ? "2" : "3")];
 
-    /// <summary>Some members keep no assertions.</summary>
+    /// <summary>Some members keep none.</summary>
     public static bool Keeps(SimulatedNode node) => node.Index % 5 != 4;
 
     public void Start() => Next();
 
     /// <summary>After healing: all maps are equal, since topologies are; and each range that somebody still serves has as many owners as it should.</summary>
-    public void AwaitOwners(Func<IEnumerable<SimulatedNode>> members)
+    public void AwaitOwners(RangeKind kind, Func<IEnumerable<SimulatedNode>> members)
     {
-        for (var end = world.Now + Settled; Problem([.. members()]) is { } problem;)
+        for (var end = world.Now + Settled; Problem(kind, [.. members()]) is { } problem;)
         {
             if (world.Now >= end)
             {
@@ -34,7 +38,7 @@ internal sealed class RangeOperators(Simulation world, Prng random)
         }
     }
 
-    private static string? Problem(IReadOnlyList<SimulatedNode> members)
+    private static string? Problem(RangeKind kind, IReadOnlyList<SimulatedNode> members)
     {
         if (members.Count == 0)
         {
@@ -42,14 +46,15 @@ internal sealed class RangeOperators(Simulation world, Prng random)
         }
 
         var topology = members[0].Control.Topology;
-        var living = members.Select(node => node.Identity.Node).Where(id => topology.Find(id) is { KeepsAssertions: true }).ToList();
-        var wanted = Math.Min(living.Count, RangeSettings.UsualReplicas);
-        if (topology.Ranges.ShardCount == 0)
+        var map = topology.MapOf(kind);
+        var living = members.Select(node => node.Identity.Node).Where(id => topology.Find(id)?.Keeps(kind) == true).ToList();
+        var wanted = Math.Min(living.Count, RangeSettings.Of(topology, kind).Replicas ?? RangeSettings.UsualReplicas);
+        if (map.ShardCount == 0)
         {
-            return living.Count > 0 ? $"{living.Count} members keep assertions, and there are no ranges" : null;
+            return living.Count > 0 ? $"{living.Count} members keep {kind}, and there are no ranges" : null;
         }
 
-        return topology.Ranges.Ranges
+        return map.Ranges
             .Select(range => (Range: range, Serving: living.Count(range.IsServedBy)))
             .Where(each => each.Serving < wanted && (each.Serving > 0 || each.Range.Owners.Count == 0)) // Without one who serves there is nothing to catch up with.
             .Select(each => $"{each.Range} is served by {each.Serving} of {wanted}")

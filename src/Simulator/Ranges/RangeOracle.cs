@@ -4,35 +4,44 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Simulator.Ranges;
 
-/// <summary>Judges every map of ranges that anybody shows: each subject has one range, somebody serves it, and news in any order lead to the newest map.</summary>
+/// <summary>Judges every map of ranges that anybody shows, of assertions and of time series: each subject has one range, somebody serves it, and news in any order lead to the newest map.</summary>
 internal sealed class RangeOracle(SimulationCounts counts)
 {
-    private readonly Dictionary<ClusterId, (ulong Version, MetaRange Map)> _newest = [];
+    private static readonly RangeKind[] Kinds = Enum.GetValues<RangeKind>();
+
+    private readonly Dictionary<(ClusterId, RangeKind), (ulong Version, MetaRange Map)> _newest = [];
 
     /// <summary>A node shows this topology.</summary>
     public void Shown(Topology topology)
     {
-        if (topology.Ranges.ShardCount == 0)
+        foreach (var kind in Kinds)
         {
+            if (topology.MapOf(kind).ShardCount > 0)
+            {
+                Judge(topology, kind);
+            }
+        }
+    }
+
+    private void Judge(Topology topology, RangeKind kind)
+    {
+        var map = topology.MapOf(kind);
+        var (version, newest) = _newest.TryGetValue((topology.ClusterId, kind), out var known) ? known : (0, MetaRange.None);
+        if (ReferenceEquals(map, newest))
+        {
+            _newest[(topology.ClusterId, kind)] = (Math.Max(version, topology.Version), newest);
             return;
         }
 
-        var (version, newest) = _newest.TryGetValue(topology.ClusterId, out var known) ? known : (0, MetaRange.None);
-        if (ReferenceEquals(topology.Ranges, newest))
-        {
-            _newest[topology.ClusterId] = (Math.Max(version, topology.Version), newest);
-            return;
-        }
-
-        CheckCover(topology.Ranges);
-        CheckOwners(topology.Ranges);
-        var (older, newer) = topology.Version < version ? (topology.Ranges, newest) : (newest, topology.Ranges);
-        Require(newer.Equals(older.Merge(newer)) && newer.Equals(newer.Merge(older)), $"the maps of ranges at versions {version} and {topology.Version} do not merge to the newer one");
+        CheckCover(map);
+        CheckOwners(map);
+        var (older, newer) = topology.Version < version ? (map, newest) : (newest, map);
+        Require(newer.Equals(older.Merge(newer)) && newer.Equals(newer.Merge(older)), $"the maps of {kind} at versions {version} and {topology.Version} do not merge to the newer one");
         counts.Add(SimulationCounts.Progress.RangesJudged);
         if (topology.Version > version)
         {
-            Count(newest, topology.Ranges);
-            _newest[topology.ClusterId] = (topology.Version, topology.Ranges);
+            Count(kind, newest, map);
+            _newest[(topology.ClusterId, kind)] = (topology.Version, map);
         }
     }
 
@@ -65,8 +74,9 @@ internal sealed class RangeOracle(SimulationCounts counts)
         }
     }
 
-    private void Count(MetaRange before, MetaRange after) => counts.Add(
-        before.ShardCount == 0 ? SimulationCounts.Progress.RangesDefined
+    private void Count(RangeKind kind, MetaRange before, MetaRange after) => counts.Add(
+        kind == RangeKind.TimeSeries ? before.ShardCount == 0 ? SimulationCounts.Progress.ShardsDefined : SimulationCounts.Progress.ShardsMoved
+        : before.ShardCount == 0 ? SimulationCounts.Progress.RangesDefined
         : after.Count > before.Count ? SimulationCounts.Progress.RangesSplit
         : after.Count < before.Count ? SimulationCounts.Progress.RangesMerged
         : SimulationCounts.Progress.RangesMoved);

@@ -39,6 +39,12 @@ public sealed record Scenario
     /// <summary>Most members keep assertions, whose ranges split, merge and move. Null: every sixth seed, beginning with the third.</summary>
     public bool? Ranges { get; init; }
 
+    /// <summary>Most members keep time series, whose shards get other owners. Null: every twelfth seed, beginning with the fifth.</summary>
+    public bool? TimeSeries { get; init; }
+
+    /// <summary>Nodes keep points of time series, and clients write them. Null: every fifth seed, beginning with the second.</summary>
+    public bool? Points { get; init; }
+
     /// <summary>The value of <c>replication_mode</c>; null: as the seed draws.</summary>
     public string? Mode { get; init; }
 
@@ -64,6 +70,8 @@ public sealed record Scenario
             Shards = true,
             Churn = Churn ?? seed % 2 == 1,
             Ranges = Ranges ?? seed % 6 == 3,
+            TimeSeries = TimeSeries ?? seed % 12 == 5,
+            Points = Points ?? seed % 5 == 2,
         };
         return FaultPhase is { } length ? options with { FaultPhase = length } : options;
     }

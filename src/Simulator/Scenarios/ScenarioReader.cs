@@ -19,7 +19,7 @@ public abstract record ScenarioResult
 /// <summary>Reads one scenario file. Strict: a key that nobody knows would be a fault that never happens.</summary>
 public sealed class ScenarioReader
 {
-    private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "unnamed_faults", "faults", "regression"];
+    private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "unnamed_faults", "faults", "regression"];
     private static readonly string[] RegressionKeys = ["seed", "nodes", "what"];
     private static readonly string[] Modes = ["asynchronous", "quorum", "synchronous"];
     private static readonly string[] Acks = ["received", "durable"];
@@ -67,6 +67,8 @@ public sealed class ScenarioReader
             FaultPhase = seconds is { } length ? TimeSpan.FromSeconds(Math.Clamp(length, 0, MostSeconds)) : null,
             Churn = root.Boolean("churn", _errors),
             Ranges = root.Boolean("ranges", _errors),
+            TimeSeries = root.Boolean("timeseries", _errors),
+            Points = root.Boolean("points", _errors),
             Mode = Word(root, "mode", Modes),
             Ack = Word(root, "ack", Acks),
             IsCalm = Word(root, "unnamed_faults", Unnamed) == "none",

@@ -59,7 +59,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         if (self != _core!.Self)
         {
             Gate.Depose();
-            (_core, _view) = (Create(), null);
+            (_core, _view) = (_core.As(self), null);
         }
 
         // As ShardReplication: the setting may come with no change of the shard at all.
@@ -73,7 +73,10 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         var shard = Shard;
         var view = shard is null ? null : new ShardView(
             shard.Id, shard.Primary, shard.Epoch, shard.IsElecting, shard.ConfigVersion, shard.ReplicaSet, shard.Mode,
-            [.. topology.MembersOf(shard).Select(member => member.Id)]);
+            [.. topology.MembersOf(shard).Select(member => member.Id)])
+        {
+            IsVacant = topology.IsVacant(shard),
+        };
         var changed = new ReplicaInput.ShardChanged(topology.ClusterId, view, topology.WantedMode, topology.Version);
         if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && Same(before.Shard, view))
         {
@@ -129,7 +132,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
 
     private static bool Same(ShardView? one, ShardView? other) => one is null || other is null
         ? ReferenceEquals(one, other)
-        : one with { ReplicaSet = other.ReplicaSet, Members = other.Members } == other
+        : one with { ReplicaSet = other.ReplicaSet, Members = other.Members, IsVacant = other.IsVacant } == other
             && one.ReplicaSet.SequenceEqual(other.ReplicaSet) && one.Members.SequenceEqual(other.Members);
 
     private void Wake(TimeSpan delay)

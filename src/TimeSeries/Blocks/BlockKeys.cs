@@ -6,6 +6,10 @@ namespace Trefoil.TimeSeries.Blocks;
 internal static class BlockKeys
 {
     public const byte Table = (byte)'B';
+
+    /// <summary>Beside it: the versions of a group's values, under the key of its times.</summary>
+    public const byte VersionTable = (byte)'V';
+
     public const int Size = 1 + sizeof(uint) + sizeof(ushort) + sizeof(long);
 
     /// <summary>The column of the times; that of a field is its number and one.</summary>
@@ -27,6 +31,13 @@ internal static class BlockKeys
         BinaryPrimitives.WriteInt32BigEndian(key[1..], series);
         BinaryPrimitives.WriteUInt16BigEndian(key[5..], (ushort)column);
         BinaryPrimitives.WriteUInt64BigEndian(key[7..], (ulong)timeNs ^ Sign);
+    }
+
+    /// <summary>Writes the key of a group's versions.</summary>
+    public static void WriteVersions(Span<byte> key, int series, long timeNs)
+    {
+        Write(key, series, Times, timeNs);
+        key[0] = VersionTable;
     }
 
     public static long TimeOf(ReadOnlySpan<byte> key) => (long)(BinaryPrimitives.ReadUInt64BigEndian(key[7..]) ^ Sign);

@@ -45,6 +45,9 @@ internal sealed class ColumnBuffer
         Count += times.Length;
     }
 
+    /// <summary>Whether a value means one of the buffer's texts.</summary>
+    public bool HasText(ulong value) => (value >> 32) + (uint)value <= (ulong)_textBytes;
+
     public ReadOnlySpan<byte> Text(ulong value) => _texts.AsSpan((int)(value >> 32), (int)value);
 
     /// <summary>Takes out what was added with a time from one to another, both included.</summary>

@@ -4,13 +4,19 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.TimeSeries.Blocks;
 
 /// <summary>Puts groups of rows into a batch for the ordered store, and takes them away.</summary>
-internal sealed class GroupWriter(OrderedBatch batch)
+/// <param name="batch">Where to.</param>
+/// <param name="keepsVersions">Each value has one, and each group a block of them.</param>
+/// <param name="atRest">May write the batch and clear it: called where groups do not overlap and none is there in part.</param>
+internal sealed class GroupWriter(OrderedBatch batch, bool keepsVersions, Action? atRest = null)
 {
     private readonly ByteWriter _block = new(1 << 16);
     private readonly long[] _scratch = new long[SealedBlock.MaxRows];
     private readonly long[] _rows = new long[SealedBlock.MaxRows];
     private readonly long[] _times = new long[SealedBlock.MaxRows];
     private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
+    private readonly VersionBlock _versions = new();
+
+    public bool KeepsVersions => keepsVersions;
 
     /// <summary>Writes the rows from <paramref name="start"/> to <paramref name="end"/>, that not included: at least one, at most <see cref="SealedBlock.MaxRows"/>.</summary>
     public void Put(int series, RowGroup rows, int start, int end)
@@ -41,6 +47,13 @@ internal sealed class GroupWriter(OrderedBatch batch)
 
             batch.Put(key, _block.Written);
         }
+
+        if (keepsVersions)
+        {
+            BlockKeys.WriteVersions(key, series, times[0]);
+            _versions.Write(_block, key, rows, start, end);
+            batch.Put(key, _block.Written);
+        }
     }
 
     /// <summary>Takes a group away, whichever of the measurement's fields it has.</summary>
@@ -52,7 +65,16 @@ internal sealed class GroupWriter(OrderedBatch batch)
             BlockKeys.Write(key, series, column, startNs);
             batch.Delete(key);
         }
+
+        if (keepsVersions)
+        {
+            BlockKeys.WriteVersions(key, series, startNs);
+            batch.Delete(key);
+        }
     }
+
+    /// <summary>What was put and taken away so far leaves the series whole.</summary>
+    public void Rest() => atRest?.Invoke();
 
     private void Gather(RowColumn column, RowGroup rows, int start, int end)
     {

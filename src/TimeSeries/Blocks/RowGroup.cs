@@ -4,7 +4,8 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Blocks;
 
 /// <summary>Rows of one series in memory by column: times ascend, each once; a field has a value in some of them. Reused with <see cref="Clear"/>.</summary>
-internal sealed class RowGroup
+/// <param name="keepsVersions">Each value has a version.</param>
+internal sealed class RowGroup(bool keepsVersions)
 {
     private readonly List<RowColumn> _columns = [];
     private readonly Dictionary<Field, RowColumn> _byField = []; // looked up, never walked
@@ -12,6 +13,8 @@ internal sealed class RowGroup
     private int _used;
 
     public int Count { get; private set; }
+
+    public bool KeepsVersions => keepsVersions;
 
     public ReadOnlySpan<long> Times => _times.AsSpan(0, Count);
 
@@ -40,6 +43,23 @@ internal sealed class RowGroup
     /// <summary>There are only so many rows: before the first column.</summary>
     public void Trim(int count) => Count = count;
 
+    /// <summary>Itself without rows.</summary>
+    public RowGroup Emptied()
+    {
+        Clear();
+        return this;
+    }
+
+    /// <summary>From a row on the first that is not before a time.</summary>
+    public int FirstAt(int start, long timeNs)
+    {
+        var found = Times[start..].BinarySearch(timeNs);
+        return start + (found < 0 ? ~found : found);
+    }
+
+    /// <summary>The first that is after it.</summary>
+    public int FirstAfter(int start, long timeNs) => timeNs == long.MaxValue ? Count : FirstAt(start, timeNs + 1);
+
     /// <summary>The column of a field, empty if it is new.</summary>
     public RowColumn Column(Field field)
     {
@@ -50,13 +70,43 @@ internal sealed class RowGroup
 
         if (_used == _columns.Count)
         {
-            _columns.Add(new RowColumn());
+            _columns.Add(new RowColumn(keepsVersions));
         }
 
         column = _columns[_used++];
         column.Begin(field, Count);
         _byField.Add(field, column);
         return column;
+    }
+
+    /// <summary>Bytes of the texts in the rows from one to another, that not included; one that is there twice counts twice.</summary>
+    public long TextBytes(int start, int end)
+    {
+        var bytes = 0L;
+        foreach (var column in Columns)
+        {
+            for (var row = start; row < end && column.Texts is not null; row++)
+            {
+                bytes += column.Has(row) ? column.Texts[(int)column.Values[row]].Length : 0;
+            }
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Forgets the values of all rows from one time to another, both included.</summary>
+    public void Remove(long fromNs, long toNs)
+    {
+        for (var row = 0; row < Count; row++)
+        {
+            if (_times[row] >= fromNs && _times[row] <= toNs)
+            {
+                foreach (var column in Columns)
+                {
+                    column.Remove(row);
+                }
+            }
+        }
     }
 
     /// <summary>Copies the values of other rows over those here: the row at i goes to <paramref name="places"/>[i], or nowhere if that is -1.</summary>
@@ -69,7 +119,7 @@ internal sealed class RowGroup
             {
                 if (places[i] >= 0 && from.Has(i))
                 {
-                    to.Set(places[i], from.Texts is null ? from.Values[i] : to.NumberOf(from.Texts[(int)from.Values[i]]));
+                    to.Set(places[i], from.Texts is null ? from.Values[i] : to.NumberOf(from.Texts[(int)from.Values[i]]), from.VersionAt(i));
                 }
             }
         }
@@ -77,9 +127,10 @@ internal sealed class RowGroup
 }
 
 /// <summary>The values of one field in a <see cref="RowGroup"/>.</summary>
-internal sealed class RowColumn
+internal sealed class RowColumn(bool keepsVersions)
 {
     private ulong[] _values = [];
+    private ulong[] _versions = []; // as many, if they are kept
     private ulong[] _has = []; // a bit per row
     private SpanTable? _texts;
 
@@ -97,6 +148,7 @@ internal sealed class RowColumn
         if (_values.Length < rows)
         {
             _values = new ulong[Math.Max(rows, 2 * _values.Length)];
+            _versions = keepsVersions ? new ulong[_values.Length] : [];
             _has = new ulong[(_values.Length + 63) / 64];
         }
 
@@ -109,11 +161,23 @@ internal sealed class RowColumn
 
     public bool Has(int row) => (_has[row >> 6] & (1ul << (row & 63))) != 0;
 
-    public void Set(int row, ulong value)
+    public void Set(int row, ulong value, ulong version)
     {
         _values[row] = value;
         _has[row >> 6] |= 1ul << (row & 63);
+        if (keepsVersions)
+        {
+            _versions[row] = version;
+        }
     }
+
+    public void Remove(int row) => _has[row >> 6] &= ~(1ul << (row & 63));
+
+    /// <summary>The version of a value; 0 if none are kept.</summary>
+    public ulong VersionAt(int row) => keepsVersions ? _versions[row] : 0;
+
+    /// <summary>Sets the versions of all rows, whether they have a value or not.</summary>
+    public void Stamp(ReadOnlySpan<ulong> versions) => versions.CopyTo(_versions);
 
     /// <summary>The number of a text, to be set.</summary>
     public ulong NumberOf(ReadOnlySpan<byte> text)

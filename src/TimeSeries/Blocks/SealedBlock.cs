@@ -17,6 +17,9 @@ internal static class SealedBlock
     /// <summary>Rows of a group at most: some 2 kB per field, so a question about an hour does not unpack a month.</summary>
     public const int MaxRows = 2048;
 
+    /// <summary>Texts of a group at most, in bytes, unless it is a single row: a group is read, united and written as a whole.</summary>
+    public const int MaxTextBytes = 4 << 20;
+
     /// <summary>Fewer values are unpacked as fast as a summary is read.</summary>
     public const int SummarizedValues = 32;
 
@@ -32,7 +35,7 @@ internal static class SealedBlock
         times.CopyTo(scratch);
         PackedIntegers.Write(writer, scratch[..times.Length]);
         writer.UInt64((ulong)times[^1]);
-        writer.UInt32(Crc32C.Of(writer.Written, Crc32C.Of(key)));
+        Close(writer, key);
     }
 
     /// <summary>Writes the values of a field that has some.</summary>
@@ -70,8 +73,11 @@ internal static class SealedBlock
             writer.UInt64((ulong)times[^1]);
         }
 
-        writer.UInt32(Crc32C.Of(writer.Written, Crc32C.Of(key)));
+        Close(writer, key);
     }
+
+    /// <summary>Ends a block with its checksum.</summary>
+    public static void Close(ByteWriter writer, ReadOnlySpan<byte> key) => writer.UInt32(Crc32C.Of(writer.Written, Crc32C.Of(key)));
 
     /// <summary>The bytes of a block without their checksum.</summary>
     /// <exception cref="OrderedStoreFailure">They are not what was written there.</exception>
@@ -151,6 +157,6 @@ internal static class SealedBlock
 
     private static ulong Word(ReadOnlySpan<byte> block, int index) => MemoryMarshal.Read<ulong>(block[^SummarySize..][(index * sizeof(ulong))..]);
 
-    private static OrderedStoreFailure Damaged(ReadOnlySpan<byte> key) =>
+    public static OrderedStoreFailure Damaged(ReadOnlySpan<byte> key) =>
         new($"The block of points under {Convert.ToHexString(key)} is damaged: suspect the disk, and restore this node from a replica.", isCorruption: true);
 }

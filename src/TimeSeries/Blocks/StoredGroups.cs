@@ -17,6 +17,7 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
     private readonly ColumnBuffer _texts = new();
     private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
     private readonly long[] _rows = new long[SealedBlock.MaxRows];
+    private readonly VersionBlock _versions = new();
 
     /// <summary>The last group that begins at or before a time; none if there is none.</summary>
     public GroupExtent LastUpTo(int series, long timeNs)
@@ -28,6 +29,18 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
         var extent = cursor.MoveNext() && BlockKeys.IsOf(cursor.Key, series, BlockKeys.Times) ? ExtentAt(cursor) : default;
         cursors.Return(cursor, descending: true);
         return extent;
+    }
+
+    /// <summary>When the first group begins that begins after a time; null if there is none.</summary>
+    public long? StartAfter(int series, long timeNs)
+    {
+        Span<byte> above = stackalloc byte[BlockKeys.Size + 1];
+        BlockKeys.WriteAbove(above, series, BlockKeys.Times, timeNs);
+        var cursor = cursors.Rent(descending: false);
+        cursor.Seek(above);
+        long? start = cursor.MoveNext() && BlockKeys.IsOf(cursor.Key, series, BlockKeys.Times) ? BlockKeys.TimeOf(cursor.Key) : null;
+        cursors.Return(cursor, descending: false);
+        return start;
     }
 
     /// <summary>The groups that have rows, or room, between two times, both included; in order.</summary>
@@ -55,18 +68,41 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
     /// <summary>Reads a group with all its fields, which are among these.</summary>
     public void Read(int series, Field[] fields, GroupExtent group, RowGroup into)
     {
+        ReadTimes(series, group, into);
+        ReadValues(series, fields, group, into);
+    }
+
+    /// <summary>Reads its times only.</summary>
+    public void ReadTimes(int series, GroupExtent group, RowGroup into)
+    {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         BlockKeys.Write(key, series, BlockKeys.Times, group.StartNs);
         _block.Clear();
         stored.TryGet(key, _block);
         SealedBlock.ReadTimes(key, SealedBlock.Check(key, _block.Written), into.Begin(group.Rows));
+    }
+
+    /// <summary>Reads the rest, after the times.</summary>
+    public void ReadValues(int series, Field[] fields, GroupExtent group, RowGroup into)
+    {
+        Span<byte> key = stackalloc byte[BlockKeys.Size];
         foreach (var field in fields)
         {
             BlockKeys.Write(key, series, field.Number + 1, group.StartNs);
             _block.Clear();
             if (stored.TryGet(key, _block))
             {
-                ReadField(key, into, into.Column(field));
+                ReadField(key, into.Column(field));
+            }
+        }
+
+        if (into.KeepsVersions)
+        {
+            BlockKeys.WriteVersions(key, series, group.StartNs);
+            _block.Clear();
+            if (stored.TryGet(key, _block))
+            {
+                _versions.Read(key, _block.Written, into);
             }
         }
     }
@@ -77,13 +113,13 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
         return new GroupExtent(BlockKeys.TimeOf(cursor.Key), last, count);
     }
 
-    private void ReadField(ReadOnlySpan<byte> key, RowGroup group, RowColumn column)
+    private void ReadField(ReadOnlySpan<byte> key, RowColumn column)
     {
         _texts.Clear();
         var (count, sparse) = SealedBlock.ReadValues(key, SealedBlock.Check(key, _block.Written), _values, _rows, _texts);
         for (var i = 0; i < count; i++)
         {
-            column.Set(sparse ? (int)_rows[i] : i, column.Texts is null ? _values[i] : column.NumberOf(_texts.Text(_values[i])));
+            column.Set(sparse ? (int)_rows[i] : i, column.Texts is null ? _values[i] : column.NumberOf(_texts.Text(_values[i])), version: 0);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;
@@ -32,7 +33,7 @@ internal sealed class ApiMetrics
     }
 
     /// <summary>All metrics; those of the store are absent until it is open.</summary>
-    public string Write(TimeSeriesService? service)
+    public string Write(TimeSeriesService? service, WriteCoordinator? coordinator)
     {
         var text = new StringBuilder();
         Single(text, "trefoil_timeseries_points_written_total", "counter", "Points stored.", Interlocked.Read(ref _written));
@@ -44,6 +45,13 @@ internal sealed class ApiMetrics
             Single(text, "trefoil_timeseries_commits_total", "counter", "Commits, each one sync of the log.", service.Pump.Commits);
             Single(text, "trefoil_timeseries_refused_writes_total", "counter", "Writes refused because too much was waiting.", service.Pump.Refused);
             Single(text, "trefoil_timeseries_queries", "gauge", "Queries that run now.", service.Queries.Running.Count);
+        }
+
+        if (coordinator is not null)
+        {
+            Single(text, "trefoil_timeseries_replaced_types_total", "counter", "Fields that got another type here because all nodes agree on it.", service!.Store.ReplacedTypes);
+            Single(text, "trefoil_timeseries_too_few_copies_total", "counter", "Writes that fewer nodes had in time than were asked for.", coordinator.TooFew);
+            Single(text, "trefoil_timeseries_hint_bytes", "gauge", "Points kept here for nodes that are away.", coordinator.HintBytes());
         }
 
         lock (_gate)

@@ -1,7 +1,7 @@
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>Memory that the bodies of writes may take, all together: many large ones at once are refused, not taken until there is none left.</summary>
-internal sealed class BodyMemory
+public sealed class BodyMemory
 {
     /// <summary>Eight bodies of the largest size.</summary>
     public const long MaxBytes = 8L * WriteBody.MaxBytes;

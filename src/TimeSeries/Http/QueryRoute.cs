@@ -18,6 +18,7 @@ internal sealed class QueryRoute(TimeSeriesService service, CancellationToken st
     private const int MaxBodyBytes = 4 << 20;
     private static readonly FormOptions Forms = new() { BufferBodyLengthLimit = MaxBodyBytes, ValueLengthLimit = MaxBodyBytes, MultipartBodyLengthLimit = MaxBodyBytes };
     private readonly SemaphoreSlim _places = new(MaxAtOnce);
+    private readonly QueryThreads _threads = new();
 
     /// <inheritdoc/>
     public void Dispose() => _places.Dispose();
@@ -44,6 +45,7 @@ internal sealed class QueryRoute(TimeSeriesService service, CancellationToken st
             Database = parameters["db"],
             Policy = parameters["rp"],
             ChunkRows = !isChunked ? 0 : int.TryParse(parameters["chunk_size"], out var rows) && rows > 0 ? rows : ChunkRows,
+            IsLocal = parameters["local"] == "true",
             Text = text,
         };
 
@@ -55,8 +57,7 @@ internal sealed class QueryRoute(TimeSeriesService service, CancellationToken st
             using var writer = new ResultWriter(context.Response.BodyWriter, epoch, isChunked, isPretty: parameters["pretty"] == "true");
 
             // A thread of its own: a few long queries would take all that the pool has, and writes would wait for them.
-            await Task.Factory.StartNew(
-                () => RunAsync(statements, request, writer, ended.Token), ended.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+            await _threads.RunAsync(() => RunAsync(statements, request, writer, ended.Token));
             return null;
         }
         finally

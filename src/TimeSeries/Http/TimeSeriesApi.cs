@@ -1,5 +1,7 @@
 using System.Text.Json;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Trefoil.TimeSeries.Cluster;
 
 namespace Trefoil.TimeSeries.Http;
 
@@ -13,18 +15,36 @@ public sealed class TimeSeriesApi : IDisposable
     internal const int MaxConnections = 10_000;
 
     private const int MaxHeader = 1000;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10); // of a request that is held
     private readonly Action<Exception> _failed;
     private readonly ApiMetrics _metrics = new();
     private readonly CancellationTokenSource _stopping = new();
     private volatile Opened? _opened;
+    private volatile string? _closed; // why
+    private volatile TaskCompletionSource? _held;
 
     /// <summary>Makes the API of a node.</summary>
     /// <param name="failed">Told of an exception that a request ended in.</param>
     public TimeSeriesApi(Action<Exception> failed) => _failed = failed;
 
-    /// <summary>Recovery is over: serve.</summary>
-    public void Open(TimeSeriesService service) =>
-        _opened = new Opened(service, new WriteRoute(service, _metrics), new QueryRoute(service, _stopping.Token));
+    /// <summary>From now on everything is refused for this reason.</summary>
+    public void Close(string reason)
+    {
+        _closed = reason;
+        _held?.TrySetResult();
+    }
+
+    /// <summary>Requests wait until <see cref="Open"/>, and are refused after a few seconds: who keeps which points is being agreed on.</summary>
+    public void Hold() => _held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Recovery is over: serve. Again when a node by itself is one of several from now on.</summary>
+    /// <param name="service">This node's store, always the same.</param>
+    /// <param name="coordinator">Sends points to who keeps them; null: that is this node alone.</param>
+    public void Open(TimeSeriesService service, WriteCoordinator? coordinator = null)
+    {
+        _opened = new Opened(service, coordinator, new WriteRoute(service, coordinator, _metrics), _opened?.Query ?? new QueryRoute(service, _stopping.Token));
+        _held?.TrySetResult();
+    }
 
     /// <summary>Ends queries. Writes are answered until the port is closed.</summary>
     public void Stop() => _stopping.Cancel();
@@ -55,6 +75,10 @@ public sealed class TimeSeriesApi : IDisposable
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested || _stopping.IsCancellationRequested)
         {
             context.Abort(); // the client has gone, or we have: half an answer must not look like a whole one
+        }
+        catch (ConnectionResetException)
+        {
+            context.Abort(); // the client has gone in the middle of its body
         }
         catch (BadHttpRequestException error)
         {
@@ -100,15 +124,21 @@ public sealed class TimeSeriesApi : IDisposable
                 return null;
             case "/metrics":
                 context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-                await context.Response.WriteAsync(_metrics.Write(_opened?.Service));
+                await context.Response.WriteAsync(_metrics.Write(_opened?.Service, _opened?.Coordinator));
                 return null;
         }
 
-        if (_opened is not { } opened)
+        if (_held is { Task.IsCompleted: false } held)
         {
-            return new Refusal(StatusCodes.Status503ServiceUnavailable, "starting: points are read back from the disk");
+            await held.Task.WaitAsync(Patience, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        if (Obstacle is { } obstacle)
+        {
+            return new Refusal(StatusCodes.Status503ServiceUnavailable, obstacle);
+        }
+
+        var opened = _opened!;
         if (path == "/query")
         {
             return await opened.Query.AnswerAsync(context);
@@ -130,15 +160,23 @@ public sealed class TimeSeriesApi : IDisposable
         return refusal;
     }
 
+    /// <summary>Why nothing is served now; null if it is.</summary>
+    private string? Obstacle =>
+        _closed is not null ? _closed
+        : _held is { Task.IsCompleted: false } ? "the nodes are agreeing on who keeps which points: try again"
+        : _opened is null ? "starting: points are read back from the disk"
+        : null;
+
     /// <summary>As version 2 has it, for load balancers.</summary>
     private Task HealthAsync(HttpContext context)
     {
-        var isOpen = _opened is not null && !_stopping.IsCancellationRequested;
+        var obstacle = Obstacle;
+        var isOpen = obstacle is null && !_stopping.IsCancellationRequested;
         context.Response.StatusCode = isOpen ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         return AnswerAsync(context, json =>
         {
             json.WriteString("name", "influxdb");
-            json.WriteString("message", isOpen ? "ready for queries and writes" : "starting or stopping");
+            json.WriteString("message", isOpen ? "ready for queries and writes" : obstacle ?? "stopping");
             json.WriteString("status", isOpen ? "pass" : "fail");
             json.WriteStartArray("checks");
             json.WriteEndArray();
@@ -155,6 +193,18 @@ public sealed class TimeSeriesApi : IDisposable
         }
 
         return RefuseAsync(context, refusal);
+    }
+
+    /// <summary>Answers that a request is refused, in the form that clients of InfluxDB know.</summary>
+    /// <param name="context">Of the request; its answer has not begun.</param>
+    /// <param name="status">Of HTTP. Agents drop a batch for a 4xx and send it again for a 5xx.</param>
+    /// <param name="error">Why.</param>
+    public static Task RefuseAsync(HttpContext context, int status, string error)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(error);
+        context.Response.Headers["X-Influxdb-Version"] = Version;
+        return RefuseAsync(context, new Refusal(status, error));
     }
 
     private static Task RefuseAsync(HttpContext context, Refusal refusal)
@@ -187,5 +237,5 @@ public sealed class TimeSeriesApi : IDisposable
         await context.Response.Body.WriteAsync(body.GetBuffer().AsMemory(0, (int)body.Length));
     }
 
-    private sealed record Opened(TimeSeriesService Service, WriteRoute Write, QueryRoute Query);
+    private sealed record Opened(TimeSeriesService Service, WriteCoordinator? Coordinator, WriteRoute Write, QueryRoute Query);
 }

@@ -1,4 +1,6 @@
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.Agreement;
+using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
@@ -11,6 +13,7 @@ public sealed class TimeSeriesService : IDisposable
 {
     private const long NsPerTick = 100;
     private readonly TimeProvider _time;
+    private readonly SchemaPeers? _peers;
 
     /// <summary>Starts the pump.</summary>
     /// <param name="store">Opened; nobody else writes to it.</param>
@@ -18,11 +21,14 @@ public sealed class TimeSeriesService : IDisposable
     /// <param name="time">The wall clock.</param>
     /// <param name="limits">What a statement may cost.</param>
     /// <param name="diskFailed">Told of a failing disk; must end the process.</param>
-    public TimeSeriesService(TimeSeriesStore store, Func<HybridTime> clock, TimeProvider time, QueryLimits limits, Action<IOException> diskFailed)
+    /// <param name="cluster">Those who have the rest of the points; null if this store has all.</param>
+    /// <param name="peers">Those who must agree on databases, policies, types and deletions; null: nobody else.</param>
+    public TimeSeriesService(
+        TimeSeriesStore store, Func<HybridTime> clock, TimeProvider time, QueryLimits limits, Action<IOException> diskFailed, Gatherer? cluster = null, SchemaPeers? peers = null)
     {
-        (Store, _time) = (store, time);
+        (Store, _time, _peers) = (store, time, peers);
         Pump = new TimeSeriesPump(store, new TimeSeriesPumpOptions(), clock, diskFailed);
-        Queries = new QueryEngine(store, Pump.ChangeAsync, limits, time);
+        Queries = new QueryEngine(store, ChangeAsync, limits, time, cluster);
     }
 
     /// <summary>To read and to count; written by <see cref="Pump"/> alone.</summary>
@@ -39,6 +45,18 @@ public sealed class TimeSeriesService : IDisposable
 
     /// <summary>Stores points; completes when they are durable and visible, and the batch may be used again.</summary>
     public Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch) => Pump.WriteAsync(database, policy, batch);
+
+    /// <summary>Makes a change here, then on all nodes that are there. Completes when it is durable with them.</summary>
+    public async Task<ChangeResult> ChangeAsync(StoreChange change)
+    {
+        var result = await Pump.ChangeAsync(change);
+        if (_peers is not null && result is ChangeResult.Done { Said: { Count: > 0 } said } && await _peers.TellAsync(said) is { Count: > 0 } newer)
+        {
+            await Pump.AgreeAsync(newer);
+        }
+
+        return result;
+    }
 
     /// <summary>Commits what waits and closes the store.</summary>
     public void Dispose()

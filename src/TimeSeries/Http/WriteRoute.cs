@@ -1,30 +1,44 @@
 using Microsoft.AspNetCore.Http;
+using Trefoil.Replication.Quorums;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>Points in: <c>/write</c> of version 1, <c>/api/v2/write</c> of version 2.</summary>
-internal sealed class WriteRoute(TimeSeriesService service, ApiMetrics metrics)
+/// <param name="service">This node's store.</param>
+/// <param name="coordinator">Sends points to who keeps them; null: that is this node alone.</param>
+/// <param name="metrics">Counted in.</param>
+internal sealed class WriteRoute(TimeSeriesService service, WriteCoordinator? coordinator, ApiMetrics metrics)
 {
     /// <summary>Waits for the disk at most so long; the points may be stored later all the same. InfluxDB's default.</summary>
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
-    private const int MostKeptPoints = 100_000;
+    /// <summary>A little less, so that a client is told how many copies there are and not only that it took too long.</summary>
+    private static readonly TimeSpan CopyDeadline = Deadline - TimeSpan.FromMilliseconds(500);
+
+    private const int LongestKept = 2 << 20; // bytes of text, 20 000 points of a usual agent: a loader's buffers are a few times as long
+    private const int MostKept = 32;
     private readonly BodyMemory _memory = new();
-    private readonly Stack<PointLoader> _idle = []; // at most as many as were busy at once, which the memory for bodies bounds
+    private readonly Stack<PointLoader> _idle = [];
+
+    /// <summary>Loaders that are kept for later writes.</summary>
+    internal int Idle => _idle.Count;
 
     /// <summary>What is asked by version 1; the refusal if it cannot be.</summary>
     public static Refusal? TargetOf(IQueryCollection parameters, out WriteTarget target)
     {
-        target = new WriteTarget(parameters["db"].ToString(), parameters["rp"].ToString(), TimePrecision.Nanoseconds);
+        var (level, copies) = (parameters["consistency"].ToString(), default(Consistency));
+        var isLevel = level.Length > 0 && Consistencies.TryParse(level, out copies);
+        target = new WriteTarget(parameters["db"].ToString(), parameters["rp"].ToString(), TimePrecision.Nanoseconds, isLevel ? copies : null);
         if (target.Database.Length == 0)
         {
             return Bad("database is required");
         }
 
-        // On one node every level is the same: the points are on its disk.
-        return parameters["consistency"].ToString().ToLowerInvariant() is "" or "any" or "one" or "quorum" or "all"
+        return isLevel || level.Length == 0
             ? WithPrecision(parameters, ref target)
             : Bad("invalid consistency level: it is any, one, quorum or all");
     }
@@ -53,24 +67,35 @@ internal sealed class WriteRoute(TimeSeriesService service, ApiMetrics metrics)
             return new Refusal(StatusCodes.Status413PayloadTooLarge, "more series or sets of fields than one write may have: send it in parts");
         }
 
-        var result = (WriteResult)new WriteResult.Stored(0, 0, []);
-        if (loader.Batch.Count > 0)
+        var write = Write(target, loader.Batch);
+        try
         {
-            try
-            {
-                result = await service.WriteAsync(target.Database, target.RetentionPolicy, loader.Batch).WaitAsync(Deadline, CancellationToken.None);
-            }
-            catch (TimeoutException)
-            {
-                // The store still has the batch: the loader is not used again.
-                return new Refusal(StatusCodes.Status500InternalServerError, "timeout");
-            }
+            var result = await write.Done.WaitAsync(Deadline, CancellationToken.None);
+            var refusal = AnswerTo(result, loader, body.Text);
+            metrics.Count(result, loader.Dropped);
+            return refusal;
+        }
+        catch (TimeoutException)
+        {
+            return new Refusal(StatusCodes.Status500InternalServerError, "timeout");
+        }
+        finally
+        {
+            _ = KeepAsync(loader, body.Text.Length, write.Released);
+        }
+    }
+
+    private PendingWrite Write(WriteTarget target, PointBatch batch)
+    {
+        if (batch.Count > 0 && coordinator is not null)
+        {
+            return coordinator.Write(target.Database, target.RetentionPolicy, batch, target.Consistency, CopyDeadline);
         }
 
-        var refusal = AnswerTo(result, loader, body.Text);
-        metrics.Count(result, loader.Dropped);
-        Keep(loader);
-        return refusal;
+        var stored = batch.Count > 0
+            ? service.WriteAsync(target.Database, target.RetentionPolicy, batch)
+            : Task.FromResult<WriteResult>(new WriteResult.Stored(0, 0, []));
+        return new PendingWrite(stored, stored);
     }
 
     private static Refusal? AnswerTo(WriteResult result, PointLoader loader, ReadOnlySpan<byte> text)
@@ -84,6 +109,8 @@ internal sealed class WriteRoute(TimeSeriesService service, ApiMetrics metrics)
                 return new Refusal(StatusCodes.Status404NotFound, $"database not found: \"{missing.Name}\"");
             case WriteResult.NoPolicy missing:
                 return new Refusal(StatusCodes.Status404NotFound, $"retention policy not found: {missing.Name}");
+            case WriteResult.TooFewCopies(var copies, var reason):
+                return new Refusal(StatusCodes.Status503ServiceUnavailable, $"{copies.Message}: {reason}");
             case WriteResult.Full:
                 return new Refusal(StatusCodes.Status503ServiceUnavailable, "too much is waiting for the disk: nothing was stored, send it again in a second");
             default:
@@ -105,12 +132,13 @@ internal sealed class WriteRoute(TimeSeriesService service, ApiMetrics metrics)
 
     private static Refusal Bad(string error) => new(StatusCodes.Status400BadRequest, error);
 
-    /// <summary>For the next write, unless this one was so large that its buffers are more than most will need.</summary>
-    private void Keep(PointLoader loader)
+    /// <summary>For the next write, once nobody needs its points; unless this one was so long that its buffers are more than most will need: one point may have as many bytes as a million.</summary>
+    private async Task KeepAsync(PointLoader loader, int textBytes, Task released)
     {
-        if (loader.Batch.Count <= MostKeptPoints)
+        await released.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_idle)
         {
-            lock (_idle)
+            if (released.IsCompletedSuccessfully && textBytes <= LongestKept && _idle.Count < MostKept)
             {
                 _idle.Push(loader);
             }

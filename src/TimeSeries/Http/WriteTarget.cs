@@ -1,3 +1,4 @@
+using Trefoil.Replication.Quorums;
 using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.TimeSeries.Http;
@@ -6,7 +7,8 @@ namespace Trefoil.TimeSeries.Http;
 /// <param name="Database">Not empty.</param>
 /// <param name="RetentionPolicy">Empty for the database's default one.</param>
 /// <param name="Precision">Of timestamps without a unit of their own, which is all of them.</param>
-internal sealed record WriteTarget(string Database, string RetentionPolicy, TimePrecision Precision)
+/// <param name="Consistency">Copies that are asked for; null for what the cluster's mode says. A node by itself has one.</param>
+internal sealed record WriteTarget(string Database, string RetentionPolicy, TimePrecision Precision, Consistency? Consistency = null)
 {
     /// <summary>The target of version 2's <c>bucket</c>: <c>database/policy</c> or <c>database</c>, as InfluxDB 1.8 reads it; null if it names no database.</summary>
     public static WriteTarget? OfBucket(string bucket, TimePrecision precision)

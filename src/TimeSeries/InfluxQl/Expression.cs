@@ -99,7 +99,10 @@ public abstract record Expression
     public sealed record Binary(Operator Op, Expression Left, Expression Right) : Expression
     {
         /// <inheritdoc/>
-        public override string ToString() => $"{Left} {Op.Text()} {Right}";
+        public override string ToString() => $"{Side(Left, Op.Precedence())} {Op.Text()} {Side(Right, Op.Precedence() + 1)}";
+
+        /// <summary>-x is a product, and folding leaves parentheses out: they stand where it would be read otherwise.</summary>
+        private static string Side(Expression side, int precedence) => side is Binary inner && inner.Op.Precedence() < precedence ? $"({side})" : $"{side}";
     }
 
     /// <summary>(inner): kept, for errors quote what was written.</summary>

@@ -109,7 +109,11 @@ public abstract record Source
     }
 
     /// <summary>db.policy.name, or a pattern in the place of the name; what is not given is empty.</summary>
-    public sealed record Measurement(string Database, string Policy, string Name, Expression.Pattern? Pattern = null) : Source;
+    public sealed record Measurement(string Database, string Policy, string Name, Expression.Pattern? Pattern = null) : Source
+    {
+        /// <summary>Whether it means the measurement of this name.</summary>
+        public bool Has(string measurement) => Pattern?.Regex.IsMatch(measurement) ?? Name == measurement;
+    }
 
     /// <summary>(SELECT ...)</summary>
     public sealed record Subquery(Statement.Select Select) : Source;

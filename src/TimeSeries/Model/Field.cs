@@ -1,8 +1,12 @@
+using System.Text;
+
 namespace Trefoil.TimeSeries.Model;
 
 /// <summary>A field of a measurement. Its type is what the first point said that had it.</summary>
 public sealed class Field
 {
+    private byte[]? _utf8;
+
     internal Field(int number, string name, FieldType type) => (Number, Name, Type) = (number, name, type);
 
     /// <summary>Unique in its measurement.</summary>
@@ -10,6 +14,15 @@ public sealed class Field
 
     /// <summary>For as long as the measurement is there.</summary>
     public FieldType Type { get; }
+
+    /// <summary>Its name as clients send it.</summary>
+    internal ReadOnlySpan<byte> Utf8 => _utf8 ??= Encoding.UTF8.GetBytes(Name);
+
+    /// <summary>All nodes agree on its type. Any thread may ask.</summary>
+    internal bool IsAgreed { get; set; }
+
+    /// <summary>Another field has its name now, with the type that all nodes agree on: nobody sees its values.</summary>
+    internal bool IsReplaced { get; set; }
 
     /// <summary>Place among the fields of the measurement, in the order in which they came.</summary>
     internal int Number { get; }

@@ -8,8 +8,7 @@ namespace Trefoil.TimeSeries.Model;
 /// series that is; then the fields; then <see cref="End"/>. A point that is not ended is forgotten by the next <see cref="Begin"/>.
 /// Names and texts are UTF-8, which the caller has checked. Series and sets of fields are named once per batch and numbered from there on, so a point is 16 bytes and 8 per field.
 /// <para>
-/// A point on disk: head u64 (bit 0 refused, 1 its series is new, 2 its set of fields is new, 3 it has texts; 16 bits fields, 24 bits series, 20
-/// bits set of fields), time i64; if new, the series' key as u32 length and bytes, and the fields as u32 length and per field a type, a u16 length and a name; then
+/// A point on disk and between nodes: <see cref="PointHead"/> u64, time i64; if new, the series' key as u32 length and bytes, and the fields as u32 length and per field a type, a u16 length and a name; then
 /// 8 bytes per value, which for a text is its length; then all texts as u32 length and bytes. Little-endian.
 /// </para>
 /// </remarks>
@@ -19,8 +18,14 @@ public sealed class PointBatch
     public const int MaxFields = ushort.MaxValue;
 
     internal const int HeadSize = 16;
-    private const int MaxSeries = 1 << 24;
-    private const int MaxShapes = 1 << 20;
+
+    /// <summary>The first time that a point may have, in nanoseconds since 1970: those below stand for "from the beginning" elsewhere.</summary>
+    internal const long EarliestNs = long.MinValue + 2;
+
+    /// <summary>The last time that a point may have.</summary>
+    internal const long LatestNs = long.MaxValue - 1;
+
+    private const int MaxBytes = 1 << 30;
     private const int KeptBytes = 16 << 20;
     private readonly SpanTable _spellings = new();
     private readonly SpanTable _shapes = new();
@@ -36,12 +41,13 @@ public sealed class PointBatch
     private int _series;
     private int _spellingBytes;
     private int _shape;
+    private bool _isLoaded;
 
     /// <summary>Points so far.</summary>
     public int Count { get; private set; }
 
     /// <summary>Whether the next point may be added; if not, the batch is to be written first.</summary>
-    public bool HasRoom => _length < (1 << 30) && _spellings.Count < MaxSeries && _shapes.Count < MaxShapes;
+    public bool HasRoom => !_isLoaded && _length < MaxBytes && _spellings.Count < PointHead.MaxSeries && _shapes.Count < PointHead.MaxShapes;
 
     /// <summary>Where to say which series a new spelling means: Begin, tags, and Complete without a problem, before <see cref="End"/>.</summary>
     public SeriesKeyWriter Series { get; } = new();
@@ -49,16 +55,42 @@ public sealed class PointBatch
     /// <summary>The points as they go into the log; the store marks those that it refuses.</summary>
     internal ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _length);
 
+    /// <summary>The same, for as long as no point is added and the batch is not cleared.</summary>
+    internal ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, _length);
+
     /// <summary>Forgets all points.</summary>
     public void Clear()
     {
-        (_length, Count) = (0, 0);
+        (_length, Count, _isLoaded) = (0, 0, false);
         _spellings.Clear();
         _shapes.Clear();
         if (_bytes.Length > KeptBytes)
         {
             _bytes = new byte[4096];
         }
+    }
+
+    /// <summary>Takes the <see cref="Bytes"/> of a batch of another node instead of what is here, to be stored as they are: no point may be added.</summary>
+    /// <remarks>What the other node's store refused counts again: this one decides for itself.</remarks>
+    /// <returns>False, and the batch is empty, if they are none.</returns>
+    public bool TryLoad(ReadOnlySpan<byte> bytes)
+    {
+        Clear();
+        if (bytes.Length > MaxBytes || BatchCheck.Count(bytes) is var count && count < 0)
+        {
+            return false;
+        }
+
+        Grow(ref _bytes, 0, bytes.Length);
+        bytes.CopyTo(_bytes);
+        (_length, Count, _isLoaded) = (bytes.Length, count, true);
+        var reader = new PointReader(Bytes);
+        while (reader.MoveNext())
+        {
+            _bytes[reader.Start] &= unchecked((byte)~PointHead.Refused);
+        }
+
+        return true;
     }
 
     /// <summary>Begins a point; false if this batch does not know yet which series is spelled so.</summary>
@@ -75,6 +107,53 @@ public sealed class PointBatch
         spelling.CopyTo(_spelling);
         _spellingBytes = spelling.Length;
         return false;
+    }
+
+    /// <summary>Begins a point of the series with this key. A batch names its series by their keys or by what clients spell, not by both.</summary>
+    internal void BeginOf(ReadOnlySpan<byte> key)
+    {
+        if (!Begin(key))
+        {
+            Series.Load(key);
+        }
+    }
+
+    /// <summary>Adds a point of another batch as it is there.</summary>
+    /// <param name="key">Of its series.</param>
+    /// <param name="fields">Its set of fields.</param>
+    /// <param name="point">The point.</param>
+    internal void Copy(ReadOnlySpan<byte> key, ReadOnlySpan<byte> fields, in PointReader point)
+    {
+        BeginOf(key);
+        Grow(ref _fields, 0, fields.Length);
+        fields.CopyTo(_fields);
+        Grow(ref _texts, 0, point.Texts.Length);
+        point.Texts.CopyTo(_texts);
+        (_fieldBytes, _textBytes, _count) = (fields.Length, point.Texts.Length, point.Values.Length / sizeof(ulong));
+        if (_values.Length < _count)
+        {
+            _values = new ulong[Math.Max(_count, 2 * _values.Length)];
+        }
+
+        for (var i = 0; i < _count; i++)
+        {
+            _values[i] = BinaryPrimitives.ReadUInt64LittleEndian(point.Values[(sizeof(ulong) * i)..]);
+        }
+
+        End(point.Time);
+    }
+
+    /// <summary>Adds a value as the store has it; of a text <paramref name="bits"/> mean nothing.</summary>
+    internal void Add(Field field, ulong bits, ReadOnlySpan<byte> text)
+    {
+        if (field.Type == FieldType.Text)
+        {
+            Text(field.Utf8, text);
+        }
+        else
+        {
+            Add(field.Utf8, field.Type, bits);
+        }
     }
 
     /// <summary>Adds a field; of two with one name the later counts.</summary>
@@ -123,13 +202,12 @@ public sealed class PointBatch
         }
 
         var hasTexts = _textBytes > 0;
-        var head = (newSeries ? 2ul : 0) | (newShape ? 4ul : 0) | (hasTexts ? 8ul : 0)
-            | ((ulong)_count << 4) | ((ulong)_series << 20) | ((ulong)_shape << 44);
+        var head = new PointHead(_count, _series, _shape, newSeries, newShape, hasTexts);
         var key = newSeries ? Series.Key : default;
         var size = HeadSize + (newSeries ? 4 + key.Length : 0) + (newShape ? 4 + shape.Length : 0) + (8 * _count) + (hasTexts ? 4 + _textBytes : 0);
         Grow(ref _bytes, _length, size);
         var to = _bytes.AsSpan(_length, size);
-        BinaryPrimitives.WriteUInt64LittleEndian(to, head);
+        BinaryPrimitives.WriteUInt64LittleEndian(to, head.Bits);
         BinaryPrimitives.WriteInt64LittleEndian(to[8..], timeNs);
         to = to[HeadSize..];
         to = newSeries ? Part(to, key) : to;
@@ -145,7 +223,7 @@ public sealed class PointBatch
     }
 
     /// <summary>Marks the point that begins there as refused: the log has it, and a replay skips it.</summary>
-    internal void Refuse(int start) => _bytes[start] |= 1;
+    internal void Refuse(int start) => _bytes[start] |= PointHead.Refused;
 
     private static Span<byte> Part(Span<byte> to, ReadOnlySpan<byte> bytes)
     {

@@ -3,25 +3,27 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Trefoil.TimeSeries.Model;
 
-/// <summary>Walks over the points of a <see cref="PointBatch"/>, which come from this process or from a log with checksums.</summary>
+/// <summary>Walks over the points of a <see cref="PointBatch"/>, which come from this process, from a log with checksums, or were checked by <see cref="PointBatch.TryLoad"/>.</summary>
+/// <param name="batch">Its bytes.</param>
+/// <param name="start">Where the first point begins that is wanted.</param>
 [SuppressMessage("Performance", "CA1815", Justification = "nobody compares readers")]
-internal ref struct PointReader(ReadOnlySpan<byte> batch)
+internal ref struct PointReader(ReadOnlySpan<byte> batch, int start = 0)
 {
     private readonly ReadOnlySpan<byte> _batch = batch;
-    private int _next;
-    private ulong _head;
+    private int _next = start;
+    private PointHead _head;
 
     /// <summary>Where the point begins.</summary>
     public int Start { get; private set; }
 
     /// <summary>The store did not take the point: a replay skips it.</summary>
-    public readonly bool IsRefused => (_head & 1) != 0;
+    public readonly bool IsRefused => _head.IsRefused;
 
     /// <summary>Number of the series in this batch.</summary>
-    public readonly int Series => (int)(_head >> 20) & 0xFFFFFF;
+    public readonly int Series => _head.Series;
 
     /// <summary>Number of the set of fields in this batch.</summary>
-    public readonly int Shape => (int)(_head >> 44);
+    public readonly int Shape => _head.Shape;
 
     /// <summary>Nanoseconds since 1970.</summary>
     public long Time { get; private set; }
@@ -54,17 +56,17 @@ internal ref struct PointReader(ReadOnlySpan<byte> batch)
 
         Start = _next;
         var point = _batch[_next..];
-        _head = BinaryPrimitives.ReadUInt64LittleEndian(point);
+        _head = new PointHead(BinaryPrimitives.ReadUInt64LittleEndian(point));
         Time = BinaryPrimitives.ReadInt64LittleEndian(point[8..]);
         _next += PointBatch.HeadSize;
         NewSeriesAt = _next + 4;
-        NewSeries = (_head & 2) != 0 ? Part() : default;
+        NewSeries = _head.HasNewSeries ? Part() : default;
         NewShapeAt = _next + 4;
-        NewShape = (_head & 4) != 0 ? Part() : default;
-        var values = 8 * (int)((_head >> 4) & 0xFFFF);
+        NewShape = _head.HasNewShape ? Part() : default;
+        var values = 8 * _head.Fields;
         Values = _batch.Slice(_next, values);
         _next += values;
-        Texts = (_head & 8) != 0 ? Part() : default;
+        Texts = _head.HasTexts ? Part() : default;
         return true;
     }
 

@@ -40,6 +40,13 @@ public sealed class SeriesKeyWriter
         (_measurement, _count, _hasEmpty) = (measurement.Length, 0, measurement.IsEmpty);
     }
 
+    /// <summary>Takes a key that was built before.</summary>
+    internal void Load(ReadOnlySpan<byte> key)
+    {
+        _key.Clear();
+        _key.Raw(key);
+    }
+
     /// <summary>Adds a tag.</summary>
     public void Tag(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

@@ -11,8 +11,17 @@ internal sealed class Budget(QueryLimits limits, CancellationToken stop)
 
     public int MaxBuckets => limits.MaxBuckets;
 
+    /// <summary>Values that were read.</summary>
+    public long Points => _points;
+
+    /// <summary>Series that were chosen.</summary>
+    public int Series => _series;
+
+    /// <summary>The query is not wanted any more.</summary>
+    public CancellationToken Stop => stop;
+
     /// <summary>Counts values that are read, and looks whether the query is still wanted: call it for each block.</summary>
-    public void TakePoints(int count)
+    public void TakePoints(long count)
     {
         stop.ThrowIfCancellationRequested();
         Take(ref _points, count, limits.MaxPoints, "max-select-point");
@@ -40,7 +49,7 @@ internal sealed class Budget(QueryLimits limits, CancellationToken stop)
         }
     }
 
-    private static void Take(ref long taken, int count, long limit, string name)
+    private static void Take(ref long taken, long count, long limit, string name)
     {
         taken += count;
         if (taken > limit)

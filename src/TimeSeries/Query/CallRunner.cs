@@ -1,5 +1,4 @@
 using Trefoil.TimeSeries.InfluxQl;
-using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Query;
 
@@ -9,16 +8,20 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     /// <summary>One function that chooses points: without intervals its rows keep the points' times.</summary>
     private readonly bool _isSelector = plan.Calls.Count == 1 && Functions.IsSelector(plan.Calls[0].Name);
 
-    /// <summary>Of one series at a time, while partial answers are made of them.</summary>
-    private readonly RowTable _points = new(1);
+    private IReadOnlyList<PointRead>? _reads;
+
+    /// <summary>What each call reads, in the order of the plan's calls.</summary>
+    public IReadOnlyList<PointRead> Reads => _reads ??= [.. plan.Calls.Select(ReadOf)];
 
     /// <summary>The times that a call has to look at.</summary>
     public Windows Reach(Expression.Call call) => Functions.IsStream(call.Name) && call.Name != "cumulative_sum" ? Widen(windows) : windows;
 
     /// <summary>The call's rows in the direction of the query: its value, then the plan's references.</summary>
-    public RowTable Run(Expression.Call call, Group group) => Run(call, group, windows);
+    /// <param name="call">Its place among the plan's calls.</param>
+    /// <param name="group">Of whom.</param>
+    public RowTable Run(int call, Group group) => Run(plan.Calls[call], Reads[call], group, windows);
 
-    private RowTable Run(Expression.Call call, Group group, Windows over)
+    private RowTable Run(Expression.Call call, PointRead read, Group group, Windows over)
     {
         if (Typing.Of(call.Arguments[0]) is not DataType.Tag and var type && !Functions.Takes(call.Name, type))
         {
@@ -29,16 +32,16 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
         if (Functions.IsStream(call.Name))
         {
             over = call.Name == "cumulative_sum" ? over : Widen(over);
-            var input = call.Arguments[0] is Expression.Call nested ? Run(nested, group, over) : Read(call.Arguments[0], group, over);
+            var input = call.Arguments[0] is Expression.Call nested ? Run(nested, read, group, over) : Rows(read, group);
             return StreamFunctions.Compute(call, input, over.Interval, plan.Descending);
         }
 
         if (call.Name == "integral")
         {
-            return Integral.Compute(call, Read(call.Arguments[0], group, over), over, plan.Descending);
+            return Integral.Compute(call, Rows(read, group), over, plan.Descending);
         }
 
-        var rows = call.Arguments[0] is Expression.Call distinct ? ByWindow(call, Run(distinct, group, over), over) : Fast(call, group, over) ?? ByWindow(call, Read(call.Arguments[0], group, over, over.HasInterval ? "" : call.Name), over);
+        var rows = call.Arguments[0] is Expression.Call distinct ? ByWindow(call, Run(distinct, read, group, over), over) : Partials(read, group) ?? ByWindow(call, Rows(read, group), over);
         if (call.Name is "top" or "bottom")
         {
             return rows;
@@ -66,63 +69,45 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
             : over.Over(over.From < TimeRange.Earliest + over.Interval ? TimeRange.Earliest : over.From - over.Interval, over.To);
     }
 
-    /// <summary>Series by series, by whole blocks where nothing has to be asked of single points; null where an answer does not follow from partial ones.</summary>
-    private RowTable? Fast(Expression.Call call, Group group, Windows over)
+    /// <summary>What the innermost function of a call reads: over the times that those around it make wider.</summary>
+    private PointRead ReadOf(Expression.Call call, int index)
     {
-        if (!PartialWindows.Has(call.Name) || plan.References.Count > 0 || call.Arguments[0] is not Expression.Reference field)
+        var over = Functions.IsStream(call.Name) && call.Name != "cumulative_sum" ? Widen(windows) : windows;
+        while (call.Arguments[0] is Expression.Call inner)
         {
-            return null;
+            call = inner;
+            over = Functions.IsStream(call.Name) && call.Name != "cumulative_sum" ? Widen(over) : over;
         }
 
-        var request = new ReadRequest([field], hasDriver: true, plan.Condition);
-        var partials = new PartialWindows(call.Name, over);
-        foreach (var source in group.Sources)
+        // Partial answers have no texts, and no other columns of the point that they choose.
+        var field = (Expression.Reference)call.Arguments[0];
+        var addsUp = PartialWindows.Has(call.Name) && plan.References.Count == 0 && !plan.HasSubqueries && (call.Name == "count" || field.Type != DataType.String);
+        return new PointRead(index, new ReadRequest([field, .. plan.References], hasDriver: true, plan.Condition), over)
         {
-            if (source is not SeriesSource series)
-            {
-                return null;
-            }
+            Function = addsUp ? call.Name : "",
+            End = call.Name is "first" or "last" && !over.HasInterval ? call.Name : "",
+        };
+    }
 
-            using var column = series.Open(field, over);
-            if (column is not null && call.Name != "count" && (column.Type == FieldType.Text || Typing.Of(column.Type) != field.Type))
-            {
-                return null;
-            }
-
-            if (column is not null && request.SeriesFilter is not null)
-            {
-                _points.Clear();
-                source.Read(request, over, maxRows: 0, _points);
-                partials.Add(_points, column.Type, budget);
-            }
-            else if (column is not null)
-            {
-                partials.Add(column, budget);
-            }
+    /// <summary>Series by series, by whole blocks where nothing has to be asked of single points; null where an answer does not follow from partial ones.</summary>
+    private RowTable? Partials(PointRead read, Group group)
+    {
+        var partials = new PartialWindows(read.Function, read.Windows);
+        if (read.Function.Length == 0 || !group.Sources.TrueForAll(source => source.TryAdd(read, partials)))
+        {
+            return null;
         }
 
         var results = partials.Results(1);
         return plan.Descending ? results.Reversed() : results;
     }
 
-    /// <param name="field">What is wanted, beside the plan's references.</param>
-    /// <param name="group">Of whom.</param>
-    /// <param name="over">When.</param>
-    /// <param name="end">"first" or "last": one point of each series will do.</param>
-    private RowTable Read(Expression field, Group group, Windows over, string end = "")
+    private RowTable Rows(PointRead read, Group group)
     {
-        var request = new ReadRequest([(Expression.Reference)field, .. plan.References], hasDriver: true, plan.Condition);
-        var rows = new RowTable(request.Width);
+        var rows = new RowTable(read.Request.Width);
         foreach (var source in group.Sources)
         {
-            if (end is "first" or "last" && source is SeriesSource series)
-            {
-                series.From(last: end == "last").Read(request, over, maxRows: 1, rows);
-            }
-            else
-            {
-                source.Read(request, over, maxRows: 0, rows);
-            }
+            source.Read(read, rows);
         }
 
         return rows.Sorted(plan.Descending);

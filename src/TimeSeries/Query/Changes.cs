@@ -23,7 +23,7 @@ internal static class Changes
             case Statement.DropPolicy drop:
                 return new StoreChange.DropPolicy(drop.Database, drop.Name);
             case Statement.DropMeasurement drop:
-                return new StoreChange.DropSeries(schema.FindDatabase("").Name, name => name == drop.Name, Where: null);
+                return new StoreChange.DropMeasurement(schema.FindDatabase("").Name, drop.Name);
             case Statement.Delete delete:
                 return Delete(delete, schema.FindDatabase("").Name, nowNs);
             default:
@@ -39,14 +39,14 @@ internal static class Changes
             throw new QueryFailure($"fields not supported in WHERE clause during deletion: {rest}");
         }
 
-        var names = SchemaQueries.Names(delete.Sources);
+        var series = SeriesSelector.Of(delete.Sources, condition);
         if (!delete.WholeSeries)
         {
-            return new StoreChange.Delete(database, names, TagConditions.Of(condition), range.From ?? TimeRange.Earliest, range.To ?? TimeRange.Latest);
+            return new StoreChange.Delete(database, series, range.From ?? TimeRange.Earliest, range.To ?? TimeRange.Latest);
         }
 
         return (range.From ?? range.To) is null
-            ? new StoreChange.DropSeries(database, names, TagConditions.Of(condition))
+            ? new StoreChange.DropSeries(database, series)
             : throw new QueryFailure("DROP SERIES doesn't support time in WHERE clause");
     }
 

@@ -21,3 +21,33 @@ internal sealed record Group(string Name, IReadOnlyList<Tag> Tags) : IComparable
         return order;
     }
 }
+
+/// <summary>Groups in their order, each once.</summary>
+internal sealed class GroupSet
+{
+    private readonly SortedSet<Group> _groups = [];
+
+    public IEnumerable<Group> InOrder => _groups;
+
+    /// <summary>The group with these tags, which is made if there is none.</summary>
+    public Group Take(string name, IReadOnlyList<Tag> tags)
+    {
+        var group = new Group(name, tags);
+        if (_groups.TryGetValue(group, out var known))
+        {
+            return known;
+        }
+
+        _groups.Add(group);
+        return group;
+    }
+
+    /// <summary>Takes others in: what is of one group comes behind what was there.</summary>
+    public void Add(IEnumerable<Group> others)
+    {
+        foreach (var group in others)
+        {
+            Take(group.Name, group.Tags).Sources.AddRange(group.Sources);
+        }
+    }
+}

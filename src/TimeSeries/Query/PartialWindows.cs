@@ -102,13 +102,24 @@ internal sealed class PartialWindows(string function, Windows windows)
         }
     }
 
-    /// <summary>Takes in what others computed for the same windows: other series, another store.</summary>
-    public void Add(PartialWindows others, Budget budget)
+    /// <summary>Takes in what was computed for the same windows: of other series, in another store.</summary>
+    public void Add(WindowSums others, Budget budget)
     {
-        _type = others._partials.Count > 0 ? others._type : _type;
-        for (var i = 0; i < others._starts.Count; i++)
+        _type = others.Type;
+        for (var i = 0; i < others.Starts.Length; i++)
         {
-            CollectionsMarshal.AsSpan(_partials)[Place(others._starts[i], budget)].Add(others._partials[i], _type);
+            var place = Place(others.Starts[i], budget, i);
+            CollectionsMarshal.AsSpan(_partials)[place].Add(others.Partials[i], _type);
+        }
+    }
+
+    /// <summary>What there is, at most so many windows at a time.</summary>
+    public IEnumerable<WindowSums> Sums(int windowsAtOnce)
+    {
+        for (var from = 0; from < _starts.Count; from += windowsAtOnce)
+        {
+            var count = Math.Min(windowsAtOnce, _starts.Count - from);
+            yield return new WindowSums(_type, [.. _starts.GetRange(from, count)], [.. _partials.GetRange(from, count)]);
         }
     }
 

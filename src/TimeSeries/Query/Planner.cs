@@ -4,11 +4,11 @@ using Trefoil.TimeSeries.Store;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Turns a SELECT into a plan: checks it from the outside in, looks names up from the inside out.</summary>
-/// <param name="reader">The store as it is for this statement.</param>
+/// <param name="points">What names stand for.</param>
 /// <param name="request">Names the database where the statement does not.</param>
 /// <param name="nowNs">What now() is for the whole statement.</param>
 /// <param name="budget">Its limits.</param>
-internal sealed class Planner(StoreReader reader, QueryRequest request, long nowNs, Budget budget)
+internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, Budget budget)
 {
     public SelectPlan Plan(Statement.Select select)
     {
@@ -29,7 +29,7 @@ internal sealed class Planner(StoreReader reader, QueryRequest request, long now
             throw new QueryFailure("database name required");
         }
 
-        var found = reader.Find(database) ?? throw new QueryFailure($"database not found: {database}");
+        var found = points.Find(database) ?? throw new QueryFailure($"database not found: {database}");
         policy = policy.Length > 0 ? policy : request.Policy;
         return found.Find(policy) ?? throw new QueryFailure(
             policy.Length > 0 ? $"retention policy not found: {policy}" : $"default retention policy not set for: {database}");
@@ -91,7 +91,7 @@ internal sealed class Planner(StoreReader reader, QueryRequest request, long now
         List<PlannedSource> sources = [.. select.Sources.SelectMany((source, i) => source is Source.Measurement named
             ? Find(named)
             : [new PlannedSource.Rows(Resolve(statement.Subqueries[i]!, isNested: true))])];
-        var schema = new SourceSchema(sources, reader);
+        var schema = new SourceSchema(sources, points);
         var dimensions = statement.Dimensions.Tags;
         IReadOnlyList<SelectField> fields =
             [.. select.Fields.SelectMany(field => Wildcards.Fields(field, dimensions, schema)).Select(field => field with { Expression = schema.Typed(field.Expression) })
@@ -123,11 +123,6 @@ internal sealed class Planner(StoreReader reader, QueryRequest request, long now
             ? [field, .. call.Arguments.Skip(1).SkipLast(1).Select(tag => new SelectField(tag))]
             : [field];
 
-    private IEnumerable<PlannedSource> Find(Source.Measurement source)
-    {
-        var policy = FindPolicy(source.Database, source.Policy);
-        return (source.Pattern is { } pattern
-            ? reader.Measurements(policy).Where(measurement => pattern.Regex.IsMatch(measurement.Name))
-            : reader.Find(policy, source.Name) is { } found ? [found] : []).Select(measurement => new PlannedSource.Points(measurement));
-    }
+    private IEnumerable<PlannedSource> Find(Source.Measurement source) =>
+        points.Measurements([FindPolicy(source.Database, source.Policy)], [source]).Select(measurement => new PlannedSource.Points(measurement));
 }

@@ -8,25 +8,59 @@ namespace Trefoil.TimeSeries.Query;
 internal abstract class PointSource
 {
     /// <summary>Adds the rows that are wanted, in the direction of the query.</summary>
-    /// <param name="request">Which.</param>
-    /// <param name="windows">From when to when.</param>
-    /// <param name="maxRows">No more are wanted; 0 means all.</param>
-    /// <param name="rows">Where they go.</param>
-    public abstract void Read(ReadRequest request, Windows windows, long maxRows, RowTable rows);
+    public abstract void Read(PointRead read, RowTable rows);
+
+    /// <summary>Adds what the values come to. False if that cannot be said: the answer has to be made of rows.</summary>
+    public virtual bool TryAdd(PointRead read, PartialWindows partials) => false;
 }
 
 /// <summary>A series of the store.</summary>
-internal sealed class SeriesSource(StoreReader reader, Series series, bool descending, Budget budget) : PointSource
+internal sealed class SeriesSource(StoreReader reader, Series series, int place, bool descending, Budget budget) : PointSource
 {
-    /// <summary>The field's values, for those who take them by the block; null if the series' measurement has no such field.</summary>
-    public ColumnCursor? Open(Expression.Reference field, Windows windows) => series.Measurement.Find(field.Name) is { } found && FieldColumn.CanBe(found.Type, field.Type)
-        ? reader.Open(series, found, windows.From, windows.To, descending: false)
-        : null;
+    public Series Series => series;
 
-    /// <summary>The same series, read from one of its ends.</summary>
-    public SeriesSource From(bool last) => last == descending ? this : new SeriesSource(reader, series, last, budget);
+    /// <summary>Of its measurement among those that are asked about; one may be there twice.</summary>
+    public int Place => place;
 
-    public override void Read(ReadRequest request, Windows windows, long maxRows, RowTable rows)
+    public override bool TryAdd(PointRead read, PartialWindows partials)
+    {
+        var wanted = read.Request.References[0];
+        if (series.Measurement.Find(wanted.Name) is not { } field || !FieldColumn.CanBe(field.Type, wanted.Type))
+        {
+            return true; // nothing is nothing
+        }
+
+        if (read.Function != "count" && (field.Type == FieldType.Text || Typing.Of(field.Type) != wanted.Type))
+        {
+            return false;
+        }
+
+        if (read.Request.SeriesFilter is null)
+        {
+            using var column = reader.Open(series, field, read.Windows.From, read.Windows.To);
+            partials.Add(column, budget);
+            return true;
+        }
+
+        read.Space.Clear();
+        Read(read.Request, read.Windows, maxRows: 0, read.Space);
+        partials.Add(read.Space, field.Type, budget);
+        return true;
+    }
+
+    public override void Read(PointRead read, RowTable rows)
+    {
+        if (read.End.Length == 0)
+        {
+            Read(read.Request, read.Windows, read.MaxRows, rows);
+            return;
+        }
+
+        var source = read.End == "last" == descending ? this : new SeriesSource(reader, series, place, !descending, budget);
+        source.Read(read.Request, read.Windows, maxRows: 1, rows);
+    }
+
+    private void Read(ReadRequest request, Windows windows, long maxRows, RowTable rows)
     {
         var cells = new Cell[request.References.Count];
         var columns = new FieldColumn?[cells.Length];
@@ -105,8 +139,9 @@ internal sealed class SeriesSource(StoreReader reader, Series series, bool desce
 /// <param name="tags">What they are grouped by.</param>
 internal sealed class RowSource(RowTable rows, IReadOnlyList<string> columns, IReadOnlyList<Tag> tags) : PointSource
 {
-    public override void Read(ReadRequest request, Windows windows, long maxRows, RowTable to)
+    public override void Read(PointRead read, RowTable to)
     {
+        var request = read.Request;
         var cells = new Cell[request.References.Count];
         var from = new int[cells.Length];
         for (var i = 0; i < cells.Length; i++)
@@ -121,7 +156,7 @@ internal sealed class RowSource(RowTable rows, IReadOnlyList<string> columns, IR
         }
 
         var added = 0L;
-        for (var row = 0; row < rows.Count && (maxRows == 0 || added < maxRows); row++)
+        for (var row = 0; row < rows.Count && (read.MaxRows == 0 || added < read.MaxRows); row++)
         {
             for (var i = 0; i < cells.Length; i++)
             {

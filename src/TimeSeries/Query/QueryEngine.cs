@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Store;
 
@@ -9,7 +10,8 @@ namespace Trefoil.TimeSeries.Query;
 /// <param name="change">Makes a change of the store and completes when it is durable, see <see cref="TimeSeriesPump.ChangeAsync"/>.</param>
 /// <param name="limits">What one statement may cost.</param>
 /// <param name="clock">What now() is.</param>
-public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<ChangeResult>> change, QueryLimits limits, TimeProvider clock)
+/// <param name="cluster">Those who have the rest; null if this store has all.</param>
+public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<ChangeResult>> change, QueryLimits limits, TimeProvider clock, Gatherer? cluster = null)
 {
     private const long NsPerTick = 100;
 
@@ -84,10 +86,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     private IEnumerable<QueryResult> Select(Statement.Select select, QueryRequest request, Budget budget)
     {
         using var reader = store.Read();
-        var plan = new Planner(reader, request, NowNs(), budget).Plan(select);
+        var points = PointsOf(reader, request, budget);
+        var plan = new Planner(points, request, NowNs(), budget).Plan(select);
         var whole = new List<ResultSeries>();
         ResultSeries? held = null; // whether more comes is known only when it has come
-        foreach (var (group, rows) in new SelectRunner(plan, reader, budget).Run())
+        foreach (var (group, rows) in new SelectRunner(plan, points, budget).Run())
         {
             foreach (var series in Shown(plan, group, rows, request.ChunkRows))
             {
@@ -148,7 +151,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     private (QueryResult Result, StoreChange? Wanted) Other(Statement statement, QueryRequest request, Budget budget)
     {
         using var reader = store.Read();
-        var schema = new SchemaQueries(reader, request, budget);
+        var schema = new SchemaQueries(reader, PointsOf(reader, request, budget), request);
         IReadOnlyList<ResultSeries> series;
         switch (statement)
         {
@@ -178,6 +181,9 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
 
         return (new QueryResult(0, series), null);
     }
+
+    private IPoints PointsOf(StoreReader reader, QueryRequest request, Budget budget) =>
+        (request.IsLocal ? null : cluster?.PointsOf(reader, budget)) ?? new StoredPoints(reader, budget);
 
     private long NowNs() => (clock.GetUtcNow().UtcTicks - DateTime.UnixEpoch.Ticks) * NsPerTick;
 }

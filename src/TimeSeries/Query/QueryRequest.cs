@@ -12,6 +12,9 @@ public sealed record QueryRequest
     /// <summary>Rows after which a piece of the answer is given out; 0 gives each statement's answer whole.</summary>
     public int ChunkRows { get; init; }
 
+    /// <summary>Only the points of this node's store are looked at, also where others have the rest.</summary>
+    public bool IsLocal { get; init; }
+
     /// <summary>The text, for SHOW QUERIES.</summary>
     public string Text { get; init; } = "";
 }

@@ -1,4 +1,5 @@
 using Trefoil.TimeSeries.InfluxQl;
+using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Query;
 
@@ -10,7 +11,7 @@ internal sealed class ReadRequest
     /// <param name="condition">What has to hold for a point; null means nothing.</param>
     public ReadRequest(IReadOnlyList<Expression.Reference> references, bool hasDriver, Expression? condition)
     {
-        (Width, HasDriver) = (references.Count, hasDriver);
+        (Shown, HasDriver) = (references, hasDriver);
         var asked = condition?.All().OfType<Expression.Reference>().Distinct().ToList() ?? [];
         References = [.. references, .. asked];
         if (condition is not null)
@@ -25,8 +26,11 @@ internal sealed class ReadRequest
     /// <summary>What a row shows, then what the condition asks for.</summary>
     public IReadOnlyList<Expression.Reference> References { get; }
 
-    /// <summary>How many of them a row shows.</summary>
-    public int Width { get; }
+    /// <summary>What a row shows.</summary>
+    public IReadOnlyList<Expression.Reference> Shown { get; }
+
+    /// <summary>How many cells a row shows.</summary>
+    public int Width => Shown.Count;
 
     public bool HasDriver { get; }
 

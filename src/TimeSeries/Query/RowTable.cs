@@ -35,6 +35,21 @@ internal sealed class RowTable(int width)
     /// <summary>Adds a row with one cell and nothing in the others.</summary>
     public void Add(long time, Cell first) => Add(time)[0] = first;
 
+    /// <summary>Adds the rows of another table, which has as many cells in each.</summary>
+    public void Add(RowTable rows)
+    {
+        if (_times.Length < Count + rows.Count)
+        {
+            var room = Math.Max(2 * _times.Length, Count + rows.Count);
+            Array.Resize(ref _times, room);
+            Array.Resize(ref _cells, room * width);
+        }
+
+        rows.Times.CopyTo(_times.AsSpan(Count));
+        rows._cells.AsSpan(0, rows.Count * width).CopyTo(_cells.AsSpan(Count * width));
+        Count += rows.Count;
+    }
+
     /// <summary>Forgets all rows and keeps their room.</summary>
     public void Clear()
     {

@@ -5,7 +5,7 @@ using Trefoil.TimeSeries.Store;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>SHOW: what there is, not what it says.</summary>
-internal sealed class SchemaQueries(StoreReader reader, QueryRequest request, Budget budget)
+internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryRequest request)
 {
     public ResultSeries Databases()
     {
@@ -42,8 +42,10 @@ internal sealed class SchemaQueries(StoreReader reader, QueryRequest request, Bu
         }
 
         var database = FindDatabase(statement.Database);
-        var measurements = Measurements(database, statement).GroupBy(measurement => measurement.Name).OrderBy(group => group.Key, StringComparer.Ordinal)
-            .Select(group => (Name: group.Key, Series: Select(group, condition), Fields: group.SelectMany(measurement => measurement.Fields)))
+        var found = points.Measurements(database.Policies, statement.Sources);
+        var series = points.Series([.. found.Select(measurement => (measurement, Typed(condition, measurement)))], statement);
+        var measurements = found.GroupBy(measurement => measurement.Name).OrderBy(group => group.Key, StringComparer.Ordinal)
+            .Select(group => (Name: group.Key, Series: Unite([.. group.SelectMany(series)]), Fields: group.SelectMany(measurement => measurement.Fields)))
             .Where(measurement => measurement.Series.Count > 0);
         return statement.IsCardinality ? Count(statement, [.. measurements]) : statement.Kind switch
         {
@@ -69,32 +71,15 @@ internal sealed class SchemaQueries(StoreReader reader, QueryRequest request, Bu
 
     /// <summary>Whether a measurement is among those a statement names; it names all if it names none.</summary>
     public static Predicate<string>? Names(IReadOnlyList<Source> sources) => sources.Count == 0 ? null : name => sources.OfType<Source.Measurement>()
-        .Any(source => source.Pattern?.Regex.IsMatch(name) ?? source.Name == name);
+        .Any(source => source.Has(name));
 
-    private static IEnumerable<Measurement> Measurements(StoreReader reader, Database database, IReadOnlyList<Source> sources)
-    {
-        var names = Names(sources);
-        return database.Policies.SelectMany(reader.Measurements).Where(measurement => names is null || names(measurement.Name));
-    }
-
-    private IEnumerable<Measurement> Measurements(Database database, Statement.ShowSchema statement) => Measurements(reader, database, statement.Sources);
+    private Expression? Typed(Expression? condition, Measurement measurement) =>
+        condition is null ? null : new SourceSchema([new PlannedSource.Points(measurement)], points).Typed(condition);
 
     /// <summary>Series that several policies have are one here.</summary>
-    private List<Series> Select(IEnumerable<Measurement> measurements, Expression? condition)
-    {
-        var found = new List<Series>();
-        foreach (var measurement in measurements)
-        {
-            var typed = condition is null ? null : new SourceSchema([new PlannedSource.Points(measurement)], reader).Typed(condition);
-            var selected = reader.Select(measurement, TagConditions.Of(typed));
-            budget.TakeSeries(selected.Count);
-            found.AddRange(selected);
-        }
-
-        return found.Count == 0 || found.TrueForAll(series => series.Measurement == found[0].Measurement)
-            ? found
-            : [.. found.DistinctBy(KeyOf).OrderBy(KeyOf, StringComparer.Ordinal)];
-    }
+    private static List<Series> Unite(List<Series> found) => found.Count == 0 || found.TrueForAll(series => series.Measurement == found[0].Measurement)
+        ? found
+        : [.. found.DistinctBy(KeyOf).OrderBy(KeyOf, StringComparer.Ordinal)];
 
     private static IEnumerable<ResultSeries> One(string name, IReadOnlyList<string> columns, IEnumerable<Cell[]> rows)
     {

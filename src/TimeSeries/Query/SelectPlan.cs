@@ -43,6 +43,9 @@ internal sealed class SelectPlan
     /// <summary>The columns after the time, as they are shown.</summary>
     public IReadOnlyList<string> Columns { get; private init; } = [];
 
+    /// <summary>It reads the rows of queries within it.</summary>
+    public bool HasSubqueries => Sources.Any(source => source is PlannedSource.Rows);
+
     /// <summary>With its columns taken apart into what has to be read and what is computed from it.</summary>
     public SelectPlan WithParts()
     {

@@ -1,5 +1,4 @@
 using Trefoil.TimeSeries.InfluxQl;
-using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Query;
 
@@ -9,15 +8,15 @@ internal sealed class SourceSchema
     private readonly SortedDictionary<string, DataType> _fields = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _tags = new(StringComparer.Ordinal);
 
-    public SourceSchema(IReadOnlyList<PlannedSource> sources, StoreReader reader)
+    public SourceSchema(IReadOnlyList<PlannedSource> sources, IPoints points)
     {
         foreach (var source in sources)
         {
             switch (source)
             {
-                case PlannedSource.Points points:
-                    points.Measurement.Fields.ToList().ForEach(field => Add(field.Name, Typing.Of(field.Type)));
-                    _tags.UnionWith(reader.TagKeys(points.Measurement));
+                case PlannedSource.Points(var measurement):
+                    measurement.Fields.ToList().ForEach(field => Add(field.Name, Typing.Of(field.Type)));
+                    _tags.UnionWith(points.TagKeys(measurement));
                     break;
                 case PlannedSource.Rows rows:
                     foreach (var field in rows.Plan.Fields)

@@ -1,4 +1,5 @@
 using Trefoil.TimeSeries.InfluxQl;
+using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Query;
 
@@ -8,10 +9,10 @@ namespace Trefoil.TimeSeries.Query;
 internal readonly record struct TimeRange(long? From, long? To)
 {
     /// <summary>The earliest time a point may have.</summary>
-    public const long Earliest = long.MinValue + 2;
+    public const long Earliest = PointBatch.EarliestNs;
 
     /// <summary>The latest time a point may have.</summary>
-    public const long Latest = long.MaxValue - 1;
+    public const long Latest = PointBatch.LatestNs;
 
     /// <summary>What is in both.</summary>
     public TimeRange And(TimeRange other) => new(

@@ -15,6 +15,17 @@ internal static class Typing
         _ => DataType.String,
     };
 
+    /// <summary>The type that a field has whose values are of a type; null if that says nothing of fields.</summary>
+    public static FieldType? FieldOf(DataType type) => type switch
+    {
+        DataType.Float => FieldType.Float,
+        DataType.Integer => FieldType.Integer,
+        DataType.Unsigned => FieldType.Unsigned,
+        DataType.Boolean => FieldType.Boolean,
+        DataType.String => FieldType.Text,
+        _ => null,
+    };
+
     public static DataType Of(Expression expression) => expression switch
     {
         Expression.Reference reference => reference.Type,

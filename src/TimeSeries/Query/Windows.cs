@@ -12,6 +12,10 @@ internal sealed class Windows(long intervalNs, long offsetNs, TimeZoneInfo? zone
 
     public long Interval => intervalNs;
 
+    public long Offset => offsetNs;
+
+    public TimeZoneInfo? Zone => zone;
+
     public bool HasInterval => intervalNs > 0;
 
     public long From => fromNs;

@@ -14,19 +14,28 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
     private string? _problem; // of the point under way, where it has one
     private RefusalKind _kind;
 
-    /// <summary>Takes a new batch in as the record of this LSN, and marks in it what is refused.</summary>
-    public WriteResult.Stored Take(Policy policy, PointBatch batch, ulong lsn, Heads heads)
+    /// <summary>Where points came, in a store that keeps versions.</summary>
+    public TouchedSlices Touched { get; } = new();
+
+    /// <summary>Takes a new batch in, and marks in it what is refused.</summary>
+    public WriteResult.Stored Take(in Intake intake, PointBatch batch)
     {
         _refusals.Clear();
         var (written, refused) = (0, 0);
         var reader = new PointReader(batch.Bytes);
-        for (var i = 0; Next(ref reader, policy); i++)
+        for (var i = 0; Next(ref reader, intake.Policy); i++)
         {
-            if (reader.Time < policy.CutoffNs)
+            if (reader.IsRefused)
+            {
+                written++; // and deleted since
+                continue;
+            }
+
+            if (reader.Time < intake.Policy.CutoffNs)
             {
                 Refuse(RefusalKind.TooOld, "points beyond retention policy");
             }
-            else if (Add(ref reader, policy, lsn, heads, isNew: true))
+            else if (Add(ref reader, intake))
             {
                 written++;
                 continue;
@@ -44,14 +53,14 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
     }
 
     /// <summary>Takes a batch of the log in again: what was taken is, whatever the limits are now.</summary>
-    public void Replay(Policy policy, ReadOnlySpan<byte> batch, ulong lsn, Heads heads)
+    public void Replay(in Intake intake, ReadOnlySpan<byte> batch)
     {
         var reader = new PointReader(batch);
-        while (Next(ref reader, policy))
+        while (Next(ref reader, intake.Policy))
         {
             if (!reader.IsRefused)
             {
-                Add(ref reader, policy, lsn, heads, isNew: false);
+                Add(ref reader, intake);
             }
         }
     }
@@ -72,7 +81,8 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
             }
 
             var id = SeriesKey.IdOf(reader.NewSeries);
-            _series[_seriesCount++] = new NamedSeries(policy.Series.Find(reader.NewSeries, id), id, reader.NewSeriesAt, reader.NewSeries.Length);
+            var series = policy.Series.Find(reader.NewSeries, id, catalog.ShardOf(reader.NewSeries, id, reader.Time));
+            _series[_seriesCount++] = new NamedSeries(series, id, reader.NewSeriesAt, reader.NewSeries.Length);
         }
 
         if (!reader.NewShape.IsEmpty)
@@ -88,35 +98,66 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         return true;
     }
 
-    private bool Add(ref PointReader reader, Policy policy, ulong lsn, Heads heads, bool isNew)
+    private bool Add(ref PointReader reader, in Intake intake)
     {
         ref var named = ref _series[reader.Series];
         ref var shape = ref _shapes[reader.Shape];
-        if ((named.Series is null || named.Series.Measurement != shape.Of) && !Resolve(ref reader, ref named, ref shape, policy, lsn, heads, isNew))
+        if (catalog.SplitsSeries)
+        {
+            Follow(ref reader, ref named, intake.Policy);
+        }
+
+        if ((named.Series is null || named.Series.Measurement != shape.Of) && !Resolve(ref reader, ref named, ref shape, intake))
         {
             return false;
         }
 
-        heads.Add(named.Series!, reader.Time, lsn, shape.Number, reader.Values, reader.Texts);
+        var series = named.Series!;
+        if (catalog.KeepsVersions)
+        {
+            Touched.Touch(series.Shard, reader.Time, intake.Lsn);
+            if (!catalog.FrontOf(series).Take(intake.Version, intake.Lsn, reader.Time) && intake.Late is { } late)
+            {
+                late.Add(series, reader.Time, reader.Start, shape.Number);
+                return true;
+            }
+        }
+
+        intake.Heads.Add(series, reader.Time, intake.Lsn, shape.Number, reader.Values, reader.Texts);
         return true;
     }
 
-    /// <summary>Once per series and batch, and where the measurement changes: fields first, or a refused point would leave a series behind.</summary>
-    private bool Resolve(
-        ref PointReader reader, ref NamedSeries named, ref NamedShape shape, Policy policy, ulong lsn, Heads heads, bool isNew)
+    /// <summary>Where the time decides the shard, a point may be in another than the one before it.</summary>
+    private void Follow(ref PointReader reader, ref NamedSeries named, Policy policy)
     {
+        var key = reader.At(named.KeyAt, named.KeyLength);
+        var shard = catalog.ShardOf(key, named.Id, reader.Time);
+        if (named.Series?.Shard != shard)
+        {
+            named = named with { Series = policy.Series.Find(key, named.Id, shard) };
+        }
+    }
+
+    /// <summary>Once per series and batch, and where the measurement changes: fields first, or a refused point would leave a series behind.</summary>
+    private bool Resolve(ref PointReader reader, ref NamedSeries named, ref NamedShape shape, in Intake intake)
+    {
+        var policy = intake.Policy;
         var key = reader.At(named.KeyAt, named.KeyLength);
         var fields = reader.At(shape.FieldsAt, shape.FieldsLength);
         var name = named.Series is null ? Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)) : named.Series.Measurement.Name;
         var measurement = policy.Find(name);
-        if (isNew && (!Fits(measurement, name, fields) || (named.Series is null && !HasRoom(policy, measurement, name, key))))
+
+        // Not there when the batch named it: a point that spells the same series in another way may have made it since.
+        var shard = catalog.ShardOf(key, named.Id, reader.Time);
+        named = named with { Series = named.Series ?? policy.Series.Find(key, named.Id, shard) };
+        if (intake.IsNew && (!Fits(measurement, name, fields) || (named.Series is null && !HasRoom(policy, measurement, name, key, named.Id))))
         {
             return false;
         }
 
-        named = named with { Series = named.Series ?? catalog.Create(policy, key, named.Id, lsn) };
+        named = named with { Series = named.Series ?? catalog.Create(policy, key, named.Id, shard, intake.Lsn) };
         measurement = named.Series.Measurement;
-        shape = shape with { Of = measurement, Number = heads.NumberOf(measurement, fields) };
+        shape = shape with { Of = measurement, Number = intake.Heads.NumberOf(measurement, fields) };
         return true;
     }
 
@@ -153,9 +194,9 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         return reader.Type;
     }
 
-    private bool HasRoom(Policy policy, Measurement? measurement, string name, ReadOnlySpan<byte> key)
+    private bool HasRoom(Policy policy, Measurement? measurement, string name, ReadOnlySpan<byte> key, ulong id)
     {
-        if (policy.Database.SeriesCount >= options.MaxSeriesPerDatabase)
+        if (policy.Database.SeriesCount >= options.MaxSeriesPerDatabase && policy.Series.Find(key, id) is null)
         {
             return Refuse(RefusalKind.SeriesLimit, $"max-series-per-database limit exceeded: ({options.MaxSeriesPerDatabase})");
         }

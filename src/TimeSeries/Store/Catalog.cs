@@ -1,11 +1,14 @@
 using System.Text;
+using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Databases, policies, measurements and series, as the records of the log made them. One thread changes it, any thread reads what it shows.</summary>
-internal sealed class Catalog
+internal sealed partial class Catalog
 {
     private readonly Dictionary<uint, Policy> _policies = []; // looked up, never walked
     private readonly List<Series?> _series = [null]; // by number, for records that name series so; null where one was dropped
@@ -13,9 +16,22 @@ internal sealed class Catalog
     private readonly List<Series> _dropped = [];
     private readonly List<Measurement> _removed = [];
     private Database[] _databases = [];
+    private ulong _loadedVersion;
 
     /// <summary>By name.</summary>
     public IReadOnlyList<Database> Databases => Volatile.Read(ref _databases);
+
+    /// <summary>Which shard a point is in; null on a node by itself.</summary>
+    public ShardPlacement? Placement { get; private set; }
+
+    /// <summary>Points of one series may be in different shards.</summary>
+    public bool SplitsSeries { get; private set; }
+
+    /// <summary>Other nodes have the same points: each value has a version, by which they agree.</summary>
+    public bool KeepsVersions => Placement is not null;
+
+    /// <summary>No value has a higher version.</summary>
+    public ulong HighestVersion { get; private set; }
 
     /// <summary>The number of the next policy.</summary>
     public uint NextPolicy { get; private set; } = 1;
@@ -38,21 +54,39 @@ internal sealed class Catalog
 
     public Series? FindSeries(int number) => number < _series.Count ? _series[number] : null;
 
+    /// <summary>The shard of a point of the series with this key and id.</summary>
+    public int ShardOf(ReadOnlySpan<byte> key, ulong id, long timeNs) => Placement?.ShardOf(Hash64.Of(SeriesKey.MeasurementOf(key)), id, timeNs) ?? 0;
+
     /// <summary>Makes a series of a measurement whose fields are known already.</summary>
-    public Series Create(Policy policy, ReadOnlySpan<byte> key, ulong id, ulong lsn)
+    public Series Create(Policy policy, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn)
     {
-        var series = Add(policy, NextSeries, key, id, lsn);
+        var series = Add(policy, NextSeries, key, id, shard, lsn);
         series.LastGroup = default(GroupExtent);
+        series.Front = KeepsVersions ? new SeriesFront(0, knowsLast: true) : null;
         _created.Add(series);
         return series;
     }
 
+    /// <summary>Values of this version are on their way into the store.</summary>
+    public void Reach(ulong version) => HighestVersion = Math.Max(HighestVersion, version);
+
+    /// <summary>How far a series has come: of one that was there before the store was opened no more is known than of the store.</summary>
+    public SeriesFront FrontOf(Series series) => series.Front ??= new SeriesFront(_loadedVersion, knowsLast: false);
+
     /// <summary>Takes in a series that was saved; they come in the order of their numbers.</summary>
-    public void Load(Policy policy, int number, ReadOnlySpan<byte> key)
+    /// <param name="policy">Where it is.</param>
+    /// <param name="number">Its own.</param>
+    /// <param name="key">Its own.</param>
+    /// <param name="shard">Its own; null if that follows from the key.</param>
+    public void Load(Policy policy, int number, ReadOnlySpan<byte> key, int? shard)
     {
         Continue(NextPolicy, number);
-        Add(policy, number, key, SeriesKey.IdOf(key), lsn: 0);
+        var id = SeriesKey.IdOf(key);
+        Add(policy, number, key, id, shard ?? ShardOf(key, id, 0), lsn: 0);
     }
+
+    /// <summary>The series that are loaded have values up to this version.</summary>
+    public void Load(ulong highestVersion) => HighestVersion = _loadedVersion = highestVersion;
 
     /// <summary>Numbers up to these have been given out.</summary>
     public void Continue(uint nextPolicy, int nextSeries)
@@ -107,13 +141,40 @@ internal sealed class Catalog
             case CatalogRecord.Expire(var number, var cutoff):
                 Find(number)?.Expire(cutoff);
                 break;
+            case CatalogRecord.Place(var placement):
+                Place(placement);
+                break;
+            default:
+                ApplyAgreed(record, heads);
+                break;
         }
     }
 
-    private Series Add(Policy policy, int number, ReadOnlySpan<byte> key, ulong id, ulong lsn)
+    /// <summary>Why points may not be placed so; null if they may.</summary>
+    /// <remarks>Where there are series their shards stay: other nodes look for them there. A node by itself has none yet, and may join a cluster that keeps series whole.</remarks>
+    public string? Misplaced(ShardPlacement? wanted) =>
+        Placement == wanted
+        || Databases.All(database => database.SeriesCount == 0)
+        || (Placement is null && wanted is { SplitsSeries: false })
+            ? null
+            : $"The points in this node's store were placed by {PlacementCodec.Describe(Placement)}, and it is started with {PlacementCodec.Describe(wanted)}. "
+                + "Start it as before, or by itself; to have the points where it is now, read them out, start each node that says this with an empty data directory, and write them again.";
+
+    /// <summary>Readers may be under way: shards are asked for by other nodes alone, and these come later.</summary>
+    private void Place(ShardPlacement? placement)
+    {
+        (Placement, SplitsSeries) = (placement, placement is { SplitsSeries: true });
+        Agreed ??= placement is null ? null : new SchemaRegisters();
+        foreach (var series in _series.OfType<Series>())
+        {
+            series.Shard = ShardOf(series.Key, series.Id, 0);
+        }
+    }
+
+    private Series Add(Policy policy, int number, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn)
     {
         var measurement = policy.Take(Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)));
-        var series = new Series(number, measurement, key.ToArray(), id, measurement.Index.Share(SeriesKey.TagsOf(key)), lsn);
+        var series = new Series(number, measurement, key.ToArray(), id, shard, measurement.Index.Share(SeriesKey.TagsOf(key)), lsn);
         policy.Series.Add(series);
         measurement.Add(series);
         _series.Add(series);
@@ -140,6 +201,11 @@ internal sealed class Catalog
 
     private void Drop(Policy policy, ulong lsn)
     {
+        foreach (var measurement in policy.Measurements)
+        {
+            Forget(measurement);
+        }
+
         Drop([.. policy.Series.All()], lsn);
         policy.Database.Remove(policy);
         _policies.Remove(policy.Number);
@@ -158,12 +224,17 @@ internal sealed class Catalog
         foreach (var group in dropped.GroupBy(series => series.Measurement))
         {
             group.Key.Forget(group.Count());
-            if (group.Key.LiveSeries == 0)
+            if (group.Key is { LiveSeries: 0, IsAgreed: false })
             {
                 // Without series it has no name either, and its fields may come back with other types.
-                group.Key.Policy.Remove(group.Key);
-                _removed.Add(group.Key);
+                Remove(group.Key);
             }
         }
+    }
+
+    private void Remove(Measurement measurement)
+    {
+        measurement.Policy.Remove(measurement);
+        _removed.Add(measurement);
     }
 }

@@ -1,12 +1,16 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>A change of the catalog, or of points, as it is logged: what follows from a <see cref="StoreChange"/>, so that a replay decides nothing.</summary>
 internal abstract record CatalogRecord
 {
-    private const int MaxName = 1 << 20;
+    /// <summary>The longest name of a database or a policy, in bytes. Checked before it is logged: the log could not be read again.</summary>
+    public const int MaxName = 1 << 20;
+
     private const int MaxSeries = 1 << 28;
 
     private CatalogRecord()
@@ -23,6 +27,11 @@ internal abstract record CatalogRecord
         DropSeries = 5,
         DeletePoints = 6,
         Expire = 7,
+        Place = 8,
+        Agree = 9,
+        PreferPolicy = 10,
+        KeepField = 11,
+        ForgetFields = 12,
     }
 
     /// <summary>The database is there.</summary>
@@ -46,6 +55,32 @@ internal abstract record CatalogRecord
     /// <summary>The policy has no points before this time.</summary>
     public sealed record Expire(uint Policy, long CutoffNs) : CatalogRecord;
 
+    /// <summary>Points are in these shards from here on; null for a node by itself.</summary>
+    public sealed record Place(ShardPlacement? Placement) : CatalogRecord;
+
+    /// <summary>All nodes agree on this. What follows from it for the rest of the catalog has records of its own.</summary>
+    public sealed record Agree(SchemaRecord Record) : CatalogRecord;
+
+    /// <summary>The policy of this number is the database's default; 0: none is.</summary>
+    public sealed record PreferPolicy(string Database, uint Number) : CatalogRecord;
+
+    /// <summary>The field has this type, whether there are series or not. One that had another loses its values.</summary>
+    public sealed record KeepField(uint Policy, string Measurement, string Field, FieldType Type) : CatalogRecord;
+
+    /// <summary>Nobody agrees on fields of the measurement any more: without series it is gone.</summary>
+    public sealed record ForgetFields(uint Policy, string Measurement) : CatalogRecord;
+
+    /// <summary>From when to when points go, or come back, once it is applied; null if none do.</summary>
+    public (long FromNs, long ToNs)? Reach(Catalog catalog) => this switch
+    {
+        DropDatabase or DropPolicy or DropSeries => (long.MinValue, long.MaxValue),
+        KeepPolicy(_, var number, var settings, _) when catalog.Find(number) is { } policy && settings.KeepsLongerThan(policy.Settings) => (long.MinValue, long.MaxValue),
+        DeletePoints(_, var from, var to) => (from, to),
+        Expire(var number, var cutoff) when catalog.Find(number) is { Series.Count: > 0 } policy => (policy.CutoffNs, cutoff),
+        KeepField(var number, var name, var field, var type) when catalog.Find(number)?.Find(name)?.Find(field) is { } known && known.Type != type => (long.MinValue, long.MaxValue),
+        _ => null,
+    };
+
     public void Write(ByteWriter writer)
     {
         switch (this)
@@ -62,7 +97,7 @@ internal abstract record CatalogRecord
                 writer.Byte((byte)Kind.KeepPolicy);
                 writer.Text(policy.Database);
                 writer.UInt32(policy.Number);
-                WriteSettings(writer, policy.Settings);
+                policy.Settings.Write(writer);
                 writer.Bool(policy.IsDefault);
                 break;
             case DropPolicy(var number):
@@ -84,6 +119,31 @@ internal abstract record CatalogRecord
                 writer.UInt32(policy);
                 writer.UInt64((ulong)cutoff);
                 break;
+            case Place(var placement):
+                writer.Byte((byte)Kind.Place);
+                PlacementCodec.Write(writer, placement);
+                break;
+            case Agree(var record):
+                writer.Byte((byte)Kind.Agree);
+                SchemaCodec.Write(writer, record);
+                break;
+            case PreferPolicy(var database, var number):
+                writer.Byte((byte)Kind.PreferPolicy);
+                writer.Text(database);
+                writer.UInt32(number);
+                break;
+            case KeepField(var policy, var measurement, var field, var type):
+                writer.Byte((byte)Kind.KeepField);
+                writer.UInt32(policy);
+                writer.Text(measurement);
+                writer.Text(field);
+                writer.Byte((byte)type);
+                break;
+            case ForgetFields(var policy, var measurement):
+                writer.Byte((byte)Kind.ForgetFields);
+                writer.UInt32(policy);
+                writer.Text(measurement);
+                break;
         }
     }
 
@@ -94,26 +154,20 @@ internal abstract record CatalogRecord
         {
             Kind.KeepDatabase => new KeepDatabase(reader.Text(MaxName)),
             Kind.DropDatabase => new DropDatabase(reader.Text(MaxName)),
-            Kind.KeepPolicy => new KeepPolicy(reader.Text(MaxName), reader.UInt32(), ReadSettings(ref reader), reader.Bool()),
+            Kind.KeepPolicy => new KeepPolicy(reader.Text(MaxName), reader.UInt32(), RetentionPolicy.Read(ref reader), reader.Bool()),
             Kind.DropPolicy => new DropPolicy(reader.UInt32()),
             Kind.DropSeries => new DropSeries(ReadNumbers(ref reader)),
             Kind.DeletePoints => new DeletePoints(ReadNumbers(ref reader), (long)reader.UInt64(), (long)reader.UInt64()),
             Kind.Expire => new Expire(reader.UInt32(), (long)reader.UInt64()),
+            Kind.Place => new Place(PlacementCodec.Read(ref reader)),
+            Kind.Agree => SchemaCodec.TryRead(reader.Raw(reader.Remaining)) is { } agreed ? new Agree(agreed) : null,
+            Kind.PreferPolicy => new PreferPolicy(reader.Text(MaxName), reader.UInt32()),
+            Kind.KeepField => new KeepField(reader.UInt32(), reader.Text(MaxName), reader.Text(MaxName), (FieldType)reader.Byte()),
+            Kind.ForgetFields => new ForgetFields(reader.UInt32(), reader.Text(MaxName)),
             _ => null,
         };
         return reader.Ended ? record : null;
     }
-
-    public static void WriteSettings(ByteWriter writer, RetentionPolicy settings)
-    {
-        writer.Text(settings.Name);
-        writer.UInt64((ulong)settings.DurationNs);
-        writer.UInt64((ulong)settings.ShardGroupDurationNs);
-        writer.UInt32((uint)settings.Replicas);
-    }
-
-    public static RetentionPolicy ReadSettings(ref ByteReader reader) =>
-        new(reader.Text(MaxName), (long)reader.UInt64(), (long)reader.UInt64(), (int)reader.UInt32());
 
     private static void WriteNumbers(ByteWriter writer, int[] numbers)
     {

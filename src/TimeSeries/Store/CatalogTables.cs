@@ -8,21 +8,24 @@ namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The catalog in the ordered store: one value for databases and policies, one per measurement for its fields, one per series for its key.</summary>
 /// <remarks>
-/// A: format, next policy u32, next series u32, databases, each with its name, policies and default. F, policy u32, name of the measurement: fields, each a type and
-/// a name. S, series u32: policy u32, <see cref="SeriesKey"/>. Numbers in keys are big-endian. Blocks of points are beside them under B, see <see cref="Blocks.BlockKeys"/>.
+/// A: format, in format 2 the <see cref="PlacementCodec">placement</see> and the highest version u64, next policy u32, next series u32, databases, each with its name, policies and default. F, policy u32, name of the measurement: fields, each a type and
+/// a name. S, series u32: policy u32, the shard as u16 if the placement splits series, <see cref="SeriesKey"/>. Numbers in keys are big-endian. Blocks of points are beside them under B, see <see cref="Blocks.BlockKeys"/>.
 /// </remarks>
 internal static class CatalogTables
 {
-    /// <summary>Of everything in the ordered store; another one is refused.</summary>
-    public const byte Format = 1;
+    /// <summary>Of everything in the ordered store; a higher one is refused. Of a node by itself it is 1: versions that know no shards read that.</summary>
+    public const byte Format = 2;
 
     private const byte All = (byte)'A';
     private const byte Fields = (byte)'F';
     private const byte Series = (byte)'S';
-    private const int MaxName = 1 << 20;
 
     /// <summary>Puts what has changed since the last call into a batch.</summary>
-    public static void Save(Catalog catalog, OrderedBatch batch)
+    /// <param name="catalog">As it is now.</param>
+    /// <param name="batch">Gets everything.</param>
+    /// <param name="ahead">Gets new fields of measurements that the store knows, whose groups may be written before the rest is.</param>
+    /// <param name="before">The LSN that the store is at.</param>
+    public static void Save(Catalog catalog, OrderedBatch batch, OrderedBatch ahead, ulong before)
     {
         var (key, value) = (new ByteWriter(), new ByteWriter());
         WriteDatabases(value, catalog);
@@ -39,6 +42,11 @@ internal static class CatalogTables
                 value.Clear();
                 WriteFields(value, measurement);
                 batch.Put(FieldsKey(key, measurement), value.Written);
+                if (measurement.IsOlderThan(before))
+                {
+                    ahead.Put(key.Written, value.Written);
+                }
+
                 measurement.IsChanged = false;
             }
         }
@@ -47,6 +55,11 @@ internal static class CatalogTables
         {
             value.Clear();
             value.UInt32(series.Measurement.Policy.Number);
+            if (catalog.SplitsSeries)
+            {
+                value.UInt16((ushort)series.Shard);
+            }
+
             value.Raw(series.Key);
             batch.Put(SeriesKeyOf(key, series.Number), value.Written);
         }
@@ -56,6 +69,7 @@ internal static class CatalogTables
             batch.Delete(SeriesKeyOf(key, series.Number));
         }
 
+        AgreedTable.Save(catalog.Agreed, batch);
         catalog.Saved();
     }
 
@@ -68,12 +82,20 @@ internal static class CatalogTables
             return Format;
         }
 
-        if (value.Written is [not Format and var other, ..])
+        var reader = new ByteReader(value.Written);
+        var format = reader.Byte();
+        if (format is 0 or > Format)
         {
-            return other;
+            return format;
         }
 
-        var reader = new ByteReader(value.Written[1..]);
+        if (format == Format)
+        {
+            // First the placement: the shards of series follow from it.
+            catalog.Apply(new CatalogRecord.Place(PlacementCodec.Read(ref reader)), 0, null);
+            catalog.Load(reader.UInt64());
+        }
+
         var (nextPolicy, nextSeries) = (reader.UInt32(), (int)reader.UInt32());
         ReadDatabases(ref reader, catalog);
         using (var cursor = stored.Scan([Fields], [Fields + 1]))
@@ -90,17 +112,31 @@ internal static class CatalogTables
             while (cursor.MoveNext())
             {
                 var policy = catalog.Find(BinaryPrimitives.ReadUInt32LittleEndian(cursor.Value)) ?? throw Damaged("series");
-                catalog.Load(policy, BinaryPrimitives.ReadInt32BigEndian(cursor.Key[1..]), cursor.Value[sizeof(uint)..]);
+                var rest = cursor.Value[sizeof(uint)..];
+                int? shard = catalog.SplitsSeries ? BinaryPrimitives.ReadUInt16LittleEndian(rest) : null;
+                catalog.Load(policy, BinaryPrimitives.ReadInt32BigEndian(cursor.Key[1..]), shard is null ? rest : rest[sizeof(ushort)..], shard);
             }
         }
 
         catalog.Continue(nextPolicy, nextSeries);
+        if (catalog.Agreed is { } agreed)
+        {
+            AgreedTable.Load(agreed, stored);
+            catalog.MarkAgreed();
+        }
+
         return Format;
     }
 
     private static void WriteDatabases(ByteWriter writer, Catalog catalog)
     {
-        writer.Byte(Format);
+        writer.Byte((byte)(catalog.Agreed is null ? 1 : Format));
+        if (catalog.Agreed is not null)
+        {
+            PlacementCodec.Write(writer, catalog.Placement);
+            writer.UInt64(catalog.HighestVersion);
+        }
+
         writer.UInt32(catalog.NextPolicy);
         writer.UInt32((uint)catalog.NextSeries);
         writer.Varint((ulong)catalog.Databases.Count);
@@ -111,7 +147,7 @@ internal static class CatalogTables
             foreach (var policy in database.Policies)
             {
                 writer.UInt32(policy.Number);
-                CatalogRecord.WriteSettings(writer, policy.Settings);
+                policy.Settings.Write(writer);
                 writer.UInt64((ulong)policy.CutoffNs);
                 writer.Bool(policy == database.Default);
             }
@@ -122,12 +158,12 @@ internal static class CatalogTables
     {
         for (var databases = reader.Count(int.MaxValue); databases > 0 && !reader.Failed; databases--)
         {
-            var name = reader.Text(MaxName);
+            var name = reader.Text(CatalogRecord.MaxName);
             catalog.Apply(new CatalogRecord.KeepDatabase(name), 0, null);
             for (var policies = reader.Count(int.MaxValue); policies > 0 && !reader.Failed; policies--)
             {
                 var number = reader.UInt32();
-                var settings = CatalogRecord.ReadSettings(ref reader);
+                var settings = RetentionPolicy.Read(ref reader);
                 var cutoff = (long)reader.UInt64();
                 catalog.Apply(new CatalogRecord.KeepPolicy(name, number, settings, reader.Bool()), 0, null);
                 catalog.Apply(new CatalogRecord.Expire(number, cutoff), 0, null);
@@ -156,7 +192,7 @@ internal static class CatalogTables
         for (var count = reader.Count(ushort.MaxValue); count > 0 && !reader.Failed; count--)
         {
             var type = (FieldType)reader.Byte();
-            measurement.Add(reader.Text(MaxName), type);
+            measurement.Add(reader.Text(CatalogRecord.MaxName), type);
         }
 
         measurement.IsChanged = false;
@@ -185,6 +221,6 @@ internal static class CatalogTables
         return key.Written;
     }
 
-    private static OrderedStoreFailure Damaged(string what) =>
+    public static OrderedStoreFailure Damaged(string what) =>
         new($"The catalog of time series ({what}) is stored in a form that is none: suspect the disk, and restore this node from a replica.", isCorruption: true);
 }

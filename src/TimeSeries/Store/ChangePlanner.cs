@@ -1,3 +1,4 @@
+using System.Text;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
@@ -19,20 +20,63 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
             StoreChange.CreatePolicy create => Create(create),
             StoreChange.AlterPolicy alter => Alter(alter),
             StoreChange.DropPolicy drop => Drop(drop),
-            StoreChange.DropSeries drop => Drop(drop),
+            StoreChange.DropMeasurement drop => Drop(drop.Database, SeriesSelector.Measurement(drop.Name)),
+            StoreChange.DropSeries drop => Drop(drop.Database, drop.Series),
             StoreChange.Delete delete => Delete(delete),
             _ => throw new InvalidOperationException($"No such change: {change}"),
         };
     }
 
-    private static ChangeResult.Refused NoDatabase(string name) => new($"database not found: {name}");
+    /// <summary>Takes points of series away; a series that has none left goes too.</summary>
+    /// <param name="policies">Where.</param>
+    /// <param name="selector">Which series.</param>
+    /// <param name="fromNs">The first time, included.</param>
+    /// <param name="toNs">The last time, included.</param>
+    /// <param name="through">Values with a higher version stay.</param>
+    public Deletion Delete(IEnumerable<Policy> policies, SeriesSelector selector, long fromNs, long toNs, ulong through = ulong.MaxValue)
+    {
+        using var reader = read();
+        var late = new LateDeletion(reader, through);
+        var (records, emptied, touched) = (new List<CatalogRecord>(), new List<int>(), new List<int>());
+        foreach (var series in Select(reader, policies, selector))
+        {
+            var sparesAny = false;
+            var pieces = through != ulong.MaxValue && catalog.FrontOf(series).Version > through ? late.Cut(series, fromNs, toNs, out sparesAny) : null;
+            if (!sparesAny && !HasOthers(reader, series, fromNs, toNs))
+            {
+                emptied.Add(series.Number);
+            }
+            else if (pieces is not null)
+            {
+                records.AddRange(pieces);
+            }
+            else
+            {
+                touched.Add(series.Number);
+            }
+        }
+
+        return new Deletion(
+            [
+                .. emptied.Count > 0 ? [new CatalogRecord.DropSeries([.. emptied.Order()])] : Array.Empty<CatalogRecord>(),
+                .. touched.Count > 0 ? [new CatalogRecord.DeletePoints([.. touched.Order()], fromNs, toNs)] : Array.Empty<CatalogRecord>(),
+                .. records,
+            ],
+            late.Rest.Batches(),
+            emptied.Count + touched.Count);
+    }
+
+    public static ChangeResult.Refused NoDatabase(string name) => new($"database not found: {name}");
 
     private static ChangeResult.Refused? Check(RetentionPolicy policy) =>
         policy.Name.Length == 0 ? new ChangeResult.Refused("retention policy name required")
+        : IsTooLong(policy.Name) ? new ChangeResult.Refused($"retention policy name is longer than {CatalogRecord.MaxName} bytes")
         : policy.DurationNs is not 0 and < RetentionPolicy.HourNs ? new ChangeResult.Refused("retention policy duration must be at least 1h0m0s")
         : policy.DurationNs != 0 && policy.ShardGroupDurationNs > policy.DurationNs
             ? new ChangeResult.Refused("retention policy duration must be greater than the shard duration")
         : null;
+
+    private static bool IsTooLong(string name) => Encoding.UTF8.GetByteCount(name) > CatalogRecord.MaxName;
 
     private ChangeResult Create(StoreChange.CreateDatabase create)
     {
@@ -40,6 +84,11 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
         if (create.Name.Length == 0)
         {
             return new ChangeResult.Refused("database name required");
+        }
+
+        if (IsTooLong(create.Name))
+        {
+            return new ChangeResult.Refused($"database name is longer than {CatalogRecord.MaxName} bytes");
         }
 
         if (Check(wanted) is { } problem)
@@ -135,15 +184,15 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
         return new ChangeResult.Done(policy.Series.Count);
     }
 
-    private ChangeResult Drop(StoreChange.DropSeries drop)
+    private ChangeResult Drop(string name, SeriesSelector series)
     {
-        if (catalog.Find(drop.Database) is not { } database)
+        if (catalog.Find(name) is not { } database)
         {
-            return NoDatabase(drop.Database);
+            return NoDatabase(name);
         }
 
         using var reader = read();
-        var dropped = Select(reader, database, drop.Measurement, drop.Where);
+        var dropped = Select(reader, database.Policies, series);
         if (dropped.Count > 0)
         {
             Records.Add(new CatalogRecord.DropSeries(Numbers(dropped)));
@@ -159,27 +208,16 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
             return NoDatabase(delete.Database);
         }
 
-        using var reader = read();
-        var touched = Select(reader, database, delete.Measurement, delete.Where);
-        var emptied = touched.Where(series => !HasOthers(reader, series, delete.FromNs, delete.ToNs)).ToHashSet();
-        if (emptied.Count > 0)
-        {
-            Records.Add(new CatalogRecord.DropSeries(Numbers(emptied)));
-        }
-
-        if (emptied.Count < touched.Count)
-        {
-            Records.Add(new CatalogRecord.DeletePoints(Numbers(touched.Where(series => !emptied.Contains(series))), delete.FromNs, delete.ToNs));
-        }
-
-        return new ChangeResult.Done(touched.Count);
+        var deletion = Delete(database.Policies, delete.Series, delete.FromNs, delete.ToNs);
+        Records.AddRange(deletion.Records);
+        return new ChangeResult.Done(deletion.Series);
     }
 
-    private static List<Series> Select(StoreReader reader, Database database, Predicate<string>? measurement, TagPredicate? where) =>
-        [.. database.Policies
+    private static List<Series> Select(StoreReader reader, IEnumerable<Policy> policies, SeriesSelector series) =>
+        [.. policies
             .SelectMany(reader.Measurements)
-            .Where(found => measurement?.Invoke(found.Name) != false)
-            .SelectMany(found => reader.Select(found, where))];
+            .Where(measurement => series.Has(measurement.Name))
+            .SelectMany(measurement => reader.Select(measurement, series.Where))];
 
     private static int[] Numbers(IEnumerable<Series> series) => [.. series.Select(each => each.Number).Order()];
 
@@ -204,3 +242,9 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
         return cursor.MoveNext();
     }
 }
+
+/// <summary>What a deletion comes to.</summary>
+/// <param name="Records">Take the points away.</param>
+/// <param name="Rest">What they take too much, to be stored again.</param>
+/// <param name="Series">How many series lose all points of the time, or all that they have.</param>
+internal sealed record Deletion(IReadOnlyList<CatalogRecord> Records, IReadOnlyList<VersionedPoints> Rest, int Series);

@@ -35,5 +35,5 @@ public sealed class Database
         }
     }
 
-    internal void Prefer(Policy policy) => Volatile.Write(ref _default, policy);
+    internal void Prefer(Policy? policy) => Volatile.Write(ref _default, policy);
 }

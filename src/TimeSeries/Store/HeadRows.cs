@@ -3,7 +3,8 @@ using Trefoil.TimeSeries.Blocks;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Puts what a head has in order: rows by time, each time once, later values over earlier ones.</summary>
-internal sealed class HeadRows
+/// <param name="keepsVersions">Each value gets the version of its record.</param>
+internal sealed class HeadRows(bool keepsVersions)
 {
     private long[] _times = []; // by row, as they came
     private int[] _places = []; // by row: where it goes; -1 if it was deleted
@@ -11,7 +12,7 @@ internal sealed class HeadRows
     /// <summary>Deletions, first and last time: of what is older than this head.</summary>
     public List<(long FromNs, long ToNs)> Deleted { get; } = [];
 
-    public RowGroup Rows { get; private set; } = new();
+    public RowGroup Rows { get; private set; } = new(keepsVersions);
 
     /// <summary>Uses these rows from here on, and gives back those it had.</summary>
     public RowGroup Exchange(RowGroup rows)
@@ -32,7 +33,7 @@ internal sealed class HeadRows
 
         var count = ReadTimes(new HeadReader(heads, head, lsn));
         Arrange(count, head.IsDisordered);
-        Fill(new HeadReader(heads, head, lsn), head.Texts);
+        Fill(new HeadReader(heads, head, lsn), heads, head.Texts);
     }
 
     private int ReadTimes(HeadReader reader)
@@ -86,7 +87,7 @@ internal sealed class HeadRows
     }
 
     /// <summary>In the order in which they came, so that later values are put over earlier ones.</summary>
-    private void Fill(HeadReader reader, ReadOnlySpan<byte> texts)
+    private void Fill(HeadReader reader, Heads heads, ReadOnlySpan<byte> texts)
     {
         var columns = Array.Empty<RowColumn>();
         var shape = (HeadShape?)null;
@@ -105,10 +106,11 @@ internal sealed class HeadRows
             }
 
             var place = _places[row++];
+            var version = keepsVersions ? heads.VersionAt(reader.Lsn) : 0;
             for (var i = 0; i < columns.Length; i++)
             {
                 var value = (ulong)reader.Values[i];
-                columns[i].Set(place, columns[i].Texts is null ? value : columns[i].NumberOf(texts.Slice((int)(value >> 32), (int)value)));
+                columns[i].Set(place, columns[i].Texts is null ? value : columns[i].NumberOf(texts.Slice((int)(value >> 32), (int)value)), version);
             }
         }
     }

@@ -9,6 +9,8 @@ internal sealed class Heads
     private readonly List<SeriesHead> _all = [];
     private readonly Dictionary<Measurement, KnownShapes> _known = []; // looked up, never walked
     private SeriesHead?[]?[] _pages = [];
+    private ulong[] _versions = []; // by LSN, from the first that has one
+    private ulong _firstVersion;
     private HeadShape?[] _shapes = new HeadShape?[16]; // 0 is none
     private int _shapeCount = 1;
 
@@ -24,6 +26,29 @@ internal sealed class Heads
         var pages = Volatile.Read(ref _pages);
         var page = series.Number >> PageBits;
         return page < pages.Length && Volatile.Read(ref pages[page]) is { } heads ? Volatile.Read(ref heads[series.Number & ((1 << PageBits) - 1)]) : null;
+    }
+
+    /// <summary>The version of what came with a record: one number for it, and none for each value. 0 where none are kept.</summary>
+    public ulong VersionAt(ulong lsn)
+    {
+        var versions = Volatile.Read(ref _versions);
+        return lsn >= _firstVersion && lsn - _firstVersion < (ulong)versions.Length ? versions[lsn - _firstVersion] : 0;
+    }
+
+    /// <summary>Says which version has what comes with a record: before its first row.</summary>
+    public void Stamp(ulong lsn, ulong version)
+    {
+        _firstVersion = _versions.Length == 0 ? lsn : _firstVersion;
+        var place = (int)(lsn - _firstVersion);
+        if (place >= _versions.Length)
+        {
+            var larger = new ulong[Math.Max(place + 1, Math.Max(256, 2 * _versions.Length))];
+            _versions.CopyTo(larger, 0);
+            Bytes += sizeof(ulong) * (larger.Length - _versions.Length);
+            Volatile.Write(ref _versions, larger);
+        }
+
+        _versions[place] = version;
     }
 
     public HeadShape ShapeAt(int number) => Volatile.Read(ref _shapes)[number]!;
@@ -55,6 +80,9 @@ internal sealed class Heads
         Bytes += 200 + (2 * fields.Length);
         return _shapeCount++;
     }
+
+    /// <summary>The measurement has other fields by the same names from here on.</summary>
+    public void Forget(Measurement measurement) => _known.Remove(measurement);
 
     public void Add(Series series, long time, ulong lsn, int shape, ReadOnlySpan<byte> values, ReadOnlySpan<byte> texts) =>
         Bytes += Take(series, 2 + (values.Length / sizeof(ulong))).Add(time, lsn, shape, values, texts, _shapes[shape]!);

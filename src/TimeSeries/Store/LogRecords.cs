@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
@@ -13,22 +14,54 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options)
 {
     private const byte Points = 1;
     private const byte Changes = 2;
-    private const int MaxChanges = 16;
     private readonly ByteWriter _head = new();
     private readonly ByteWriter _change = new();
+    private readonly LatePoints _late = new();
+    private readonly DroppedPoints _dropped = new();
 
     public Catalog Catalog => catalog;
 
     /// <summary>Where points go that come now.</summary>
     public Heads Heads { get; set; } = new();
 
-    public BatchStage Stage { get; } = new(catalog, options);
+    /// <summary>Where points came or went, for those who compare them.</summary>
+    public TouchedSlices Touched => Stage.Touched;
 
-    public ulong Append(Wal wal, Policy policy, PointBatch batch, HybridTime at)
+    private BatchStage Stage { get; } = new(catalog, options);
+
+    /// <summary>Takes a new batch in, and puts it on its way to the log.</summary>
+    /// <param name="wal">The log.</param>
+    /// <param name="policy">Where its points go.</param>
+    /// <param name="batch">Is marked.</param>
+    /// <param name="at">When it was accepted: the version of its values.</param>
+    /// <param name="sealing">What is on its way into the ordered store.</param>
+    /// <param name="ordered">The ordered store.</param>
+    public WriteResult.Stored Take(Wal wal, Policy policy, PointBatch batch, HybridTime at, Heads? sealing, IOrderedStore ordered)
+    {
+        var dropped = _dropped.Mark(Catalog.Agreed, policy, batch, at.Packed);
+        _late.Begin();
+        var intake = IntakeOf(policy, wal.NextLsn, at) with { Late = Catalog.KeepsVersions ? _late : null, IsNew = true };
+        var result = Stage.Take(intake, batch);
+        _late.Settle(intake, batch, sealing, ordered);
+        if (result.Written > _late.Superseded + dropped)
+        {
+            Append(wal, policy, batch, at);
+        }
+
+        if (_late.Rest.Count > 0)
+        {
+            Stage.Replay(IntakeOf(policy, wal.NextLsn, at), _late.Rest.Bytes);
+            Append(wal, policy, _late.Rest, at);
+        }
+
+        return result;
+    }
+
+    private void Append(Wal wal, Policy policy, PointBatch batch, HybridTime at)
     {
         Begin(Points, at);
         _head.UInt32(policy.Number);
-        return wal.Append(_head.Written, batch.Bytes);
+        wal.Append(_head.Written, batch.Bytes);
     }
 
     public ulong Append(Wal wal, List<CatalogRecord> changes, HybridTime at)
@@ -45,19 +78,43 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options)
         return wal.Append(_head.Written);
     }
 
+    /// <summary>Notes what changes will take away, or bring back; before they are made.</summary>
+    public void Touch(List<CatalogRecord> changes, ulong lsn)
+    {
+        foreach (var change in changes)
+        {
+            if (Catalog.KeepsVersions && change.Reach(Catalog) is var (from, to))
+            {
+                Touched.Touch(from, to, lsn);
+            }
+        }
+    }
+
     /// <summary>Takes a record of the log in; false if it is none that this version knows.</summary>
     public bool TryReplay(ulong lsn, ReadOnlySpan<byte> record)
     {
         var reader = new ByteReader(record);
         var kind = reader.Byte();
-        HybridTime.Read(ref reader);
+        var at = HybridTime.Read(ref reader);
         if (kind == Points && Catalog.Find(reader.UInt32()) is { } policy)
         {
-            Stage.Replay(policy, record[^reader.Remaining..], lsn, Heads);
+            Stage.Replay(IntakeOf(policy, lsn, at), record[^reader.Remaining..]);
             return true;
         }
 
         return kind == Changes && TryReplayChanges(ref reader, lsn);
+    }
+
+    private Intake IntakeOf(Policy policy, ulong lsn, HybridTime at)
+    {
+        if (!Catalog.KeepsVersions)
+        {
+            return new Intake(policy, lsn, 0, Heads, null, IsNew: false);
+        }
+
+        Catalog.Reach(at.Packed);
+        Heads.Stamp(lsn, at.Packed);
+        return new Intake(policy, lsn, at.Packed, Heads, null, IsNew: false);
     }
 
     private void Begin(byte kind, HybridTime at)
@@ -69,7 +126,8 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options)
 
     private bool TryReplayChanges(ref ByteReader reader, ulong lsn)
     {
-        for (var count = reader.Count(MaxChanges); count > 0 && !reader.Failed; count--)
+        // There may be one for each retention policy. Each takes a byte at least: a count beyond what is there is no count.
+        for (var count = reader.Count(reader.Remaining); count > 0 && !reader.Failed; count--)
         {
             var change = new ByteReader(reader.Bytes(int.MaxValue));
             if (CatalogRecord.TryRead(ref change) is not { } known)

@@ -31,6 +31,9 @@ public sealed class Measurement
     /// <summary>It differs from what the ordered store has; for the writer.</summary>
     internal bool IsChanged { get; set; }
 
+    /// <summary>All nodes agree on fields of it: it stays without series, which others may have.</summary>
+    internal bool IsAgreed => Array.Exists(Volatile.Read(ref _byName), known => known.IsAgreed);
+
     /// <summary>The field of this name; null if no point had one.</summary>
     public Field? Find(string field)
     {
@@ -51,11 +54,31 @@ public sealed class Measurement
         return null;
     }
 
+    /// <summary>Whether it is the one that had this name at an LSN already, and none that came after a drop.</summary>
+    internal bool IsOlderThan(ulong lsn)
+    {
+        foreach (var series in _index.All.All)
+        {
+            if (series.Since <= lsn)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Of two fields with one name the later one counts. The other keeps its number, and its values are in nobody's way.</summary>
     internal Field Add(string name, FieldType type)
     {
         var field = new Field(_byNumber.Length, name, type);
+        if (Find(name) is { } replaced)
+        {
+            (replaced.IsAgreed, replaced.IsReplaced) = (false, true);
+        }
+
         Volatile.Write(ref _byNumber, [.. _byNumber, field]);
-        Volatile.Write(ref _byName, [.. _byNumber.OrderBy(other => other.Name, StringComparer.Ordinal)]);
+        Volatile.Write(ref _byName, [.. _byName.Where(other => other.Name != name).Append(field).OrderBy(other => other.Name, StringComparer.Ordinal)]);
         IsChanged = true;
         return field;
     }

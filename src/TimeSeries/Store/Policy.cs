@@ -40,7 +40,17 @@ public sealed class Policy
 
     internal void Remove(Measurement measurement) => _measurements.TryRemove(measurement.Name, out _);
 
-    internal void Change(RetentionPolicy settings) => Volatile.Write(ref _settings, settings);
+    /// <summary>One that keeps points longer than before takes older ones, too; of those that had expired it has what was not swept yet.</summary>
+    internal void Change(RetentionPolicy settings)
+    {
+        if (settings.KeepsLongerThan(_settings))
+        {
+            SweptNs = long.MinValue;
+            Volatile.Write(ref _cutoff, long.MinValue);
+        }
+
+        Volatile.Write(ref _settings, settings);
+    }
 
     internal void Expire(long cutoffNs) => Volatile.Write(ref _cutoff, Math.Max(_cutoff, cutoffNs));
 }

@@ -3,23 +3,34 @@ using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Everything that came since the last seal, on its way into the ordered store: one batch, so that the store is always as it was at one record of the log.</summary>
-/// <remarks>Made and ended by the store's owner; <see cref="Run"/> in between takes long and may be called on another thread, while more is written.</remarks>
+/// <summary>Everything that came since the last seal, on its way into the ordered store.</summary>
+/// <remarks>
+/// Made and ended by the store's owner; <see cref="Run"/> in between takes long and may be called on another thread, while more is written.
+/// <para>
+/// Late points and deletions may touch the whole history, which is more than memory has room for. So what becomes of series that the store knows goes ahead, in
+/// batches of <see cref="TimeSeriesOptions.SealBatchBytes"/>; the last one has the catalog, new series with their points, and the LSN. After a crash between
+/// them the log is replayed over what went ahead, and comes to the same: later records win, and none is left out.
+/// </para>
+/// </remarks>
 public sealed class SealTask
 {
     private readonly IOrderedStore _ordered;
-    private readonly OrderedBatch _batch = new();
+    private readonly OrderedBatch _ahead = new();
+    private readonly OrderedBatch _last = new();
+    private readonly int _batchBytes;
+    private readonly ulong _before;
     private readonly Series[] _dropped;
     private readonly (Series[] Series, long CutoffNs)[] _expired;
     private readonly List<Series> _emptied = [];
     private readonly ulong _lsn;
+    private readonly bool _keepsVersions;
 
-    internal SealTask(IOrderedStore ordered, Catalog catalog, Heads heads, ulong lsn)
+    internal SealTask(IOrderedStore ordered, Catalog catalog, Heads heads, ulong lsn, int batchBytes)
     {
-        (_ordered, Heads, _lsn) = (ordered, heads, lsn);
+        (_ordered, Heads, _lsn, _before, _batchBytes, _keepsVersions) = (ordered, heads, lsn, ordered.AppliedLsn, batchBytes, catalog.KeepsVersions);
         _dropped = [.. catalog.Dropped];
         _expired = [.. Expiry.Due(catalog).Select(policy => (policy.Series.All().ToArray(), policy.SweptNs = policy.CutoffNs))];
-        CatalogTables.Save(catalog, _batch); // now: what the catalog gets later is not part of this
+        CatalogTables.Save(catalog, _last, _ahead, _before); // now: what the catalog gets later is not part of this
     }
 
     /// <summary>Series whose last points were too old for their retention policy.</summary>
@@ -35,16 +46,34 @@ public sealed class SealTask
         using (var snapshot = _ordered.Snapshot())
         using (var cursors = new CursorPool(snapshot))
         {
-            Fill(new SeriesSealer(snapshot, cursors, _batch));
+            var (ahead, last) = (new GroupWriter(_ahead, _keepsVersions, () => WriteAhead(_batchBytes)), new GroupWriter(_last, _keepsVersions));
+            Fill(new SeriesSealer(snapshot, cursors, ahead), new SeriesSealer(snapshot, cursors, last));
         }
 
-        _batch.Sort();
-        _batch.AppliedLsn = _lsn;
-        _ordered.Write(_batch);
+        WriteAhead(atLeast: 1);
+        _last.AppliedLsn = _lsn;
+        Write(_last);
         _ordered.Flush();
     }
 
-    private void Fill(SeriesSealer sealer)
+    private void WriteAhead(int atLeast)
+    {
+        if (_ahead.Bytes >= atLeast)
+        {
+            Write(_ahead);
+        }
+    }
+
+    private void Write(OrderedBatch batch)
+    {
+        batch.Sort();
+        _ordered.Write(batch);
+        batch.Clear();
+    }
+
+    /// <param name="sealer">For series that the store knows.</param>
+    /// <param name="newcomers">For the others: without the catalog nobody would know whose groups those are.</param>
+    private void Fill(SeriesSealer sealer, SeriesSealer newcomers)
     {
         foreach (var series in _dropped)
         {
@@ -61,7 +90,7 @@ public sealed class SealTask
             // What was dropped since is still there at this record of the log.
             if (head.Series.IsAt(_lsn))
             {
-                sealer.Seal(Heads, head, _lsn);
+                (head.Series.Since <= _before ? sealer : newcomers).Seal(Heads, head, _lsn);
             }
         }
     }

@@ -10,9 +10,9 @@ public sealed class Series
     private readonly byte[] _key;
     private ulong _until = ulong.MaxValue;
 
-    internal Series(int number, Measurement measurement, byte[] key, ulong id, Tag[] tags, ulong since)
+    internal Series(int number, Measurement measurement, byte[] key, ulong id, int shard, Tag[] tags, ulong since)
     {
-        (Number, Measurement, Id, Since) = (number, measurement, id, since);
+        (Number, Measurement, Id, Shard, Since) = (number, measurement, id, shard, since);
         (_key, _tags) = (key, tags);
     }
 
@@ -24,6 +24,9 @@ public sealed class Series
 
     /// <summary>In the order of the bytes of their keys.</summary>
     public IReadOnlyList<Tag> Tags => _tags;
+
+    /// <summary>Where its points are. Of a series whose points lie in several shards there is one of these for each; 0 on a node by itself.</summary>
+    public int Shard { get; internal set; }
 
     /// <summary>What names it, see <see cref="SeriesKey"/>.</summary>
     public ReadOnlySpan<byte> Key => _key;
@@ -57,24 +60,33 @@ public sealed class Series
         }
     }
 
+    /// <summary>How far it has come; null where no versions are kept, and until the first point since the store was opened. For the writer only.</summary>
+    internal SeriesFront? Front { get; set; }
+
     /// <summary>Its last group in the ordered store; null if that is to be looked up. For who seals.</summary>
     internal GroupExtent? LastGroup { get; set; }
 
     /// <summary>The order of the series of one measurement: by their tags, key and value, character by character.</summary>
-    internal static int Compare(Series left, Series right)
+    internal static int Compare(Series left, Series right) => CompareTags(left._tags, right._tags);
+
+    /// <summary>The same order of the tags alone.</summary>
+    internal static int CompareTags(ReadOnlySpan<Tag> left, ReadOnlySpan<Tag> right)
     {
-        for (var i = 0; i < left._tags.Length && i < right._tags.Length; i++)
+        for (var i = 0; i < left.Length && i < right.Length; i++)
         {
-            var order = string.CompareOrdinal(left._tags[i].Key, right._tags[i].Key);
-            order = order != 0 ? order : string.CompareOrdinal(left._tags[i].Value, right._tags[i].Value);
+            var order = string.CompareOrdinal(left[i].Key, right[i].Key);
+            order = order != 0 ? order : string.CompareOrdinal(left[i].Value, right[i].Value);
             if (order != 0)
             {
                 return order;
             }
         }
 
-        return left._tags.Length.CompareTo(right._tags.Length);
+        return left.Length.CompareTo(right.Length);
     }
+
+    /// <summary>Whether both are parts of one series in different shards.</summary>
+    internal bool HasKeyOf(Series other) => Id == other.Id && Key.SequenceEqual(other.Key);
 
     internal bool IsAt(ulong lsn) => Since <= lsn && lsn < Until;
 

@@ -149,6 +149,9 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
     /// <summary>Of a deletion the first time that it is about.</summary>
     public long Time { get; private set; }
 
+    /// <summary>Of the record that the row came with.</summary>
+    public ulong Lsn { get; private set; }
+
     /// <summary>The fields of the row; null for a deletion, whose value is its last time.</summary>
     public HeadShape? Shape { get; private set; }
 
@@ -208,7 +211,7 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
         }
 
         var count = Shape?.Fields.Length ?? 1;
-        Time = _rest[0];
+        (Time, Lsn) = (_rest[0], mark >> SeriesHead.ShapeBits);
         Values = _rest.Slice(2, count);
         _rest = _rest[(2 + count)..];
         return true;

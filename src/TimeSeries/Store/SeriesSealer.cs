@@ -8,15 +8,13 @@ namespace Trefoil.TimeSeries.Store;
 /// Rows behind all others become groups of their own. A last group that is no larger than they are is taken up by them, as a binary counter
 /// carries: a series that gets few rows per seal has groups that grow, each row written about log2(<see cref="SealedBlock.MaxRows"/>) times, and none waits for others.
 /// </remarks>
-internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, OrderedBatch batch)
+internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, GroupWriter writer)
 {
     private readonly StoredGroups _groups = new(stored, cursors);
-    private readonly GroupWriter _writer = new(batch);
-    private readonly HeadRows _head = new();
-    private readonly RowGroup _old = new();
-    private RowGroup _united = new();
-    private int[] _oldPlaces = [];
-    private int[] _newPlaces = [];
+    private readonly HeadRows _head = new(writer.KeepsVersions);
+    private readonly RowGroup _old = new(writer.KeepsVersions);
+    private readonly RowUnion _union = new();
+    private RowGroup _united = new(writer.KeepsVersions);
 
     public void Seal(Heads heads, SeriesHead head, ulong lsn)
     {
@@ -32,6 +30,8 @@ internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, Or
             series.LastGroup = null;
             Rewrite(series);
         }
+
+        writer.Rest();
     }
 
     /// <summary>Takes everything away that a series has.</summary>
@@ -39,7 +39,8 @@ internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, Or
     {
         foreach (var group in _groups.Between(series.Number, long.MinValue, long.MaxValue))
         {
-            _writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
+            writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
+            writer.Rest();
         }
     }
 
@@ -53,7 +54,8 @@ internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, Or
                 return false;
             }
 
-            _writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
+            writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
+            writer.Rest();
             series.LastGroup = null;
         }
 
@@ -65,18 +67,21 @@ internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, Or
         while (last.Rows > 0 && last.Rows <= SealedBlock.MaxRows / 2 && last.Rows <= _head.Rows.Count)
         {
             _groups.Read(series.Number, series.Measurement.ByNumber, last, _old);
+            if (_old.TextBytes(0, _old.Count) + _head.Rows.TextBytes(0, _head.Rows.Count) > SealedBlock.MaxTextBytes)
+            {
+                break;
+            }
+
             Unite(0, _head.Rows.Count);
             _united = _head.Exchange(_united);
-            _writer.Delete(series.Number, series.Measurement.ByNumber.Length, last.StartNs);
+            writer.Delete(series.Number, series.Measurement.ByNumber.Length, last.StartNs);
             last = last.StartNs == long.MinValue ? default : _groups.LastUpTo(series.Number, last.StartNs - 1);
         }
 
         var rows = _head.Rows;
         for (var start = 0; start < rows.Count; start += SealedBlock.MaxRows)
         {
-            var end = Math.Min(start + SealedBlock.MaxRows, rows.Count);
-            _writer.Put(series.Number, rows, start, end);
-            last = new GroupExtent(rows.Times[start], rows.Times[end - 1], end - start);
+            last = Put(series, rows, start, Math.Min(start + SealedBlock.MaxRows, rows.Count));
         }
 
         series.LastGroup = last;
@@ -90,8 +95,8 @@ internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, Or
         var next = 0; // row of the head
         foreach (var group in _groups.Between(series.Number, from, to))
         {
-            var before = FirstAt(rows, next, group.StartNs);
-            var behind = group.LastNs == long.MaxValue ? rows.Count : FirstAt(rows, before, group.LastNs + 1);
+            var before = rows.FirstAt(next, group.StartNs);
+            var behind = rows.FirstAfter(before, group.LastNs);
             if (behind == before && !_head.Deleted.Exists(range => range.FromNs <= group.LastNs && range.ToNs >= group.StartNs))
             {
                 PutEvenly(series, rows, next, before);
@@ -100,11 +105,12 @@ internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, Or
             {
                 _groups.Read(series.Number, series.Measurement.ByNumber, group, _old);
                 Unite(next, behind);
-                _writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
+                writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
                 PutEvenly(series, _united, 0, _united.Count);
             }
 
             next = behind;
+            writer.Rest();
         }
 
         PutEvenly(series, rows, next, rows.Count);
@@ -115,68 +121,25 @@ internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, Or
         for (var groups = (end - start + SealedBlock.MaxRows - 1) / SealedBlock.MaxRows; groups > 0; groups--)
         {
             var next = start + ((end - start) / groups);
-            _writer.Put(series.Number, rows, start, next);
+            Put(series, rows, start, next);
             start = next;
         }
     }
 
-    /// <summary>The rows of the old group that are not deleted, and rows of the head over them, into <see cref="_united"/>.</summary>
-    private void Unite(int start, int end)
+    /// <summary>Writes rows as a group, or as several if their texts are long; returns the last.</summary>
+    private GroupExtent Put(Series series, RowGroup rows, int start, int end)
     {
-        var older = _old.Times;
-        var newer = _head.Rows.Times[..end];
-        if (_oldPlaces.Length < older.Length || _newPlaces.Length < newer.Length)
+        if (end - start > 1 && rows.TextBytes(start, end) > SealedBlock.MaxTextBytes)
         {
-            (_oldPlaces, _newPlaces) = (new int[Math.Max(older.Length, SealedBlock.MaxRows)], new int[2 * newer.Length]);
+            var middle = start + ((end - start) / 2);
+            Put(series, rows, start, middle);
+            return Put(series, rows, middle, end);
         }
 
-        _newPlaces.AsSpan(0, start).Fill(-1);
-        var times = _united.Begin(older.Length + end - start);
-        var count = 0;
-        for (int i = 0, j = start; i < older.Length || j < newer.Length;)
-        {
-            if (i < older.Length && IsDeleted(older[i]))
-            {
-                _oldPlaces[i++] = -1;
-                continue;
-            }
-
-            var time = i == older.Length ? newer[j] : j == newer.Length ? older[i] : Math.Min(older[i], newer[j]);
-            if (i < older.Length && older[i] == time)
-            {
-                _oldPlaces[i++] = count;
-            }
-
-            if (j < newer.Length && newer[j] == time)
-            {
-                _newPlaces[j++] = count;
-            }
-
-            times[count++] = time;
-        }
-
-        _united.Trim(count);
-        _united.Put(_old, _oldPlaces.AsSpan(0, older.Length));
-        _united.Put(_head.Rows, _newPlaces.AsSpan(0, end));
+        writer.Put(series.Number, rows, start, end);
+        return new GroupExtent(rows.Times[start], rows.Times[end - 1], end - start);
     }
 
-    private bool IsDeleted(long time)
-    {
-        foreach (var (from, to) in _head.Deleted)
-        {
-            if (time >= from && time <= to)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    /// <summary>The first row from <paramref name="start"/> on that is not before a time.</summary>
-    private static int FirstAt(RowGroup rows, int start, long timeNs)
-    {
-        var found = rows.Times[start..].BinarySearch(timeNs);
-        return start + (found < 0 ? ~found : found);
-    }
+    /// <summary>Rows of the head over the old group, into <see cref="_united"/>.</summary>
+    private void Unite(int start, int end) => _union.Unite(_old, _head.Deleted, _head.Rows, start, end, _united);
 }

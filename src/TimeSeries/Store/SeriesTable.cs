@@ -1,16 +1,20 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Finds the series of one retention policy by their keys. The links are in the series: a lookup touches a bucket and, nearly always, one series. For the writer only.</summary>
+/// <summary>Finds the series of one retention policy by their keys and shards. The links are in the series: a lookup touches a bucket and, nearly always, one series. For the writer only.</summary>
 internal sealed class SeriesTable
 {
+    private const int AnyShard = -1;
     private Series?[] _buckets = new Series?[64];
+    private int _linked;
 
+    /// <summary>How many there are: one whose points lie in several shards counts once.</summary>
     public int Count { get; private set; }
 
-    public Series? Find(ReadOnlySpan<byte> key, ulong id)
+    /// <summary>The series with this key and id, in a shard or in any.</summary>
+    public Series? Find(ReadOnlySpan<byte> key, ulong id, int shard = AnyShard)
     {
         var series = _buckets[Bucket(id)];
-        while (series is not null && (series.Id != id || !series.Key.SequenceEqual(key)))
+        while (series is not null && (series.Id != id || (series.Shard != shard && shard != AnyShard) || !series.Key.SequenceEqual(key)))
         {
             series = series.Next;
         }
@@ -20,13 +24,14 @@ internal sealed class SeriesTable
 
     public void Add(Series series)
     {
-        if (Count == _buckets.Length)
+        if (_linked == _buckets.Length)
         {
             Grow();
         }
 
+        Count += Find(series.Key, series.Id) is null ? 1 : 0;
         Link(series);
-        Count++;
+        _linked++;
     }
 
     public void Remove(Series series)
@@ -47,7 +52,8 @@ internal sealed class SeriesTable
             before.Next = series.Next;
         }
 
-        Count--;
+        _linked--;
+        Count -= Find(series.Key, series.Id) is null ? 1 : 0;
     }
 
     /// <summary>All of them, in no order that means anything.</summary>

@@ -1,4 +1,5 @@
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
@@ -24,20 +25,28 @@ public abstract record StoreChange
     /// <summary>Takes a policy with its points away.</summary>
     public sealed record DropPolicy(string Database, string Name) : StoreChange;
 
+    /// <summary>Takes a measurement with all its points away, in every policy of the database; nothing happens if it is not there.</summary>
+    public sealed record DropMeasurement(string Database, string Name) : StoreChange;
+
     /// <summary>Takes series with all their points away, in every policy of the database.</summary>
-    /// <param name="Database">Where.</param>
-    /// <param name="Measurement">Which names; null means all.</param>
-    /// <param name="Where">Which of their series; null means all.</param>
-    public sealed record DropSeries(string Database, Predicate<string>? Measurement, TagPredicate? Where) : StoreChange;
+    public sealed record DropSeries(string Database, SeriesSelector Series) : StoreChange;
 
     /// <summary>Takes points away, in every policy of the database; a series that has none left goes too.</summary>
     /// <param name="Database">Where.</param>
-    /// <param name="Measurement">Which names; null means all.</param>
-    /// <param name="Where">Which of their series; null means all.</param>
+    /// <param name="Series">Which.</param>
     /// <param name="FromNs">The first time, included.</param>
     /// <param name="ToNs">The last time, included.</param>
-    public sealed record Delete(string Database, Predicate<string>? Measurement, TagPredicate? Where, long FromNs, long ToNs) : StoreChange;
+    public sealed record Delete(string Database, SeriesSelector Series, long FromNs, long ToNs) : StoreChange;
+
+    /// <summary>Gives fields their types before any point has them; those that have one keep it. Only in a store with a <see cref="TimeSeriesOptions.Placement"/>.</summary>
+    public sealed record KeepFields(string Database, string Policy, IReadOnlyList<NewField> Fields) : StoreChange;
 }
+
+/// <summary>A field that a point is about to have.</summary>
+/// <param name="Measurement">Of the field.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Type">Its type.</param>
+public sealed record NewField(string Measurement, string Name, FieldType Type);
 
 /// <summary>What came of a <see cref="StoreChange"/>.</summary>
 public abstract record ChangeResult
@@ -48,8 +57,27 @@ public abstract record ChangeResult
 
     /// <summary>It is so, once it is committed.</summary>
     /// <param name="Series">How many series were touched.</param>
-    public sealed record Done(int Series = 0) : ChangeResult;
+    public sealed record Done(int Series = 0) : ChangeResult
+    {
+        /// <summary>What the other nodes of a cluster are to be told.</summary>
+        public IReadOnlyList<SchemaRecord> Said { get; init; } = [];
+    }
 
     /// <summary>Nothing happened; the text says why, in InfluxDB's words where it has them.</summary>
     public sealed record Refused(string Error) : ChangeResult;
 }
+
+/// <summary>What came of records that all nodes are to agree on.</summary>
+/// <param name="Changed">How many were news here.</param>
+/// <param name="Newer">What is known here and counts instead of others.</param>
+/// <param name="Refused">How many speak of series in a way that this version does not know.</param>
+public sealed record SchemaAnswer(int Changed, IReadOnlyList<SchemaRecord> Newer, int Refused)
+{
+    /// <summary>Fields that had another type here: what came with it is no longer shown.</summary>
+    public IReadOnlyList<ReplacedType> Replaced { get; init; } = [];
+}
+
+/// <summary>A field that two nodes had given two types, while they did not hear of each other.</summary>
+/// <param name="Field">As all agree on it.</param>
+/// <param name="Was">What it was here.</param>
+public sealed record ReplacedType(SchemaRecord.KeepField Field, FieldType Was);

@@ -13,9 +13,13 @@ public sealed class StoreReader : IDisposable
     private readonly OrderedSnapshot _snapshot;
     private readonly UnpackSpace _space;
     private readonly ulong _lsn;
+    private readonly IReadOnlySet<int>? _shards;
 
-    internal StoreReader(Catalog catalog, Generations generations, OrderedSnapshot snapshot, ulong lsn) =>
-        (_catalog, _generations, _snapshot, _lsn, _space) = (catalog, generations, snapshot, lsn, new UnpackSpace(snapshot));
+    internal StoreReader(Catalog catalog, Generations generations, OrderedSnapshot snapshot, ulong lsn, IReadOnlySet<int>? shards) =>
+        (_catalog, _generations, _snapshot, _lsn, _shards, _space) = (catalog, generations, snapshot, lsn, shards, new UnpackSpace(snapshot));
+
+    /// <summary>The record of the log up to which it sees.</summary>
+    internal ulong Lsn => _lsn;
 
     /// <summary>By name.</summary>
     public IReadOnlyList<Database> Databases => _catalog.Databases;
@@ -38,6 +42,7 @@ public sealed class StoreReader : IDisposable
     }
 
     /// <summary>The series of a measurement that a predicate holds for, null meaning all, in the order of their keys.</summary>
+    /// <remarks>One whose points lie in several shards comes once for each, one after the other.</remarks>
     public IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? where = null)
     {
         ArgumentNullException.ThrowIfNull(measurement);
@@ -45,7 +50,7 @@ public sealed class StoreReader : IDisposable
         var candidates = where is null ? measurement.Index.All : where.Narrow(measurement.Index);
         foreach (var series in candidates is null ? [] : candidates.InOrder)
         {
-            if (series.IsAt(_lsn) && where?.Holds(series) != false)
+            if (Sees(series) && where?.Holds(series) != false)
             {
                 found.Add(series);
             }
@@ -86,6 +91,30 @@ public sealed class StoreReader : IDisposable
         return new ColumnCursor(field.Type, _space, new StoredColumn(_space, series.Number, field, fromNs, toNs, descending), column, descending);
     }
 
+    /// <summary>The series of a policy, in no order.</summary>
+    internal List<Series> Series(Policy policy)
+    {
+        var found = new List<Series>();
+        foreach (var measurement in policy.Measurements)
+        {
+            foreach (var series in measurement.Index.All.All)
+            {
+                if (Sees(series))
+                {
+                    found.Add(series);
+                }
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>Those of all policies.</summary>
+    internal IEnumerable<Series> AllSeries() => Databases.SelectMany(database => database.Policies).SelectMany(Series);
+
+    /// <summary>Reads whole rows, of one series after the other.</summary>
+    internal SeriesRows Rows() => new(_generations, _snapshot, _space.Cursors, _lsn);
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -107,7 +136,7 @@ public sealed class StoreReader : IDisposable
     {
         foreach (var series in list.All)
         {
-            if (series.IsAt(_lsn))
+            if (Sees(series))
             {
                 return true;
             }
@@ -115,4 +144,6 @@ public sealed class StoreReader : IDisposable
 
         return false;
     }
+
+    private bool Sees(Series series) => series.IsAt(_lsn) && _shards?.Contains(series.Shard) != false;
 }

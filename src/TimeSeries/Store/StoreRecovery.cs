@@ -69,10 +69,18 @@ internal sealed class StoreRecovery(IDisk disk, string directory, IOrderedStore 
             return Refuse(((WalOpenResult.Refused)second).Refusal);
         }
 
-        if (_refusal is not null)
+        var placement = options.KeepsPlacement ? Records.Catalog.Placement : options.Placement;
+        if ((_refusal ?? Records.Catalog.Misplaced(placement)) is { } refusal)
         {
             wal.Dispose();
-            return Refuse(_refusal);
+            return Refuse(refusal);
+        }
+
+        if (Records.Catalog.Placement != placement)
+        {
+            var place = new CatalogRecord.Place(placement);
+            Records.Catalog.Apply(place, Records.Append(wal, [place], default), Records.Heads);
+            wal.Commit(sync: true);
         }
 
         return (wal, new StoreReport(_sealed, _replayed, _replayedBytes, recovery.TornBytes, recovery.TornAt), "");
@@ -106,7 +114,7 @@ internal sealed class StoreRecovery(IDisk disk, string directory, IOrderedStore 
         _replayedBytes += record.Length;
         if (Records.Heads.Bytes >= options.SealBytes)
         {
-            new SealTask(ordered, Records.Catalog, Records.Heads, lsn).Run();
+            new SealTask(ordered, Records.Catalog, Records.Heads, lsn, options.SealBatchBytes).Run();
             Records.Heads = new Heads();
         }
     }

@@ -1,3 +1,5 @@
+using Trefoil.Sharding.Routing;
+
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Limits of a <see cref="TimeSeriesStore"/>.</summary>
@@ -5,6 +7,12 @@ public sealed record TimeSeriesOptions
 {
     /// <summary>Refusals of one batch that are told one by one; the rest are counted.</summary>
     public const int MaxRefusals = 100;
+
+    /// <summary>Which shard a point is in; null on a node by itself. Fixed as long as there are series, since it says where their points are.</summary>
+    public ShardPlacement? Placement { get; init; }
+
+    /// <summary>Opens with the placement that the store has, and not with <see cref="Placement"/>: of a node that learns later what its cluster goes by, see <see cref="TimeSeriesStore.Place"/>.</summary>
+    public bool KeepsPlacement { get; init; }
 
     /// <summary>Series of one database; a point of one more is refused. InfluxDB's default. About 500 bytes of memory each.</summary>
     public int MaxSeriesPerDatabase { get; init; } = 1_000_000;
@@ -20,6 +28,9 @@ public sealed record TimeSeriesOptions
     /// after a crash (about 1.5 million points of four fields).
     /// </summary>
     public long SealBytes { get; init; } = 64 << 20;
+
+    /// <summary>A seal writes what it changes of older points in batches of so many bytes, about. Larger: more memory, and no other gain.</summary>
+    public int SealBatchBytes { get; init; } = 16 << 20;
 
     /// <summary>A segment of the log this long is closed. Smaller: the log is trimmed sooner.</summary>
     public long SegmentBytes { get; init; } = 64 << 20;

@@ -1,5 +1,7 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
@@ -72,6 +74,29 @@ public sealed class TimeSeriesPump : IDisposable
         return TryPost(post, whenFull: new WriteResult.Full(), whenClosed: new WriteResult.Closed());
     }
 
+    /// <summary>Hands points over that some node of a cluster accepted, see <see cref="TimeSeriesStore.Merge"/>; otherwise as <see cref="WriteAsync"/>.</summary>
+    /// <param name="database">Its name.</param>
+    /// <param name="policy">The name of one of its retention policies; empty for the default one.</param>
+    /// <param name="batch">Not to be touched before the end; its bytes may be read meanwhile, to be sent to others.</param>
+    /// <param name="version"><see cref="HybridTime.Packed"/> of when it was accepted.</param>
+    /// <exception cref="IOException">The disk failed: whether they are stored is unknown.</exception>
+    public Task<WriteResult> MergeAsync(string database, string policy, PointBatch batch, ulong version)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        var post = new Post<WriteResult>(batch.Bytes.Length, _ => _store.Merge(database, policy, batch, version));
+        return TryPost(post, whenFull: new WriteResult.Full(), whenClosed: new WriteResult.Closed());
+    }
+
+    /// <summary>Has all points of a shard taken away that come to a digest: see <see cref="TimeSeriesStore.LetGo"/>. False if they are still there.</summary>
+    /// <exception cref="IOException">The disk failed: whether they are there is unknown.</exception>
+    public Task<bool> LetGoAsync(int shard, ulong digest) =>
+        TryPost(new Post<bool>(ChangeBytes, at => _store.LetGo(shard, digest, at)), whenFull: false, whenClosed: false);
+
+    /// <summary>Has the points put into the shards of a cluster: see <see cref="TimeSeriesStore.Place"/>. Why not; null if they are.</summary>
+    /// <exception cref="IOException">The disk failed: whether they are is unknown.</exception>
+    public Task<string?> PlaceAsync(ShardPlacement placement, SchemaRegisters? others = null) =>
+        TryPost(new Post<string?>(0, at => _store.Place(placement, at, others)), whenFull: null, whenClosed: "the server is shutting down"); // without bytes it is never too much
+
     /// <summary>Hands a change over; completes when it is durable and visible.</summary>
     /// <exception cref="IOException">The disk failed: whether it is made is unknown.</exception>
     public Task<ChangeResult> ChangeAsync(StoreChange change) =>
@@ -79,6 +104,17 @@ public sealed class TimeSeriesPump : IDisposable
             new Post<ChangeResult>(ChangeBytes, at => _store.Stage(change, at)),
             whenFull: new ChangeResult.Refused("too much is waiting for the disk: try again"),
             whenClosed: new ChangeResult.Refused("the server is shutting down"));
+
+    /// <summary>Hands over what other nodes say that all are to agree on; completes when it is durable and in force. Null: too much waits for the disk, or the server is shutting down.</summary>
+    /// <exception cref="IOException">The disk failed: whether it is taken is unknown.</exception>
+    public Task<SchemaAnswer?> AgreeAsync(IReadOnlyList<SchemaRecord> records) =>
+        TryPost(new Post<SchemaAnswer?>(ChangeBytes * records.Count, at => _store.Agree(records, at)), whenFull: null, whenClosed: null);
+
+    /// <summary>Looks at what nodes agree on, which belongs to the thread of this pump. Null as in <see cref="AgreeAsync"/>. Only in a store with a <see cref="TimeSeriesOptions.Placement"/>.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public Task<T?> LookAsync<T>(Func<SchemaRegisters, T> look)
+        where T : class =>
+        TryPost(new Post<T?>(ChangeBytes, _ => look(_store.Agreed!)), whenFull: null, whenClosed: null);
 
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
     public void Dispose()
@@ -108,7 +144,7 @@ public sealed class TimeSeriesPump : IDisposable
             }
 
             // A batch larger than the queue is taken when it is alone: its sender's limit is another one.
-            if (_waiting.Count > 0 && _waitingBytes + post.Bytes > _options.MaxWaitingBytes)
+            if (_waiting.Count > 0 && post.Bytes > 0 && _waitingBytes + post.Bytes > _options.MaxWaitingBytes)
             {
                 Interlocked.Increment(ref _refused);
                 return Task.FromResult(whenFull);
@@ -127,6 +163,12 @@ public sealed class TimeSeriesPump : IDisposable
         var group = new List<Post>();
         try
         {
+            if (_store.Agreed is not null)
+            {
+                _store.Begin(_clock());
+                _store.Commit();
+            }
+
             while (Take(group))
             {
                 group.ForEach(post => post.Stage(_clock()));

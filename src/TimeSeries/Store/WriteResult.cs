@@ -1,3 +1,5 @@
+using Trefoil.Replication.Quorums;
+
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Why a point was not taken.</summary>
@@ -17,6 +19,9 @@ public enum RefusalKind
 
     /// <summary>It is older than the retention policy keeps points.</summary>
     TooOld,
+
+    /// <summary>It is longer than what goes from node to node.</summary>
+    TooLong,
 }
 
 /// <summary>A point that was not taken.</summary>
@@ -46,6 +51,11 @@ public abstract record WriteResult
 
     /// <summary>Too much is waiting for the disk; nothing was taken. It may be sent again.</summary>
     public sealed record Full : WriteResult;
+
+    /// <summary>Fewer nodes have it than were asked for. It stays where it is, and may reach the others later: it should be sent again.</summary>
+    /// <param name="Problem">How many have it.</param>
+    /// <param name="Reason">Why not more, of one that has not.</param>
+    public sealed record TooFewCopies(ReplicationError.QuorumNotReached Problem, string Reason) : WriteResult;
 
     /// <summary>The store is shutting down; nothing was taken.</summary>
     public sealed record Closed : WriteResult;

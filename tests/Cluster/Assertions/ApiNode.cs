@@ -115,6 +115,7 @@ internal sealed partial class ApiNode : IDisposable
         var text = string.Join('\n', headers.Prepend("< " + head[0]).Append(answer[(end + 2)..].TrimEnd('\n')));
         text = Hlc().Replace(text, "(hlc)");
         text = Milliseconds().Replace(text, "(ms)");
+        text = Counter().Replace(text, "(n)"); // of a millisecond: which readings share one is the machine's affair
         text = Node32().Replace(text, "(node)");
         return text.Replace($"{Port}", "(port)", StringComparison.Ordinal);
     }
@@ -124,6 +125,9 @@ internal sealed partial class ApiNode : IDisposable
 
     [GeneratedRegex(@"(?<=""(ms|stableThrough)"":)\d{13}")]
     private static partial Regex Milliseconds();
+
+    [GeneratedRegex(@"(?<=""counter"":)\d+")]
+    private static partial Regex Counter();
 
     [GeneratedRegex(@"(?<=""(node|id)"":""|""copies"":\["")[0-9a-f]{32}(?="")")]
     private static partial Regex Node32();

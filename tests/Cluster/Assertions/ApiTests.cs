@@ -59,8 +59,12 @@ public sealed class ApiTests
             await node.AskAsync(method, "/v1/" + path);
         }
 
+        await node.AskAsync("POST", "/v1/admin/retract", $$"""{"id":"{{refuting}}"}""");
+        await node.AskAsync("POST", "/v1/admin/redact", $$"""{"id":"{{refuting}}"}""");
+        await node.AskAsync("POST", "/v1/admin/redact", $$"""{"id":"{{refuting}}"}""");
+        await node.AskAsync("GET", $"/v1/assertions/{refuting}");
         node.Check("walk");
-        Assert.Contains("trefoil_assertions_claims 4\n", await node.SendAsync("GET", "/metrics", null), StringComparison.Ordinal);
+        Assert.Contains("trefoil_assertions_claims 3\n", await node.SendAsync("GET", "/metrics", null), StringComparison.Ordinal);
         Assert.Contains("\"openapi\": \"3.1.0\"", await node.SendAsync("GET", "/openapi.json", null), StringComparison.Ordinal);
         Assert.DoesNotContain(AssertionApi.Routes, route => !node.Asked.Exists(asked => asked.Method == route.Method
             && Regex.IsMatch(asked.Path, "^" + Regex.Escape(route.Pattern).Replace("\\{id}", "[^/]+", StringComparison.Ordinal).Replace("\\{path}", ".+", StringComparison.Ordinal) + "$")));

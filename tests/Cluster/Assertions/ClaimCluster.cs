@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Trefoil.Cluster.Assertions;
 
-/// <summary>Three processes that share their assertions, asked over HTTP.</summary>
+/// <summary>Processes that share their assertions, asked over HTTP.</summary>
 internal sealed class ClaimCluster : IAsyncDisposable
 {
     private readonly Dictionary<int, HttpClient> _clients;
@@ -19,8 +19,8 @@ internal sealed class ClaimCluster : IAsyncDisposable
 
     public LocalCluster Nodes { get; }
 
-    /// <summary>Starts three nodes, each of which knows of the others what the cluster agreed on.</summary>
-    public static async Task<ClaimCluster> UpAsync(params string[] more) => new(await LocalCluster.UpAsync(3, ["--set", "assertions=true", .. more]));
+    /// <summary>Starts nodes, each of which knows of the others what the cluster agreed on.</summary>
+    public static async Task<ClaimCluster> UpAsync(int nodes, params string[] more) => new(await LocalCluster.UpAsync(nodes, ["--set", "assertions=true", .. more]));
 
     public int Api(int node) => Nodes.BasePort + 100 + node;
 
@@ -64,12 +64,26 @@ internal sealed class ClaimCluster : IAsyncDisposable
             .. json.RootElement.GetProperty("ranges").EnumerateArray().Select(range => new SeenRange(
                 range.GetProperty("range").GetInt64(), range.GetProperty("shard").GetInt32(), range.GetProperty("start").GetString()!, range.GetProperty("end").GetString()!,
                 range.GetProperty("owners").GetArrayLength(), range.GetProperty("owners").EnumerateArray().Count(owner => owner.GetProperty("serving").GetBoolean()),
-                range.TryGetProperty("root", out var root) ? root.GetString() : null)),
+                range.TryGetProperty("root", out var root) ? root.GetString() : null, range.TryGetProperty("bytes", out var bytes) ? bytes.GetInt64() : 0)),
         ];
     }
 
+    /// <summary>How many ranges have owners that differ, or that are not known.</summary>
+    public async Task<int> DifferencesAsync()
+    {
+        var seen = (await Task.WhenAll(Nodes.Indexes.Select(RangesAsync))).SelectMany(ranges => ranges).GroupBy(range => range.Id).ToList();
+        return seen.Count == 0 ? int.MaxValue : seen.Count(range => range.Count(each => each.Root is not null) != range.First().Owners || range.Select(each => each.Root).OfType<string>().Distinct().Count() != 1);
+    }
+
     /// <summary>Status and body; 0 and why not if the node does not answer.</summary>
-    public async Task<(HttpStatusCode Status, string Body)> SendAsync(int node, HttpMethod method, string path, string? content = null, string? session = null)
+    /// <param name="node">Who is asked.</param>
+    /// <param name="method">How.</param>
+    /// <param name="path">What.</param>
+    /// <param name="content">JSON.</param>
+    /// <param name="session">What the client has seen.</param>
+    /// <param name="isPassedOn">Ask as another node would: only what is here counts.</param>
+    public async Task<(HttpStatusCode Status, string Body)> SendAsync(
+        int node, HttpMethod method, string path, string? content = null, string? session = null, bool isPassedOn = false)
     {
         try
         {
@@ -78,6 +92,11 @@ internal sealed class ClaimCluster : IAsyncDisposable
             if (session is not null)
             {
                 request.Headers.Add("X-Trefoil-Min-Hlc", session);
+            }
+
+            if (isPassedOn)
+            {
+                request.Headers.Add("X-Trefoil-Passed", "0");
             }
 
             using var answer = await _clients[node].SendAsync(request);
@@ -106,5 +125,5 @@ internal sealed class ClaimCluster : IAsyncDisposable
     }
 }
 
-/// <summary>A range as a node shows it; the root of its records is null if the node does not keep it.</summary>
-internal sealed record SeenRange(long Id, int Shard, string Start, string End, int Owners, int Serving, string? Root);
+/// <summary>A range as a node shows it; the root of its records is null, and their bytes 0, if the node does not keep it.</summary>
+internal sealed record SeenRange(long Id, int Shard, string Start, string End, int Owners, int Serving, string? Root, long Bytes);

@@ -66,10 +66,13 @@ internal sealed class ClaimWriter
     }
 
     /// <summary>Posts claims in one batch; the answer acknowledges every one.</summary>
-    public static async Task<PostedClaim[]> PostBatchAsync(HttpClient client, IReadOnlyList<string> claims)
+    /// <param name="client">Of a node.</param>
+    /// <param name="claims">At most 10 000.</param>
+    /// <param name="query">Behind the path.</param>
+    public static async Task<PostedClaim[]> PostBatchAsync(HttpClient client, IReadOnlyList<string> claims, string query = "")
     {
         using var body = new StringContent(string.Join('\n', claims), Encoding.UTF8, "application/x-ndjson");
-        using var answer = await client.PostAsync(new Uri("/v1/assertions:batch", UriKind.Relative), body);
+        using var answer = await client.PostAsync(new Uri("/v1/assertions:batch" + query, UriKind.Relative), body);
         var text = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.StatusCode == HttpStatusCode.OK, text);
         var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries);

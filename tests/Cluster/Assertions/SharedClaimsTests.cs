@@ -14,11 +14,12 @@ public sealed class SharedClaimsTests
     [Fact]
     public async Task Any_node_takes_and_answers_everything_and_one_of_three_may_be_killed()
     {
-        await using var cluster = await ClaimCluster.UpAsync("--set", "assertion_shards=2");
+        await using var cluster = await ClaimCluster.UpAsync(3, "--set", "assertion_shards=2");
         foreach (var owners in (int[])[3, 2])
         {
             await cluster.KeepOnAsync(owners);
             await EveryNodeAnswersAsync(cluster, owners);
+            await WhatIsRemovedIsGoneEverywhereAsync(cluster, owners);
             await OneMayBeKilledAsync(cluster, owners);
         }
 
@@ -41,9 +42,11 @@ public sealed class SharedClaimsTests
             Assert.Single(seen.Distinct());
         }
 
+        var written = TimeProvider.System.GetUtcNow();
         await cluster.SendAsync(2, HttpMethod.Post, "/v1/votes", $$"""{"id":"{{ids[0]}}","value":0.5}""");
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.SendAsync(3, HttpMethod.Get, "/v1/assertions/" + new string('0', 64))).Status);
         Assert.Equal(HttpStatusCode.OK, (await cluster.SendAsync(1, HttpMethod.Post, "/v1/admin/sync")).Status);
+        await IsFinalAsync(cluster, owners, written);
         foreach (var path in (string[])[$"/v1/assertions/{ids[0]}?state=true", $"/v1/query?prefix=r{owners}", $"/v1/concepts/r{owners}", $"/v1/assertions/{ids[5]}/proof"])
         {
             var seen = await Task.WhenAll(cluster.Nodes.Indexes.Select(node => cluster.ReadAsync(node, path)));
@@ -56,13 +59,30 @@ public sealed class SharedClaimsTests
         }
     }
 
+    /// <summary>Node 1 comes to know that nobody has anything older any more. It answers alone only where it keeps everything.</summary>
+    private static Task IsFinalAsync(ClaimCluster cluster, int owners, DateTimeOffset instant) => owners < 3 ? Task.CompletedTask
+        : Eventually.See($"what was known at {instant:O}", "final", () => AsOfAsync(cluster, instant), answer => answer.EndsWith("\"mayChange\":false}\n", StringComparison.Ordinal), Within);
+
+    private static async Task<string> AsOfAsync(ClaimCluster cluster, DateTimeOffset instant) =>
+        (await cluster.SendAsync(1, HttpMethod.Get, $"/v1/query?subject=nobody&asOf={instant.ToUnixTimeMilliseconds()}")).Body;
+
+    private static async Task WhatIsRemovedIsGoneEverywhereAsync(ClaimCluster cluster, int owners)
+    {
+        var claims = await RemovedClaims.PostAsync(cluster, 1, $"removed{owners}/here", "all");
+        await claims.RemoveAsync(1, 2, 3);
+        Assert.Equal(HttpStatusCode.OK, (await cluster.SendAsync(1, HttpMethod.Post, "/v1/admin/sync")).Status);
+        await claims.AreGoneAsync("right away", 1, 2, 3);
+    }
+
     private static async Task OneMayBeKilledAsync(ClaimCluster cluster, int owners)
     {
+        var known = await RemovedClaims.PostAsync(cluster, 3, $"removed{owners}/known", "all");
         var load = new ClaimLoad(cluster, owners);
         await Eventually.See("load", "100 claims", () => Task.FromResult(load.Acknowledged.Count), count => count >= 100, Within);
         var before = load.Acknowledged.Count;
         var killed = Stopwatch.StartNew();
         await cluster.Nodes.KillAsync(3);
+        var end = TimeProvider.System.GetUtcNow();
         await Eventually.See(
             "node 1 after node 3 was killed", "node 3 dead", async () => (await cluster.SendAsync(1, HttpMethod.Get, "/v1/cluster/members")).Body,
             members => members.Contains("\"dead\"", StringComparison.Ordinal), Within);
@@ -73,10 +93,29 @@ public sealed class SharedClaimsTests
             $"{owners} owners: detected after {detected.TotalSeconds:0.0} s; the longest post took {load.LongestPost.TotalSeconds:0.0} s, the longest read {load.LongestRead.TotalSeconds:0.0} s");
         Assert.True(load.LongestPost < TimeSpan.FromSeconds(10) && load.LongestRead < TimeSpan.FromSeconds(10), $"{load.LongestPost}, {load.LongestRead}");
         await AllAreThereAsync(cluster, [1, 2], load);
+        if (owners == 3)
+        {
+            Assert.Equal(HttpStatusCode.OK, (await cluster.SendAsync(1, HttpMethod.Post, "/v1/admin/sync")).Status);
+            Assert.EndsWith("\"mayChange\":true}\n", await AsOfAsync(cluster, end), StringComparison.Ordinal); // node 3 may have accepted more than it could send
+        }
+
+        // The dead node has the ones, and for the others copies are kept that it gets when it is back.
+        var missed = await RemovedClaims.PostAsync(cluster, 2, $"removed{owners}/missed", "quorum");
+        foreach (var claims in (RemovedClaims[])[known, missed])
+        {
+            await claims.RemoveAsync(1, 2);
+            await claims.AreGoneAsync("with node 3 dead", 1, 2);
+        }
 
         await cluster.Nodes.RestartAsync(3);
-        await Eventually.See("after the restart", "equal roots on all owners", () => DifferencesAsync(cluster), differences => differences == 0, Within);
+        await Eventually.See(
+            "node 3 after its restart", "any answer", async () => (await cluster.SendAsync(3, HttpMethod.Get, "/v1/cluster/status")).Status, status => status == HttpStatusCode.OK, Within);
+        await known.AreGoneAsync("as soon as node 3 answers again", 3, 1, 2);
+        await Eventually.See("after the restart", "equal roots on all owners", cluster.DifferencesAsync, differences => differences == 0, Within);
         await AllAreThereAsync(cluster, [3], load);
+        await IsFinalAsync(cluster, owners, end);
+        await known.AreGoneAsync("after the restart", 1, 2, 3);
+        await missed.AreGoneAsync("after the restart", 1, 2, 3);
     }
 
     /// <summary>Twice many small ranges and few large ones, under load: nobody notices, and each subject has one range at every look.</summary>
@@ -100,7 +139,7 @@ public sealed class SharedClaimsTests
             $"{load.Acknowledged.Count} posts while ranges split and merged; the longest took {load.LongestPost.TotalSeconds:0.0} s, the longest read {load.LongestRead.TotalSeconds:0.0} s");
         Assert.True(load.LongestPost < TimeSpan.FromSeconds(5) && load.LongestRead < TimeSpan.FromSeconds(5), $"{load.LongestPost}, {load.LongestRead}");
         await AllAreThereAsync(cluster, [1, 2, 3], load);
-        await Eventually.See("after the load", "equal roots on all owners", () => DifferencesAsync(cluster), differences => differences == 0, Within);
+        await Eventually.See("after the load", "equal roots on all owners", cluster.DifferencesAsync, differences => differences == 0, Within);
     }
 
     /// <summary>How many ranges there are, which cover each shard once.</summary>
@@ -123,13 +162,6 @@ public sealed class SharedClaimsTests
             using var judge = new ClaimJudge(cluster.Api(node));
             await judge.AllAreKeptAsync(load.Acknowledged, $"node {node}");
         }
-    }
-
-    /// <summary>How many ranges have owners that differ, or that are not known.</summary>
-    private static async Task<int> DifferencesAsync(ClaimCluster cluster)
-    {
-        var seen = (await Task.WhenAll(cluster.Nodes.Indexes.Select(cluster.RangesAsync))).SelectMany(ranges => ranges).GroupBy(range => range.Id).ToList();
-        return seen.Count == 0 ? int.MaxValue : seen.Count(range => range.Count(each => each.Root is not null) != range.First().Owners || range.Select(each => each.Root).OfType<string>().Distinct().Count() != 1);
     }
 
     /// <summary>How many subjects pages of five list, each once.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Text;
 using Trefoil.Cluster.Harness;
@@ -23,8 +24,13 @@ public sealed class HttpClientTests
 
         await Eventually.See("requests flow", "20 posts", () => Task.FromResult(Volatile.Read(ref _posts)), posts => posts >= 20, TimeSpan.FromSeconds(20));
         await cluster.KillAsync(3);
+        var killed = Stopwatch.StartNew();
         var before = Volatile.Read(ref _posts);
         await Eventually.See("they flow on", "200 more posts", () => Task.FromResult(Volatile.Read(ref _posts)), posts => posts >= before + 200, TimeSpan.FromSeconds(30));
+        await Eventually.See(
+            "the gateway hears who is dead", "1 node", () => http.GetStringAsync(new Uri("/metrics", UriKind.Relative)),
+            metrics => metrics.Contains("trefoil_gateway_dead_nodes 1\n", StringComparison.Ordinal), TimeSpan.FromSeconds(60));
+        TestContext.Current.SendDiagnosticMessage($"the gateway asks the dead node no more after {killed.Elapsed.TotalSeconds:0.0} s");
         await stop.CancelAsync();
 
         Assert.All(await Task.WhenAll(clients), failures => Assert.Empty(failures));

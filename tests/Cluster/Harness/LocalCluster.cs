@@ -6,7 +6,7 @@ namespace Trefoil.Cluster.Harness;
 /// <summary>A cluster made by <c>trefoil local up</c> in a directory of its own; gone, processes and files, when disposed.</summary>
 internal sealed class LocalCluster : IAsyncDisposable
 {
-    private const int LogLinesOnFailure = 200;
+    private const int LogLinesOnFailure = 60;
     private readonly int _nodes;
 
     private LocalCluster(string directory, int nodes, int basePort)
@@ -88,13 +88,10 @@ internal sealed class LocalCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Always attaches the logs: a test that disposes its cluster has no result yet, and only those that fail print what is attached.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (TestContext.Current.TestState?.Result == TestResult.Failed)
-        {
-            await AttachLogsAsync();
-        }
-
+        await AttachLogsAsync();
         await RemoveAsync();
     }
 

@@ -5,23 +5,25 @@ using Xunit;
 
 namespace Trefoil.Cluster.Harness;
 
-/// <summary>One <c>trefoil serve</c> process that owns all slots by a static map, on a directory that outlives it.</summary>
+/// <summary>One <c>trefoil serve</c> process by a static map, on a directory that outlives it. It owns all slots, unless it is a member of a larger one.</summary>
 internal sealed class ServedNode : IDisposable
 {
     private readonly string[] _options;
-    private readonly int _port = RedisServer.FreePort();
+    private readonly int _port;
     private Process? _process;
     private Task<string> _rest = Task.FromResult("");
 
-    private ServedNode(string directory, string[] options)
-    {
-        Directory = directory;
+    private ServedNode(string directory, int port, string[] options) => (Directory, _port, _options) = (directory, port, options);
 
+    private ServedNode(string directory, string[] options)
+        : this(directory, RedisServer.FreePort(), options)
+    {
         // The tests are of keys unless they say otherwise, and the ports of the others would be the same for all.
         string[] others = [.. options.Contains("--assertions") ? [] : new[] { "--assertions", "false" }, .. options.Contains("--timeseries") ? [] : new[] { "--timeseries", "false" }];
         _options =
         [
             "serve", "--cluster-file", Path.Combine(directory, "cluster.toml"), "--data-dir", DataDirectory, "--resp-port", $"{_port}",
+            "--rpc-port", $"{RedisServer.FreePort()}",
             .. options, .. others,
         ];
         File.WriteAllText(Path.Combine(directory, "cluster.toml"), """
@@ -49,6 +51,25 @@ internal sealed class ServedNode : IDisposable
 
     public static ServedNode Create(params string[] options) =>
         new(System.IO.Directory.CreateTempSubdirectory("trefoil-test-").FullName, options);
+
+    /// <summary>One of the nodes of a cluster file, which says where it listens.</summary>
+    public static ServedNode Member(string clusterFile, string name, int port, params string[] options)
+    {
+        var directory = System.IO.Directory.CreateTempSubdirectory("trefoil-test-").FullName;
+        return new ServedNode(directory, port, ["serve", "--cluster-file", clusterFile, "--node-id", name, "--data-dir", Path.Combine(directory, "data"), .. options]);
+    }
+
+    /// <summary>One that joins the cluster of another.</summary>
+    public static ServedNode Joining(int seed, params string[] options)
+    {
+        var directory = System.IO.Directory.CreateTempSubdirectory("trefoil-test-").FullName;
+        var port = RedisServer.FreePort();
+        return new ServedNode(directory, port,
+        [
+            "serve", "--seeds", $"127.0.0.1:{seed}", "--data-dir", Path.Combine(directory, "data"), "--swim-profile", "local", "--resp-port", $"{port}",
+            "--rpc-port", $"{RedisServer.FreePort()}", "--swim-port", $"{RedisServer.FreePort()}", .. options,
+        ]);
+    }
 
     /// <summary>Starts the process and returns when it serves.</summary>
     public async Task StartAsync()

@@ -62,5 +62,24 @@ public sealed class RecoverTests
         Assert.Contains("is no member", stranger.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_member_whose_topology_is_damaged_cannot_lead_a_recovery_and_needs_none()
+    {
+        await using var cluster = await LocalCluster.UpAsync(2);
+        await cluster.CallAsync(2, "shutdown"); // Who says goodbye is not called again.
+        await Eventually.See("node 2 ends", "no process", () => Task.FromResult(cluster.IsRunning(2)), runs => !runs, Deadline);
+        await Eventually.Equals("node 1 misses it", "fail", () => cluster.FieldAsync(1, "cluster_state", "CLUSTER", "INFO"), Deadline);
+        await File.WriteAllTextAsync(Path.Combine(DataOf(cluster, 2), "topology"), "damaged", TestContext.Current.CancellationToken);
+
+        var refused = await Tool.TrefoilAsync("cluster", "recover", "--unsafe", "--data-dir", DataOf(cluster, 2));
+        Assert.Contains("begin with another survivor", refused.Error, StringComparison.Ordinal);
+
+        await cluster.RestartAsync(2);
+        foreach (var node in cluster.Indexes)
+        {
+            await Eventually.Equals($"node {node} says the cluster is whole", "ok", () => cluster.FieldAsync(node, "cluster_state", "CLUSTER", "INFO"), Deadline);
+        }
+    }
+
     private static string DataOf(LocalCluster cluster, int node) => Path.Combine(cluster.NodeDirectory(node), "data");
 }

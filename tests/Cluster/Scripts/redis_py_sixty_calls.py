@@ -108,7 +108,8 @@ def calls(p):
         ("zpopmax", lambda: r.zpopmax(k("z")), [("a", 2.5)]),
         ("sort", lambda: r.delete(k("sort")) >= 0 and r.rpush(k("sort"), "3", "1", "2") and r.sort(k("sort")), ["1", "2", "3"]),
         ("type", lambda: r.type(k("h")), "hash"),
-        ("object encoding", lambda: r.object("ENCODING", k("n")), "int"),
+        # Not r.object(): redis-py 4 passes its option on to ASKING, which fails with a TypeError on every ASK.
+        ("object encoding", lambda: r.execute_command("OBJECT ENCODING", k("n")), "int"),
         ("dump and restore", lambda: r.restore(k("copy"), 0, raw.dump(k("s")), replace=True), "OK"),
         ("transaction on one node", lambda: transaction(t("m")), [True, 2, "2"]),
         ("pipeline over slots", lambda: r.pipeline().set(k("p1"), "v").get(k("p1")).set(k("p2"), "w").execute(), [True, "v", True]),

@@ -40,9 +40,12 @@ internal sealed class InfluxClient(int port) : IDisposable
         (await SendAsync("POST", $"/query?db={Uri.EscapeDataString(database)}{more}", "q=" + Uri.EscapeDataString(query), "application/x-www-form-urlencoded")).Body;
 
     /// <summary>The rows of the only series of an answer; none if it has none.</summary>
-    public async Task<IReadOnlyList<JsonElement>> RowsAsync(string query, string database)
+    /// <param name="query">InfluxQL.</param>
+    /// <param name="database">About which.</param>
+    /// <param name="local">Only of the points that the node itself keeps.</param>
+    public async Task<IReadOnlyList<JsonElement>> RowsAsync(string query, string database, bool local = false)
     {
-        using var answer = JsonDocument.Parse(await QueryAsync(query, database));
+        using var answer = JsonDocument.Parse(await QueryAsync(query, database, $"&epoch=ns&local={(local ? "true" : "")}"));
         var result = answer.RootElement.GetProperty("results")[0];
         Assert.False(result.TryGetProperty("error", out var error), $"{query}: {error}");
         return result.TryGetProperty("series", out var series) ? [.. series[0].GetProperty("values").EnumerateArray().Select(row => row.Clone())] : [];

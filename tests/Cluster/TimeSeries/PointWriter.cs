@@ -15,6 +15,7 @@ internal sealed class PointWriter
     private long _acknowledged;
     private long _sent;
     private volatile bool _killIsComing;
+    private volatile bool _isStopping;
 
     /// <summary>Starts to write.</summary>
     /// <param name="port">Of the server.</param>
@@ -28,6 +29,9 @@ internal sealed class PointWriter
     }
 
     public int Number { get; }
+
+    /// <summary>The number after the last that was acknowledged.</summary>
+    public long Acknowledged => Volatile.Read(ref _acknowledged);
 
     /// <summary>Returns once so many points are acknowledged.</summary>
     public static async Task AwaitAsync(PointWriter[] writers, int points)
@@ -43,6 +47,17 @@ internal sealed class PointWriter
 
     /// <summary>Returns once the server is gone.</summary>
     public Task EndedAsync() => _work;
+
+    /// <summary>Writes no more; returns once the last batch is acknowledged.</summary>
+    public Task StopAsync()
+    {
+        _isStopping = true;
+        return _work;
+    }
+
+    /// <summary>The numbers that a server has itself.</summary>
+    public async Task<IEnumerable<int>> NumbersAsync(InfluxClient client) =>
+        (await client.RowsAsync($"SELECT n FROM load WHERE writer = '{Number}'", "k", local: true)).Select(row => row[1].GetInt32());
 
     /// <summary>Looks at every point since the first; returns the number after the last, which was acknowledged or under way.</summary>
     public async Task<long> CheckAsync(InfluxClient client, string when)
@@ -63,7 +78,7 @@ internal sealed class PointWriter
         using var client = new InfluxClient(port);
         try
         {
-            while (true)
+            while (!_isStopping)
             {
                 var batch = new StringBuilder();
                 var end = _sent + _random.Next(1, MostInBatch);

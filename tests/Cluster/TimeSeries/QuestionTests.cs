@@ -1,5 +1,6 @@
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
+using Trefoil.Unit.TimeSeries.Query;
 using Xunit;
 
 namespace Trefoil.Cluster.TimeSeries;

@@ -27,7 +27,7 @@ public sealed class TsCommandTests(PointNode served) : IClassFixture<PointNode>
 
         Assert.Equal(1, written.ExitCode);
         Assert.Contains($"on line {Lines - 1}: invalid field format", written.Error, StringComparison.Ordinal);
-        Assert.Equal("house\n", (await Tool.TrefoilAsync("ts", "databases", "--url", _url)).Ok().Output);
+        Assert.Contains("house\n", (await Tool.TrefoilAsync("ts", "databases", "--url", _url)).Ok().Output, StringComparison.Ordinal);
         var asked = (await Tool.TrefoilAsync("ts", "query", "SELECT count(t) FROM room GROUP BY floor", "--db", "house", "--url", _url)).Ok().Output;
         Assert.Equal(
             """

@@ -36,6 +36,9 @@ public sealed class CommandLineTests
     [InlineData("ts write")]
     [InlineData("ts query")]
     [InlineData("ts databases")]
+    [InlineData("ts shards")]
+    [InlineData("ts config")]
+    [InlineData("ts config check")]
     [InlineData("assert")]
     [InlineData("assert put")]
     [InlineData("assert get")]
@@ -87,6 +90,7 @@ public sealed class CommandLineTests
     [InlineData("assert watch --url localhost", "'localhost' is no URL of a node, as http://127.0.0.1:18180. See `trefoil assert watch --help`.")]
     [InlineData("assert import /nowhere/claims", "assert import: /nowhere/claims cannot be read: Could not find a part of the path '/nowhere/claims'.")]
     [InlineData("assert qeury", "unknown command 'qeury'. Did you mean 'query'? See `trefoil assert --help`.")]
+    [InlineData("ts config check /nowhere/cluster.toml", "ts config check: '/nowhere/cluster.toml' cannot be read: Could not find a part of the path '/nowhere/cluster.toml'.")]
     [InlineData("demo --nodes three", "Cannot parse argument 'three' for option '--nodes' as expected type 'System.Int32'. See `trefoil demo --help`.")]
     public async Task A_wrong_command_line_says_what_was_probably_meant(string line, string expected)
     {

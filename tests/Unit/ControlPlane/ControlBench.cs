@@ -1,6 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Unit.ControlPlane;
 
@@ -17,6 +18,9 @@ internal sealed class ControlBench(ControlConfig? config = null)
     /// <summary>True when nothing gets from the one to the other.</summary>
     public Func<int, int, bool> Cut { get; set; } = (_, _) => false;
 
+    /// <summary>True when SWIM tells the one that the other joined, as it does not if that one was dead when the first one's process started.</summary>
+    public Func<int, int, bool> Hears { get; init; } = (_, _) => true;
+
     public Member this[int index] => _nodes[index];
 
     public static HostPort AddressOf(int index) => new($"10.0.0.{index + 1}", 7002);
@@ -29,31 +33,42 @@ internal sealed class ControlBench(ControlConfig? config = null)
     {
         var index = _nodes.Count;
         var identity = new Identity(IdOf(index), 1, "test", ClusterId.None, 0, null);
-        var endpoints = new NodeEndpoints(AddressOf(index).Host, RespPort: 7000, RpcPort: 7002, SwimPort: 7003);
-        var core = new ControlNode(
-            (config ?? new ControlConfig()) with { Bootstrap = bootstrap }, new ControlRestore(identity, null, null), endpoints, "",
-            new Prng((ulong)index + 7), Now);
-        _nodes.Add(new Member(index, core));
+        _nodes.Add(Create(index, new ControlRestore(identity, null, null), bootstrap));
         Run(TimeSpan.FromMilliseconds(50));
         return _nodes[index];
     }
 
-    /// <summary>A cluster of this many, grown one by one, every member alive to every other.</summary>
-    public static ControlBench Of(int nodes, ControlConfig? config = null)
+    /// <summary>A second process of a node, on what the first one wrote but for its copy of the topology.</summary>
+    public Member RestartWithoutTopology(int index)
     {
-        var bench = new ControlBench(config);
+        var (disk, random) = (new MemoryDisk(), new Prng(1));
+        using var store = ((ControlOpenResult.Opened)ControlStore.Open(disk, "test", random)).Store;
+        foreach (var effect in _nodes[index].Performed.Where(effect => effect is not ControlEffect.SaveTopology))
+        {
+            store.Perform(effect);
+        }
+
+        return _nodes[index] = Create(index, ((ControlOpenResult.Opened)ControlStore.Open(disk, "test", random)).Restore, bootstrap: true);
+    }
+
+    /// <summary>A cluster of this many, grown one by one, every member alive to every other.</summary>
+    public static ControlBench Of(int nodes, ControlConfig? config = null) => new ControlBench(config).Grow(nodes);
+
+    /// <summary>As <see cref="Of"/>, from nothing.</summary>
+    public ControlBench Grow(int nodes)
+    {
         for (var i = 0; i < nodes; i++)
         {
-            bench.Start();
+            Start();
         }
 
         for (var i = 1; i < nodes; i++)
         {
-            bench.Await(bench.Meet(i, 0), i);
+            Await(Meet(i, 0), i);
         }
 
-        bench.Run(TimeSpan.FromSeconds(5));
-        return bench;
+        Run(TimeSpan.FromSeconds(5));
+        return this;
     }
 
     public ulong Meet(int node, int other)
@@ -107,6 +122,13 @@ internal sealed class ControlBench(ControlConfig? config = null)
         }
     }
 
+    private Member Create(int index, ControlRestore restore, bool bootstrap)
+    {
+        var endpoints = new NodeEndpoints(AddressOf(index).Host, RespPort: 7000, RpcPort: 7002, SwimPort: 7003);
+        var settings = (config ?? new ControlConfig()) with { Bootstrap = bootstrap };
+        return new Member(index, new ControlNode(settings, restore, endpoints, "", new Prng((ulong)index + 7), Now));
+    }
+
     private ulong Ask(int node, Func<ulong, ControlInput> build)
     {
         var token = ++_lastToken;
@@ -152,8 +174,16 @@ internal sealed class ControlBench(ControlConfig? config = null)
         foreach (var seed in rebase.Seeds)
         {
             var other = _nodes.Find(n => AddressOf(n.Index).Host == seed.Host)!;
-            _wire.Enqueue((other.Index, new ControlInput.Health(rebase.Self, PeerHealth.Alive)));
-            _wire.Enqueue((node.Index, new ControlInput.Health(other.Core.Identity.Node, PeerHealth.Alive)));
+            Tell(other.Index, node.Index, rebase.Self);
+            Tell(node.Index, other.Index, other.Core.Identity.Node);
+        }
+
+        void Tell(int who, int joined, NodeId id)
+        {
+            if (Hears(who, joined))
+            {
+                _wire.Enqueue((who, new ControlInput.Health(id, PeerHealth.Alive)));
+            }
         }
     }
 

@@ -45,6 +45,15 @@ public sealed class ControlStoreTests
     }
 
     [Fact]
+    public void An_identity_from_before_there_were_contacts_is_read()
+    {
+        var identity = new Identity(new NodeId(1, 2), 3, "test", Cluster, 4, null);
+
+        // Format 1 ended before the version of the contacts and their number.
+        Assert.Equal(identity, Identity.Decode([1, .. identity.Encode()[1..^2]]));
+    }
+
+    [Fact]
     public void A_directory_of_another_cluster_name_is_refused()
     {
         var (disk, random) = (new MemoryDisk(), new Prng(1));

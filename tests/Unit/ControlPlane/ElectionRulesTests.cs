@@ -77,6 +77,17 @@ public sealed class ElectionRulesTests
     }
 
     [Fact]
+    public void A_hand_over_waits_for_a_candidate_that_is_suspected_for_a_moment()
+    {
+        var shard = Shard(ReplicationMode.Asynchronous, 1, 2) with { Candidate = Id(2) };
+        var votes = new ShardVotes(7, TimeSpan.Zero) { Positions = { [Id(1)] = new(5, 10, true) } };
+
+        Assert.Null(ElectionRules.Decide(shard, votes, false, member => member == Id(1), TimeSpan.FromMilliseconds(10)));
+        votes.Positions[Id(2)] = new(5, 10, true);
+        Assert.Equal(Id(2), ElectionRules.Decide(shard, votes, false, member => member == Id(1), TimeSpan.FromMilliseconds(20))!.Winner);
+    }
+
+    [Fact]
     public void A_forced_candidate_wins_with_less_and_what_may_be_lost_is_said()
     {
         var shard = Shard(ReplicationMode.Quorum, 1, 2) with { Candidate = Id(3), IsForced = true };
@@ -94,6 +105,16 @@ public sealed class ElectionRulesTests
 
         Assert.Null(Decide(shard, true, (2, new(5, 10, false)), (3, new(5, 9, true))));
         Assert.Equal(Id(3), Decide(shard, true, (2, new(5, 10, false)), (3, new(5, 10, true)))!.Winner);
+    }
+
+    [Fact]
+    public void Half_a_copy_leads_a_shard_that_has_no_slot_and_no_other_member()
+    {
+        var votes = new ShardVotes(7, TimeSpan.Zero) { EnoughSince = TimeSpan.Zero, Positions = { [Id(1)] = new(5, 10, false) } };
+
+        Assert.Null(ElectionRules.Decide(Shard(ReplicationMode.Quorum, 1), votes, true, _ => true, Late));
+        var outcome = ElectionRules.Decide(Shard(ReplicationMode.Quorum, 1), votes, true, _ => true, Late, isVacant: true)!;
+        Assert.Equal((Id(1), 1), (outcome.Winner, outcome.ReplicaSet.Count));
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using Trefoil.Consensus;
 using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
 using Xunit;
 
 namespace Trefoil.Unit.ControlPlane;
@@ -160,16 +159,8 @@ public sealed class MemberTests
         Assert.Equal(3, bench[2].Core.Topology.Nodes.Count);
         Assert.NotNull(bench[2].Core.Raft);
 
-        var (disk, random) = (new MemoryDisk(), new Prng(1));
-        var store = Assert.IsType<ControlOpenResult.Opened>(ControlStore.Open(disk, "test", random)).Store;
-        foreach (var effect in bench[2].Performed.Where(effect => effect is not ControlEffect.SaveTopology))
-        {
-            store.Perform(effect);
-        }
-
-        var restore = Assert.IsType<ControlOpenResult.Opened>(ControlStore.Open(disk, "test", random)).Restore;
-        var again = new ControlNode(new ControlConfig(), restore, new NodeEndpoints("10.0.0.3", RpcPort: 7002), "", random, TimeSpan.Zero);
-        again.Tick(TimeSpan.Zero, []);
+        var again = bench.RestartWithoutTopology(2).Core;
+        again.Tick(bench.Now, []);
 
         Assert.Equal((member.Cluster, member.MemberId), (again.Identity.Cluster, again.Identity.MemberId));
         Assert.Equal(member.MemberId, again.Topology.Find(member.Node)?.MemberId);

@@ -13,6 +13,7 @@ namespace Trefoil.Unit.Node;
 public sealed class NodeHostTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-node-").FullName;
+    private readonly Dictionary<int, int[]> _ports = [];
 
     [Fact]
     public async Task A_port_in_use_is_refused_and_nothing_is_left_behind()
@@ -104,6 +105,8 @@ public sealed class NodeHostTests : IDisposable
             await Eventually.True("it is agreed", () => host.Cluster.Topology.SettingOf("replication_ack") == "durable", TimeSpan.FromSeconds(30));
         }
 
+        // The copy of the topology is written now and then: what was agreed on since stands in the log.
+        File.Delete(Path.Combine(_directory, "topology"));
         Assert.Equal(2, (await Refused(Config(5) with { AppendOnly = false })).ExitCode);
         await using var again = await Started(Config(5));
     }
@@ -154,15 +157,19 @@ public sealed class NodeHostTests : IDisposable
 
     private NodeConfig Config(int number)
     {
-        var start = 24100 + (Environment.ProcessId % 200 * 30) + (number * 3);
+        if (!_ports.TryGetValue(number, out var ports))
+        {
+            _ports[number] = ports = [Loopback.FreePort(), Loopback.FreePort(), Loopback.FreePort()];
+        }
+
         return new NodeConfig
         {
             DataDir = _directory,
             Assertions = false,
             TimeSeries = false,
-            RespPort = start,
-            RpcPort = start + 1,
-            SwimPort = start + 2,
+            RespPort = ports[0],
+            RpcPort = ports[1],
+            SwimPort = ports[2],
             SwimProfile = "local",
         };
     }

@@ -50,8 +50,8 @@ public class TomlTests
     }
 
     [Theory]
-    [InlineData("a = 1\na = 2", "line 2, column 1: the key 'a' is already defined at line 1, column 1")]
-    [InlineData("[t]\n[t]", "line 2, column 2: the table 't' is already defined")]
+    [InlineData("a = 1\na = 2", "line 2, column 1: the key 'a' is already defined at line 1, column 1: keep one")]
+    [InlineData("[t]\n[t]", "line 2, column 2: the table 't' is already defined: write it once, or [[t]] for each of several")]
     [InlineData("a = ", "line 1, column 5: expected a value")]
     [InlineData("a = 1 b = 2", "line 1, column 7: expected the end of the line")]
     [InlineData("a 1", "line 1, column 3: expected '=' after the key")]
@@ -63,7 +63,7 @@ public class TomlTests
     [InlineData("a = { b = 1", "line 1, column 12: expected ',' or '}' in an inline table")]
     [InlineData("a = 'x\nb = 1", "line 1, column 7: the string is not closed by ''' on its line, or contains a control character")]
     [InlineData("\n\n  a = \"\\x\"", "line 3, column 8: unknown escape in a string; a backslash is written '\\\\'")]
-    [InlineData("[a]\nb.c = 1\n[a.b]\n", "line 3, column 4: the table 'b' is already defined")]
+    [InlineData("[a]\nb.c = 1\n[a.b]\n", "line 3, column 4: the table 'b' is already defined: write it once, or [[b]] for each of several")]
     [InlineData("a = {}\n[a.b]", "line 2, column 2: 'a' is already defined and cannot be extended")]
     [InlineData("a = []\n[[a]]", "line 2, column 3: 'a' is already defined and is no array of tables")]
     public void An_error_says_where_and_what(string text, string expected)

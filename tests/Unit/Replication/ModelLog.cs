@@ -19,6 +19,9 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
     /// <summary>The slot number that says "no slot, an epoch begins".</summary>
     public const ushort EpochSlot = 65534;
 
+    /// <summary>The slot number that says "no slot has a value".</summary>
+    public const ushort ClearSlot = 65533;
+
     private const int FrameHeader = 4;
     private readonly List<byte[]> _records = [];
     private readonly List<Job> _jobs = [];
@@ -106,12 +109,26 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
     public ulong BeginEpoch(ClusterId cluster, ulong epoch)
     {
         _recording = true;
+        var isHalf = LastLsn < ConsistentLsn;
         var record = new byte[26];
         BinaryPrimitives.WriteUInt16LittleEndian(record, EpochSlot);
         cluster.Write(record.AsSpan(2));
         BinaryPrimitives.WriteUInt64LittleEndian(record.AsSpan(18), epoch);
-        Add(record);
-        return LastLsn;
+        do
+        {
+            Add(record);
+        }
+        while (LastLsn < ConsistentLsn);
+
+        var lsn = LastLsn;
+        if (isHalf)
+        {
+            var clear = new byte[2];
+            BinaryPrimitives.WriteUInt16LittleEndian(clear, ClearSlot);
+            Add(clear);
+        }
+
+        return lsn;
     }
 
     /// <inheritdoc/>
@@ -178,8 +195,13 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
         var slot = BinaryPrimitives.ReadUInt16LittleEndian(record);
         if (slot == EpochSlot)
         {
-            History = History.Append(new EpochStart(
-                ClusterId.Read(record[2..]), BinaryPrimitives.ReadUInt64LittleEndian(record[18..]), lsn));
+            var start = new EpochStart(ClusterId.Read(record[2..]), BinaryPrimitives.ReadUInt64LittleEndian(record[18..]), lsn);
+            var isRepeated = History.Entries is [.., var last] && (last.Cluster, last.Epoch) == (start.Cluster, start.Epoch);
+            History = isRepeated ? History : History.Append(start);
+        }
+        else if (slot == ClearSlot)
+        {
+            Array.Fill(_slots, new Register(0, lsn));
         }
         else if (lsn > _slots[slot].Lsn)
         {

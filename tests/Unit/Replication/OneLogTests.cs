@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 using Xunit;
 
@@ -45,6 +46,24 @@ public sealed class OneLogTests
         bench.Elect(0, 0);
         Assert.True(bench.Nodes[0].Status().Begun);
         Assert.Equal(2, bench.Logs[0].History.Entries.Count);
+    }
+
+    /// <summary>It replays its log of the control plane only as far as it knows that to be committed, and sees the election once more.</summary>
+    [Fact]
+    public void A_primary_that_lost_its_copy_of_the_topology_does_not_begin_its_epoch_a_second_time()
+    {
+        var bench = new ReplicaBench(1);
+        bench.Elect(0, 0);
+        var last = bench.Logs[0].LastLsn;
+
+        bench.Logs[0].Crash(new Prng(1), CrashMode.KeepAll);
+        bench.Boot(0, new ReplicaInput.ShardChanged(ReplicaBench.Cluster, bench.View with { IsElecting = true }, ReplicationMode.Quorum, bench.Version - 1));
+        bench.Settle();
+        bench.Show();
+        bench.Settle();
+
+        Assert.False(bench.Nodes[0].Status().Begun);
+        Assert.Equal(last, bench.Logs[0].LastLsn);
     }
 
     [Fact]
@@ -170,21 +189,8 @@ public sealed class OneLogTests
     [Fact]
     public void A_state_that_is_no_cut_yet_counts_for_nothing()
     {
-        var bench = new ReplicaBench(2);
-        bench.Elect(0, 0);
-        bench.Loses = (_, _, _) => true;
-        bench.Pass(1200);
-        bench.SetReplicaSet(0); // The outcome of what was proposed meanwhile.
-        bench.Write(0);
-        bench.Logs[0].Trim(3);
-        bench.Loses = (_, _, message) => message is ReplicaMessage.Records;
-        for (var i = 0; i < 500 && bench.Logs[0].Jobs == 0; i++)
-        {
-            bench.Pass(20, jobs: false);
-        }
-
-        var torn = bench.Write(0, slot: 7); // In the half of the snapshot that is copied last.
-        bench.Pass(500);
+        var bench = HalfCopy();
+        var torn = bench.Logs[0].LastLsn;
         Assert.Equal(torn - 1, bench.Logs[1].LastLsn);
         Assert.Equal(torn, bench.Logs[1].ConsistentLsn);
         Assert.False(bench.Nodes[1].Status().Consistent);
@@ -194,6 +200,52 @@ public sealed class OneLogTests
         bench.Pass(400);
         Assert.True(bench.Nodes[1].Status().Consistent);
         Assert.Equal(torn, Assert.Single(bench.Nodes[0].Status().Followers).ReceivedLsn);
+    }
+
+    /// <summary>Its primary was removed while it took a snapshot: nobody has the rest of it, and it would never serve.</summary>
+    [Fact]
+    public void A_replica_with_half_a_copy_that_gets_a_shard_of_its_own_without_slots_lets_go_of_it_and_serves()
+    {
+        var bench = HalfCopy();
+        var alone = bench.View with { Primary = ReplicaBench.Id(1), ReplicaSet = [ReplicaBench.Id(1)], Members = [ReplicaBench.Id(1)] };
+
+        bench.Commit(_ => alone with { IsElecting = true, Epoch = bench.Version }, 1);
+        bench.Commit(view => view with { IsElecting = false }, 1);
+        bench.Settle();
+        Assert.False(bench.Nodes[1].Status().Begun); // It has slots: half a copy must not answer for them.
+
+        bench.Commit(_ => alone with { IsElecting = true, Epoch = bench.Version }, 1);
+        bench.Commit(view => view with { IsElecting = false, IsVacant = true }, 1);
+        bench.Settle();
+        Assert.True(bench.Nodes[1].Status().Serving);
+        Assert.True(bench.Nodes[1].Status().Consistent);
+        Assert.All(bench.Logs[1].Registers.ToArray(), register => Assert.Equal(0UL, register.Value));
+        Assert.Contains(bench.Take<ReplicaEffect.Note>(1), note => note.Event == ReplicaEvent.Dropped);
+    }
+
+    [Fact]
+    public void A_replica_that_is_reset_hard_while_it_installs_a_snapshot_leads_only_when_that_is_over()
+    {
+        var bench = SnapshotBegun();
+        bench.FinishJobs();
+        bench.Pass(100, jobs: false);
+        Assert.Equal(1, bench.Logs[1].Jobs);
+        var (self, cluster) = (new NodeId(9, 9), new ClusterId(9, 9));
+        var alone = bench.View with { Primary = self, ReplicaSet = [self], Members = [self], IsVacant = true };
+
+        bench.Nodes[1] = bench.Nodes[1].As(self);
+        Assert.False(BeginsWhenElected(epoch: 3));
+
+        bench.FinishJobs();
+        Assert.True(BeginsWhenElected(epoch: 5));
+
+        bool BeginsWhenElected(ulong epoch)
+        {
+            bench.Hand(1, new ReplicaInput.ShardChanged(cluster, alone with { Epoch = epoch, IsElecting = true }, bench.Wanted, epoch));
+            bench.Hand(1, new ReplicaInput.ShardChanged(cluster, alone with { Epoch = epoch }, bench.Wanted, epoch + 1));
+            bench.Settle();
+            return bench.Nodes[1].Status().Begun;
+        }
     }
 
     [Fact]
@@ -230,6 +282,34 @@ public sealed class OneLogTests
 
         AssertEqual(bench, 1, 0);
         Assert.Equal(3UL, bench.Acked(0));
+    }
+
+    /// <summary>The second node has installed a snapshot that needs a record which does not reach it.</summary>
+    private static ReplicaBench HalfCopy()
+    {
+        var bench = SnapshotBegun();
+        bench.Write(0, slot: 7); // In the half of the snapshot that is copied last.
+        bench.Pass(500);
+        return bench;
+    }
+
+    /// <summary>Node 0 is making a snapshot for node 1, which gets no records.</summary>
+    private static ReplicaBench SnapshotBegun()
+    {
+        var bench = new ReplicaBench(2);
+        bench.Elect(0, 0);
+        bench.Loses = (_, _, _) => true;
+        bench.Pass(1200);
+        bench.SetReplicaSet(0); // The outcome of what was proposed meanwhile.
+        bench.Write(0);
+        bench.Logs[0].Trim(3);
+        bench.Loses = (_, _, message) => message is ReplicaMessage.Records;
+        for (var i = 0; i < 500 && bench.Logs[0].Jobs == 0; i++)
+        {
+            bench.Pass(20, jobs: false);
+        }
+
+        return bench;
     }
 
     private static void AssertEqual(ReplicaBench bench, int one, int other)

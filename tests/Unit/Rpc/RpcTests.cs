@@ -62,7 +62,7 @@ public class RpcTests
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var world = await StartAsync([Waiting(told)]);
 
-        var answer = await world.Client.CallAsync(world.Peer, Greet, new StringValue(), TimeSpan.FromMilliseconds(50), Cancellation);
+        var answer = await world.Client.CallAsync(world.Peer, Greet, new StringValue(), TimeSpan.FromSeconds(1), Cancellation);
 
         Assert.Equal(GrpcCode.DeadlineExceeded, answer.Status.Code);
         await told.Task.WaitAsync(Long, Cancellation);

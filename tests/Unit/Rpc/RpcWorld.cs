@@ -33,7 +33,8 @@ internal sealed class RpcWorld : IAsyncDisposable
     {
         var (listener, faults) = (Loopback.Listen(), new List<Exception>());
         var server = await RpcServer.StartAsync(
-            (IPEndPoint)listener.LocalEndpoint, handlers, new CallProof(secret), time ?? TimeProvider.System, faults.Add, CancellationToken.None);
+            (IPEndPoint)listener.LocalEndpoint, new CallProof(secret), time ?? TimeProvider.System, faults.Add, CancellationToken.None);
+        server.Add(handlers);
         return new RpcWorld(listener, server, new RpcClient(new CallProof(clientSecret), TimeProvider.System)) { Faults = faults };
     }
 

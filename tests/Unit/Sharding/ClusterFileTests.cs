@@ -6,7 +6,8 @@ namespace Trefoil.Unit.Sharding;
 
 public sealed class ClusterFileTests
 {
-    private const string Sample = """
+    /// <summary>As the specification has it.</summary>
+    internal const string Sample = """
         node_id = "node1"
         cluster_name = "rusts-prod"
         replication_mode = "Quorum"
@@ -121,11 +122,27 @@ public sealed class ClusterFileTests
             ("slots that overlap", "[[nodes]]\nid = \"node2\"", "slots = [\"0-9\"]\n[[nodes]]\nslots = [\"9-20\"]\nid = \"node2\""),
             ("slots that are none", "[[nodes]]\nid = \"node2\"", "slots = [\"9-0\", \"16384\", \"x\"]\n[[nodes]]\nid = \"node2\""),
             ("no nodes", "[[nodes]]", "[[node]]"),
+            ("a shard without any owner", "14, 15]", "14]"),
+            ("a replica twice on one node", "replica_shards = [0,", "replica_shards = [0, 0,"),
+            ("an empty id", "id = \"node2\"", "id = \"\""),
+            ("no shards at all", "shard_count = 16", "shard_count = 0"),
+            ("a bucket of negative length", "shard_count = 16", "shard_count = 16\nsharding_strategy = { Composite = { time_duration_nanos = -1 } }"),
+            ("a number as text", "factor = 2", "factor = \"2\""),
+            ("a port out of range", "10.0.1.2:8086", "10.0.1.2:80860"),
+            ("a string left open", "\"rusts-prod\"", "\"rusts-prod"),
+            ("an array left open", "14, 15]", "14, 15"),
+            ("a comma forgotten", "14, 15]", "14 15]"),
+            ("a key without value", "shard_count = 16", "shard_count"),
+            ("a key twice", "shard_count = 16", "shard_count = 16\nshard_count = 8"),
+            ("a header left open", "[[nodes]]\nid = \"node2\"", "[[nodes]\nid = \"node2\""),
+            ("nodes as one table", "[[nodes]]\nid = \"node2\"", "[nodes]\nid = \"node2\""),
         ];
         var transcript = string.Concat(mistakes.Select(mistake =>
         {
             var text = Sample.ReplaceLineEndings("\n").Replace(mistake.From, mistake.To, StringComparison.Ordinal);
-            var errors = ClusterFile.Read(text, "cluster.toml") is ClusterFileResult.Failed failed ? failed.Errors : ["(none)"];
+            Assert.NotEqual(Sample.ReplaceLineEndings("\n"), text);
+            var errors = Assert.IsType<ClusterFileResult.Failed>(ClusterFile.Read(text, "cluster.toml")).Errors;
+            Assert.All(errors, error => Assert.Matches(@"^cluster\.toml: line \d+, column \d+: .{10}", error));
             return $"{mistake.What}\n{string.Concat(errors.Select(error => $"  {error}\n"))}";
         }));
 

@@ -192,6 +192,25 @@ public sealed class MigrationRulesTests
         Assert.Equal(CommandResult.Ok, Clean(id));
     }
 
+    /// <summary>The log of whoever was forced on the shard may end before the removal.</summary>
+    [Fact]
+    public void Keys_that_a_forced_promotion_may_bring_back_are_removed_once_more()
+    {
+        var (gone, back) = (Begin(1, 3, new SlotRange(0, 9)), Begin(1, 3, new SlotRange(10, 19)));
+        Complete(gone, 1);
+        Complete(back, 1);
+        Clean(gone);
+        Clean(back);
+        Complete(Begin(3, 1, new SlotRange(15, 15)), 1);
+
+        var epoch = Topology.ShardOf(Member(1))!.Epoch;
+        epoch = ((CommandResult.Done)_cluster.Do(id => new TopologyCommand.BeginElection(id, Topology.ShardOf(Member(1))!.Id, epoch, Member(1), IsForced: true))).Value;
+        Assert.Equal(CommandResult.Ok, _cluster.Do(id => new TopologyCommand.Promote(id, Topology.ShardOf(Member(1))!.Id, epoch, Member(1), [Member(1)])));
+
+        Assert.Equal((MigrationState.Completed, false, Member(1)), Ending(gone));
+        Assert.Equal((MigrationState.Completed, true, NodeId.None), Ending(back));
+    }
+
     [Theory]
     [InlineData(1, false)]
     [InlineData(3, true)]

@@ -36,6 +36,18 @@ public sealed class SlotMarksTests
         Assert.Empty(cluster.Topology.Marks);
     }
 
+    /// <summary>It may have been a primary when it was told to import the slot, and cut off since.</summary>
+    [Fact]
+    public void A_replica_opens_no_slot_that_nobody_could_close_again()
+    {
+        var cluster = Of(3);
+        cluster.Assign(1, SlotRange.All);
+        cluster.Do(id => new TopologyCommand.Replicate(id, Member(3), Member(2)));
+
+        Assert.Equal(Refused(Refusals.OnlyWithMasters), Mark(cluster, Importing(9, 3, 1)));
+        Assert.Empty(cluster.Topology.Marks);
+    }
+
     [Fact]
     public void A_second_mark_of_the_same_holder_replaces_the_first()
     {

@@ -2,6 +2,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Xunit;
 using static Trefoil.Unit.Sharding.Cluster;
 
@@ -124,8 +125,12 @@ public sealed class TopologyPropertyTests
             Assert.Subset(topology.MembersOf(shard).Select(node => node.Id).ToHashSet(), shard.ReplicaSet.ToHashSet());
         });
 
-        Assert.True(topology.Ranges.IsWhole);
-        Assert.All(topology.Ranges.Ranges, range => Assert.All(range.Owners, owner => Assert.Contains(owner.Node, members)));
+        Assert.All(Enum.GetValues<RangeKind>(), kind =>
+        {
+            Assert.True(topology.MapOf(kind).IsWhole);
+            Assert.All(topology.MapOf(kind).Ranges, range => Assert.All(range.Owners, owner => Assert.Contains(owner.Node, members)));
+        });
+        Assert.Equal(topology.Placement?.ShardCount ?? 0, topology.TimeSeries.Count);
 
         var moving = topology.Migrations.Where(record => record.State == MigrationState.Running).ToArray();
         Assert.All(moving, record => Assert.All(record.Ranges, range => Assert.All(
@@ -136,7 +141,7 @@ public sealed class TopologyPropertyTests
         Assert.Equal(topology.Marks.Count, topology.Marks.DistinctBy(mark => (mark.Slot, mark.Holder)).Count());
         Assert.All(topology.Marks, mark =>
         {
-            Assert.Contains(mark.Holder, members);
+            Assert.True(topology.Find(mark.Holder)?.IsPrimary, "only primaries can take their marks away");
             Assert.Contains(mark.Peer, members);
             Assert.Equal(mark.Kind == SlotMarkKind.Migrating, topology.Owns(mark.Holder, mark.Slot));
         });
@@ -231,9 +236,12 @@ public sealed class TopologyPropertyTests
     private static TopologyCommand DrawRangeCommand(Prng random, RequestId request, NodeId node, int step)
     {
         var (range, generation) = ((ulong)(1 + random.Below(4)), (ulong)random.Below(step + 1));
-        return random.Below(10) switch
+        var kind = (RangeKind)random.Below(2);
+        return random.Below(12) switch
         {
-            0 or 1 => new TopologyCommand.KeepAssertions(request, node, random.Chance(0.9)),
+            0 or 1 => new TopologyCommand.KeepRanges(request, kind, node, random.Chance(0.9)),
+            10 => new TopologyCommand.DefineTimeSeries(request, new ShardingStrategy.Composite(step + 1), [[Member(random.Below(6) + 1)], [node]]),
+            11 => new TopologyCommand.MarkAway(request, node, random.Chance(0.7)),
             2 or 3 => new TopologyCommand.DefineRanges(request, [[node], [Member(random.Below(6) + 1), node]]),
             4 or 5 or 6 => new TopologyCommand.SplitRange(request, range, generation, new[] { (byte)random.Below(256) }),
             7 => new TopologyCommand.MergeRanges(request, range, generation, range + 1, generation),

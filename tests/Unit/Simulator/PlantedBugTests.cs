@@ -1,3 +1,4 @@
+using Trefoil.Cli.Simulate;
 using Trefoil.Simulator;
 using Trefoil.Simulator.Planting;
 using Trefoil.Simulator.Scenarios;
@@ -9,23 +10,27 @@ namespace Trefoil.Unit.Simulator;
 /// <summary>The checks can see: every planted bug is found, by the scenario that is green without it.</summary>
 public sealed class PlantedBugTests
 {
-    private static readonly Scenario AllLayers = new() { Name = "all-layers" };
+    private static readonly Scenario AllLayers = ScenarioCatalog.Find("all-layers")!;
+
+    /// <summary>The same faults without long quiet stretches between: most bugs show in a quarter of the time.</summary>
+    private static readonly Scenario Dense = new() { Name = "all-layers" };
 
     public static TheoryData<string> Names => [.. PlantedBugs.All.Select(bug => bug.Name)];
 
-    /// <summary>The seed that the table names, or, since changes of the simulator change what a seed does, one of those before the limit.</summary>
+    /// <summary>The seed that the table names, in brief and then as <c>trefoil sim</c> runs it; or, since changes of the simulator change what a seed does, one of those before the limit.</summary>
     [Theory]
     [Trait(Soak.Trait, "yes")]
     [MemberData(nameof(Names))]
     public void A_planted_bug_is_found(string name)
     {
         var bug = PlantedBugs.Find(name)!;
-        foreach (var seed in Enumerable.Range(1, bug.WithinSeeds).Select(each => (ulong)each).Prepend(bug.Seed))
+        var seeds = Enumerable.Range(1, bug.WithinSeeds).Select(seed => (Dense, Seed: (ulong)seed));
+        foreach (var (scenario, seed) in seeds.Prepend((AllLayers, bug.Seed)).Prepend((Dense, bug.Seed)))
         {
-            if (Run(seed, bug).Failure is not null)
+            if (Run(scenario, seed, bug).Failure is not null)
             {
                 // That they are green without it, many more seeds than these show; here only the soak takes the time.
-                Assert.Null(Soak.IsOn ? Run(seed, null).Failure : null);
+                Assert.Null(Soak.IsOn ? Run(scenario, seed, null).Failure : null);
                 return;
             }
         }
@@ -49,5 +54,5 @@ public sealed class PlantedBugTests
     public void Every_planted_bug_can_be_found_by_its_name() =>
         Assert.All(PlantedBugs.All, bug => Assert.Same(bug, PlantedBugs.Find(bug.Name)));
 
-    private static SimulationResult Run(ulong seed, PlantedBug? bug) => Simulation.Run(AllLayers.OptionsOf(seed) with { Planted = bug });
+    private static SimulationResult Run(Scenario scenario, ulong seed, PlantedBug? bug) => Simulation.Run(scenario.OptionsOf(seed) with { Planted = bug });
 }

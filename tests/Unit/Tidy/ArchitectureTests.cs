@@ -25,10 +25,10 @@ public sealed class ArchitectureTests
         ["Client"] = ["Primitives", "Wire"],
         ["KeyValue"] = ["Migration", "Primitives", "Replication", "Sharding", "Storage", "Wire"],
         ["Assertions"] = ["Primitives", "Replication", "Rpc", "Sharding", "Storage", "Wire"],
-        ["TimeSeries"] = ["Primitives", "Storage", "Wire"],
+        ["TimeSeries"] = ["Primitives", "Replication", "Rpc", "Sharding", "Storage", "Wire"],
         ["Node"] = ["Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Sharding", "Storage", "TimeSeries", "Wire"],
-        ["Gateway"] = ["Client", "KeyValue", "Primitives", "Sharding", "Wire"],
-        ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "Wire"],
+        ["Gateway"] = ["Client", "KeyValue", "Primitives", "Sharding", "TimeSeries", "Wire"],
+        ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Cli"] = ["Client", "ControlPlane", "Gateway", "Node", "Primitives", "Simulator", "Wire"],
     };
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
@@ -150,12 +151,12 @@ internal static class ClusterChanges
         }
         else
         {
-            context.Defer(ResetAsync(context.Server, hard));
+            context.Defer(ResetAsync(context.Server, context.Client, hard));
         }
     }
 
     /// <summary>As in Redis a replica gives up its copy: a lone node without keys can be taken in by another cluster.</summary>
-    private static async ValueTask<Action<RespWriter>> ResetAsync(KeyValueServer server, bool hard)
+    private static async ValueTask<Action<RespWriter>> ResetAsync(KeyValueServer server, Connection client, bool hard)
     {
         var holdsCopy = server.HoldsCopy;
         if (await server.Cluster.ResetAsync(hard, CancellationToken.None) is CommandResult.Refused refused)
@@ -168,7 +169,12 @@ internal static class ClusterChanges
             return reply => reply.Error("ERR The node was reset, but still holds a copy of its primary's keys: send FLUSHALL"u8);
         }
 
-        return reply => reply.Ok();
+        var emptiedAt = holdsCopy ? server.Store.LastLsn : 0;
+        return reply =>
+        {
+            client.DependsOn(emptiedAt, term: 0);
+            reply.Ok();
+        };
     }
 
     /// <summary>Removes all keys once this node records changes of its own again; false if it does not in time.</summary>
@@ -178,9 +184,8 @@ internal static class ClusterChanges
         for (var began = server.Time.GetTimestamp(); ;)
         {
             var changed = server.Gate.Changed;
-            if (!server.Store.IsFollowing)
+            if (server.Store.Clear())
             {
-                server.Store.Clear();
                 server.HoldsCopy = false;
                 return true;
             }

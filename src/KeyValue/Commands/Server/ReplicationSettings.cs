@@ -70,7 +70,8 @@ internal static class ReplicationSettings
         }
     }
 
-    private static ConfigParameter ForAll(string name, string key, Func<Topology, string> get, params string[] values) =>
+    /// <summary>A parameter of the whole cluster with one of some values.</summary>
+    internal static ConfigParameter ForAll(string name, string key, Func<Topology, string> get, params string[] values) =>
         OneOf(name, values, server => get(server.Cluster.Topology), (_, _) => { }) with
         {
             Commit = (server, value) => server.Cluster.ProposeAsync(

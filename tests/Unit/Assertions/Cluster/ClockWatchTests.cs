@@ -1,6 +1,4 @@
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Rpc;
-using Trefoil.Rpc;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Sharding.Ranges;
 using Trefoil.Unit.Testing;
@@ -16,9 +14,8 @@ public sealed class ClockWatchTests
     {
         var (clock, ahead, verdicts) = (new FakeClock(), 600L, new List<string?>());
         using var service = LoneService.Open(clock);
-        using var calls = new RpcClient(new CallProof(""), clock);
-        using var cluster = new AssertionCluster(
-            service, new ClusterAccess(_ => MapOf(new RangeCluster(3, [1, 2, 3]), 1), (_, _) => throw new InvalidOperationException(), new SyncClient(calls)), clock);
+        using var silent = new SilentCluster(service, () => MapOf(new RangeCluster(3, [1, 2, 3]), 1), clock);
+        var cluster = silent.View;
         await using var watch = new ClockWatch(cluster, (_, _) => Task.FromResult<ClockReading?>(new ClockReading(ahead, 1)), clock, verdicts.Add);
 
         await Eventually.True("the clock is judged", () => cluster.ClockProblem is not null, TimeSpan.FromSeconds(20));

@@ -95,6 +95,17 @@ public sealed class ReplicatedWriterTests : IDisposable
     }
 
     [Fact]
+    public async Task What_is_removed_for_all_goes_to_those_too_who_do_not_keep_the_range()
+    {
+        var cluster = new RangeCluster(3, [1, 2]);
+        var write = new RangeWrite(cluster.Map.Find(RangeCluster.Bytes("a")), (clock, records) => records.Add(new Trefoil.Assertions.Records.Record.Redaction(Claim("a", "p", "1", 1).Id, clock()))) { IsForAll = true };
+
+        await Writer(_ => Task.FromResult(true)).WriteAsync(MapOf(cluster, 1), AckLevel.All, [write], Long, TestContext.Current.CancellationToken);
+
+        Assert.Equal([(Member(2), 1), (Member(3), 1)], _sent);
+    }
+
+    [Fact]
     public void Nothing_is_stored_where_the_copies_cannot_be_made()
     {
         var two = new RangeCluster(2, [1, 2]);

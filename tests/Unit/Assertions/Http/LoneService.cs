@@ -16,10 +16,12 @@ internal static class LoneService
     /// <summary>Opens it.</summary>
     /// <param name="time">The wall clock.</param>
     /// <param name="clock">Readings of the hybrid clock; null: always the same one, for records that bring their own.</param>
-    public static AssertionService Open(TimeProvider time, Func<HybridTime>? clock = null)
+    /// <param name="self">Another node than <see cref="Self"/>.</param>
+    public static AssertionService Open(TimeProvider time, Func<HybridTime>? clock = null, NodeId? self = null)
     {
         var opened = (StoreOpenResult.Opened)AssertionStore.Open(
             new MemoryDisk(), StoreWorld.LogDirectory, new MemoryOrderedStore(), new AssertionStoreOptions());
-        return new AssertionService(opened.Store, Self, clock ?? (() => new HybridTime(1, 0, Self)), time, error => throw error);
+        var node = self ?? Self;
+        return new AssertionService(opened.Store, node, clock ?? (() => new HybridTime(1, 0, node)), time, error => throw error);
     }
 }

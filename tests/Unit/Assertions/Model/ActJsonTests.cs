@@ -49,6 +49,14 @@ public sealed class ActJsonTests
     }
 
     [Fact]
+    public void An_administrator_names_an_assertion_and_nothing_else()
+    {
+        Assert.Null(ActJson.TryReadRemoval(Body(""), out var removal));
+        Assert.Equal(new PostedRemoval(Id), removal);
+        Assert.Equal(InvalidCodes.UnknownField, ActJson.TryReadRemoval(Body($",\"agent\":\"{SampleAssertions.Alice}\""), out _)?.Code);
+    }
+
+    [Fact]
     public void Nobody_acts_under_the_administrators_mark() => Assert.Equal(
         InvalidCodes.ReservedAgent, ActJson.TryReadRetraction(Body($",\"agent\":\"{AgentKey.Administrator}\""), out _)?.Code);
 

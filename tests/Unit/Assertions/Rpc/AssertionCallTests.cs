@@ -1,44 +1,29 @@
 using Google.Protobuf;
-using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Rpc.Messages;
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.Unit.Assertions.Cluster;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Sync;
 using Trefoil.Unit.Sharding.Ranges;
-using Trefoil.Unit.Testing;
 using Trefoil.Wire.Grpc;
 using Xunit;
+using static Trefoil.Unit.Assertions.Cluster.ClusterMapTests;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
 using Record = Trefoil.Assertions.Records.Record;
 
 namespace Trefoil.Unit.Assertions.Rpc;
 
 /// <summary>The five calls that know assertions only, as any peer may make them.</summary>
-public sealed class AssertionCallTests : IDisposable
+public sealed class AssertionCallTests : CallTests
 {
     private static readonly HybridTime Accepted = new(5000, 0, LoneService.Self);
-    private readonly FakeClock _clock = new();
-    private readonly AssertionService _service;
     private readonly AssertionCalls _calls;
-    private readonly List<HybridTime> _observed = [];
 
     public AssertionCallTests()
-    {
-        _service = LoneService.Open(_clock, () => Accepted);
-        _calls = new AssertionCalls(_service, null, _observed.Add);
-    }
-
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
-    private ulong NowMs => (ulong)_clock.GetUtcNow().ToUnixTimeMilliseconds();
-
-    public void Dispose() => _service.Dispose();
+        : base(Accepted) => _calls = new AssertionCalls(Service, null, Observed.Add);
 
     [Fact]
     public async Task A_gossiped_assertion_is_stored_under_our_own_time_and_the_second_time_known()
@@ -49,9 +34,9 @@ public sealed class AssertionCallTests : IDisposable
         Assert.Equal(new GossipResponse { Accepted = true }, (await _calls.GossipAsync(request, Cancellation)).Message);
         Assert.Equal(new GossipResponse { Accepted = true }, (await _calls.GossipAsync(request, Cancellation)).Message);
 
-        using var reader = _service.Read();
+        using var reader = Service.Read();
         Assert.Equal([claim with { Ingested = Accepted }], reader.RecordsOf(claim.Id));
-        Assert.Equal(new HybridTime((long)NowMs - 1000, 2, LoneService.Self), Assert.Single(_observed));
+        Assert.Equal(new HybridTime(NowMs - 1000, 2, LoneService.Self), Assert.Single(Observed));
     }
 
     [Fact]
@@ -65,7 +50,7 @@ public sealed class AssertionCallTests : IDisposable
             (With(good, request => request.AssertionHash = ByteString.CopyFrom(1, 2)), "bad_id: assertion_hash has 2 bytes, not 32"),
             (With(good, request => request.HlcNodeId = ByteString.Empty), "time_out_of_range: "),
             (With(good, request => request.HlcCounter = 65_536), "time_out_of_range: "),
-            (With(good, request => request.HlcTime = NowMs + 601_000), "clock_ahead: it was accepted 601 s ahead of this node's clock; the most is 600 s"),
+            (With(good, request => request.HlcTime = (ulong)NowMs + 601_000), "clock_ahead: it was accepted 601 s ahead of this node's clock; the most is 600 s"),
         ];
 
         foreach (var (request, error) in cases)
@@ -76,32 +61,30 @@ public sealed class AssertionCallTests : IDisposable
             Assert.StartsWith(error, answer.Message.Error, StringComparison.Ordinal);
         }
 
-        Assert.Equal(0, _service.Counts.Records);
-        Assert.Empty(_observed);
+        Assert.Equal(0, Service.Counts.Records);
+        Assert.Empty(Observed);
     }
 
     [Fact]
     public async Task What_is_kept_elsewhere_is_passed_on_once_and_not_stored_here()
     {
-        using var calls = new RpcClient(new CallProof(""), TimeProvider.System); // nobody is there
-        using var cluster = ClusterOf(new RangeCluster(3, [2, 3]), calls);
-        var elsewhere = new AssertionCalls(_service, cluster, _observed.Add);
+        using var cluster = new SilentCluster(Service, () => MapOf(new RangeCluster(3, [2, 3]), 1));
+        var elsewhere = new AssertionCalls(Service, cluster.View, Observed.Add);
         var request = Gossip(Claim("a", "p", "v", ms: 1), NowMs);
 
         var answer = await elsewhere.GossipAsync(request, Cancellation);
-        Assert.Equal((GrpcCode.Unavailable, 0), (answer.Status.Code, _service.Counts.Claims));
+        Assert.Equal((GrpcCode.Unavailable, 0), (answer.Status.Code, Service.Counts.Claims));
 
         answer = await elsewhere.GossipAsync(With(request, passed => passed.PassedOn = true), Cancellation);
-        Assert.Equal((GrpcCode.Unavailable, 1), (answer.Status.Code, _service.Counts.Claims));
+        Assert.Equal((GrpcCode.Unavailable, 1), (answer.Status.Code, Service.Counts.Claims));
     }
 
     [Fact]
     public async Task A_node_whose_clock_is_wrong_accepts_nothing()
     {
-        using var calls = new RpcClient(new CallProof(""), TimeProvider.System);
-        using var cluster = ClusterOf(new RangeCluster(1, [1]), calls);
-        cluster.ClockProblem = "the clock is wrong";
-        var answer = await new AssertionCalls(_service, cluster, _observed.Add).GossipAsync(Gossip(Claim("a", "p", "v", ms: 1), NowMs), Cancellation);
+        using var cluster = new SilentCluster(Service, () => MapOf(new RangeCluster(1, [1]), 1));
+        cluster.View.ClockProblem = "the clock is wrong";
+        var answer = await new AssertionCalls(Service, cluster.View, Observed.Add).GossipAsync(Gossip(Claim("a", "p", "v", ms: 1), NowMs), Cancellation);
         Assert.Equal(new GossipResponse { Error = "clock_off: the clock is wrong" }, answer.Message);
     }
 
@@ -167,7 +150,7 @@ public sealed class AssertionCallTests : IDisposable
     {
         var claims = await StoreAsync([.. Enumerable.Range(0, 50).Select(i => "v" + i)]);
         var map = SyncWorld.Map(3, 1, "s/3");
-        _service.Ranges.Follow(map);
+        Service.Ranges.Follow(map);
         var found = new List<ByteString>();
         foreach (var range in map.Ranges)
         {
@@ -212,16 +195,13 @@ public sealed class AssertionCallTests : IDisposable
             GrpcCode.NotFound, (await _calls.ExchangeRootsAsync(new RootExchangeRequest { MerkleRoot = hash, RangeId = 9 }, Cancellation)).Status.Code);
     }
 
-    private AssertionCluster ClusterOf(RangeCluster ranges, RpcClient calls) => new(
-        _service, new ClusterAccess(_ => ClusterMapTests.MapOf(ranges, 1), (_, _) => throw new InvalidOperationException(), new SyncClient(calls)), TimeProvider.System);
-
-    private static GossipRequest Gossip(Record.Claim claim, ulong ms) => new()
+    private static GossipRequest Gossip(Record.Claim claim, long ms) => new()
     {
         AssertionHash = Bytes(claim.Id),
         AssertionData = ByteString.CopyFrom(claim.Body.Span),
-        HlcTime = ms,
+        HlcTime = (ulong)ms,
         HlcCounter = 2,
-        HlcNodeId = NodeBytes(),
+        HlcNodeId = SyncMessages.Write(LoneService.Self),
     };
 
     private static GossipRequest With(GossipRequest request, Action<GossipRequest> change)
@@ -229,13 +209,6 @@ public sealed class AssertionCallTests : IDisposable
         var changed = request.Clone();
         change(changed);
         return changed;
-    }
-
-    private static ByteString NodeBytes()
-    {
-        var bytes = new byte[NodeId.Size];
-        LoneService.Self.Write(bytes);
-        return ByteString.CopyFrom(bytes);
     }
 
     private static ByteString Bytes(AssertionId id)
@@ -249,7 +222,7 @@ public sealed class AssertionCallTests : IDisposable
     private async Task<Record.Claim[]> StoreAsync(params string[] values)
     {
         Record.Claim[] claims = [.. values.Select((value, i) => Claim("s/" + i, "p", value, ms: 1))];
-        await _service.Pump.PostAsync(claims);
+        await Service.Pump.PostAsync(claims);
         return claims;
     }
 }

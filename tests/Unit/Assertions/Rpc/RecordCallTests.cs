@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
@@ -9,7 +9,6 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Sync;
-using Trefoil.Unit.Testing;
 using Trefoil.Wire.Grpc;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
@@ -18,24 +17,11 @@ using Record = Trefoil.Assertions.Records.Record;
 namespace Trefoil.Unit.Assertions.Rpc;
 
 /// <summary>The calls between members: records of every kind.</summary>
-public sealed class RecordCallTests : IDisposable
+public sealed class RecordCallTests : CallTests
 {
-    private readonly FakeClock _clock = new();
-    private readonly AssertionService _service;
     private readonly RecordCalls _calls;
-    private readonly List<HybridTime> _observed = [];
 
-    public RecordCallTests()
-    {
-        _service = LoneService.Open(_clock);
-        _calls = new RecordCalls(_service, _observed.Add);
-    }
-
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
-    private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
-
-    public void Dispose() => _service.Dispose();
+    public RecordCallTests() => _calls = new RecordCalls(Service, Observed.Add);
 
     [Fact]
     public async Task Each_record_is_judged_by_itself()
@@ -51,8 +37,8 @@ public sealed class RecordCallTests : IDisposable
 
         Assert.Equal((1u, 1u), (answer.Accepted, answer.Changed));
         Assert.Equal([(0u, "clock_ahead"), (1u, "encoding_malformed"), (3u, "signature_wrong")], answer.Errors.Select(error => (error.Index, error.Code)));
-        Assert.Equal(good.Ingested, Assert.Single(_observed));
-        Assert.Equal(1, _service.Counts.Records);
+        Assert.Equal(good.Ingested, Assert.Single(Observed));
+        Assert.Equal(1, Service.Counts.Records);
     }
 
     [Fact]
@@ -78,8 +64,8 @@ public sealed class RecordCallTests : IDisposable
     [Fact]
     public async Task A_range_that_nobody_knows_is_told_from_one_that_has_changed()
     {
-        _service.Ranges.Follow(SyncWorld.Map(1, generation: 5));
-        _service.Ranges.Build();
+        Service.Ranges.Follow(SyncWorld.Map(1, generation: 5));
+        Service.Ranges.Build();
 
         Assert.Equal(GrpcCode.NotFound, (await _calls.GetSubtreeAsync(new SubtreeRequest { RangeId = 9, Generation = 5, Nodes = { 0 } }, Cancellation)).Status.Code);
         Assert.Equal(GrpcCode.FailedPrecondition, (await _calls.GetSubtreeAsync(new SubtreeRequest { RangeId = 1, Generation = 4, Nodes = { 0 } }, Cancellation)).Status.Code);
@@ -88,14 +74,34 @@ public sealed class RecordCallTests : IDisposable
         Assert.Equal(GrpcCode.InvalidArgument, await FetchStatusAsync(new FetchRecordsRequest { RangeId = 1, Leaves = { 1 } }));
     }
 
+    /// <summary>Else both ends would send each other the same records.</summary>
+    [Fact]
+    public async Task A_comparison_that_another_member_begins_waits_while_this_one_compares_the_same()
+    {
+        Service.Ranges.Follow(SyncWorld.Map(1, generation: 5));
+        Service.Ranges.Build();
+        var (turns, other) = (new SyncTurns(LoneService.Self, TimeProvider.System), new NodeId(9, 9));
+        var calls = new RecordCalls(Service, Observed.Add, turns: turns);
+        var question = new SubtreeRequest { RangeId = 1, Generation = 5, Nodes = { 0 } };
+        var first = new SubtreeRequest(question) { Beginner = SyncMessages.Write(other) };
+        var turn = turns.Begin(new SyncPair(1, other));
+
+        var waiting = calls.GetSubtreeAsync(first, Cancellation);
+
+        Assert.True((await calls.GetSubtreeAsync(question, Cancellation)).IsOk);
+        Assert.False(waiting.IsCompleted);
+        turn.Dispose();
+        Assert.True((await waiting).IsOk);
+    }
+
     [Fact]
     public async Task Records_come_in_pages_until_there_are_as_many_as_were_asked_for()
     {
-        _service.Ranges.Follow(SyncWorld.Map(1, 1));
-        _service.Ranges.Build();
+        Service.Ranges.Follow(SyncWorld.Map(1, 1));
+        Service.Ranges.Build();
         var text = new string('x', 60_000);
         Record.Claim[] claims = [.. Enumerable.Range(0, 60).Select(i => Claim("a", "p", text + i, i))];
-        await _service.Pump.PostAsync(claims);
+        await Service.Pump.PostAsync(claims);
         var digests = new RecordDigests();
         var listed = new SyncRequest.FetchRecords(new SetName(1, 1), [.. claims.Select(claim => new ListedRecord(
             RecordDigests.LeafOf(claim.Id), digests.Of(claim).Short)).OrderBy(record => record.Leaf)]);

@@ -1,8 +1,5 @@
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Rpc;
-using Trefoil.Assertions.Store;
-using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Unit.Assertions.Http;
@@ -72,22 +69,11 @@ public class SyncClientTests
         var session = new SyncSession(new SetName(range.Id, range.Generation));
         while (session.Next() is { } step)
         {
-            session.Handle(step.Side == SyncSide.Remote ? await client.AskAsync(world.Peer, step.Request, RpcWorld.Long, Cancellation) : await AnswerAsync(here, step.Request));
+            session.Handle(step.Side == SyncSide.Remote ? await client.AskAsync(world.Peer, step.Request, RpcWorld.Long, Cancellation) : await here.AnswerAsync(step.Request));
         }
 
         Assert.Null(session.Report.Failure);
         Assert.Equal((true, 50, 50), (session.Report.IsEqual, session.Report.RecordsSent, session.Report.RecordsReceived));
         Assert.Equal((150, 150), (here.Counts.Claims, there.Counts.Claims));
-    }
-
-    private static async Task<SyncAnswer> AnswerAsync(AssertionService service, SyncRequest request)
-    {
-        if (request is not SyncRequest.StoreRecords store)
-        {
-            return service.Answers.Answer(request);
-        }
-
-        var received = ReceivedRecords.Read(store.Records);
-        return received.Answer(((PostResult.Stored)await service.Pump.PostAsync(received.Records)).Outcomes);
     }
 }

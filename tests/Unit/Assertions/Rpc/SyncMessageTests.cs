@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Rpc.Messages;
+using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -22,10 +23,10 @@ public class SyncMessageTests
         new FetchRequest { Hashes = { Short, Other } },
         new FetchResponse { Assertions = { new AssertionData { Hash = Short, Data = Other } }, Missing = { Other } },
         new PingRequest { NodeId = Short },
-        new PingResponse { NodeId = Short, AssertionCount = 300, ClockMs = 1_700_000_000_000 },
+        new PingResponse { NodeId = Short, AssertionCount = 300, ClockMs = 1_700_000_000_000, AcceptedThroughMs = 1_700_000_000_001 },
         new GetLeavesRequest { MaxLeaves = 300, RangeId = 7, Cursor = Short },
         new GetLeavesResponse { Leaves = { Short, Other }, Truncated = true },
-        new SubtreeRequest { RangeId = 7, Generation = 300, Level = 4, Nodes = { 1, 65_535 } },
+        new SubtreeRequest { RangeId = 7, Generation = 300, Level = 4, Nodes = { 1, 65_535 }, Beginner = Short },
         new SubtreeResponse { Root = Short, RecordCount = 300, Nodes = { new SubtreeNode { Sums = { 1, ulong.MaxValue } }, new SubtreeNode() } },
         new FetchRecordsRequest { RangeId = 7, Generation = 300, Leaves = { 1, 65_535 }, Digests = { 2, 3 }, MaxPages = 1 },
         new FetchRecordsResponse { Looked = 300, Records = { Short, Other } },
@@ -46,8 +47,8 @@ public class SyncMessageTests
     public void Questions_and_answers_of_a_session_survive_the_wire()
     {
         var set = new SetName(3, 9);
-        var subtree = SyncMessages.Read(SyncMessages.Write(new SyncRequest.GetSubtree(set, 2, [0, 255])))!;
-        Assert.Equal((set, 2), (subtree.Set, subtree.Level));
+        var subtree = SyncMessages.Read(SyncMessages.Write(new SyncRequest.GetSubtree(set, 2, [0, 255]) { Beginner = new NodeId(1, 2) }))!;
+        Assert.Equal((set, 2, new NodeId(1, 2)), (subtree.Set, subtree.Level, subtree.Beginner));
         Assert.Equal([0, 255], subtree.Nodes);
 
         var fetch = SyncMessages.Read(SyncMessages.Write(new SyncRequest.FetchRecords(set, [new(65_535, ulong.MaxValue)]), maxPages: 0))!;

@@ -84,6 +84,27 @@ public class RangeTreeTests
         }
     }
 
+    /// <summary>Else the range would be "still being counted" until the node is restarted.</summary>
+    [Fact]
+    public void A_walk_that_a_failing_store_broke_off_begins_again_and_counts_nothing_twice()
+    {
+        var ordered = new InterruptedStore();
+        using var store = ((StoreOpenResult.Opened)AssertionStore.Open(new MemoryDisk(), LogDirectory, ordered, Small)).Store;
+        store.Ranges.Follow(Maps[0]);
+        ordered.Interruption = () =>
+        {
+            store.Stage(Claim("a", "p", "v", 1));
+            store.Commit();
+            throw new IOException("a bad block");
+        };
+
+        Assert.Throws<IOException>(store.Ranges.Build);
+
+        Assert.True(store.Ranges.IsWaiting);
+        store.Ranges.Build();
+        Assert.Equal(1, store.Ranges.SizeOf(1)!.Records);
+    }
+
     [Fact]
     public void The_middle_of_a_range_cuts_its_bytes_in_two_halves()
     {

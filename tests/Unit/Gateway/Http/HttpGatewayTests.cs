@@ -2,10 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Gateway.Http;
-using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -17,7 +14,7 @@ public sealed class HttpGatewayTests
     public async Task A_request_and_its_answer_pass_as_they_are_with_an_identity()
     {
         await using var node = new ScriptedApi(_ => "HTTP/1.1 410 Gone\r\nContent-Type: application/problem+json\r\nX-Trefoil-Hlc: 1-2-3\r\nContent-Length: 4\r\n\r\ngone");
-        await using var gateway = await GatewayAsync(node.Port);
+        await using var gateway = await ServedGateway.StartAsync([node.Port]);
 
         using var answer = await gateway.GetAsync("/v1/query?subject=a%2Fb&x=%7e");
 
@@ -26,7 +23,7 @@ public sealed class HttpGatewayTests
         Assert.StartsWith("GET /v1/query?subject=a%2Fb&x=%7e HTTP/1.1\r\n", heard, StringComparison.Ordinal);
         Assert.Contains($"\r\nX-Request-Id: {answer.Headers.GetValues("X-Request-Id").Single()}\r\n", heard, StringComparison.OrdinalIgnoreCase);
         Assert.Matches("\r\ntraceparent: 00-[0-9a-f]{32}-[0-9a-f]{16}-00\r\n", heard);
-        Assert.Matches(@"\r\nX-Request-Timeout: (5|4\.\d+)\r\n", heard);
+        Assert.Matches(@"\r\nX-Request-Timeout: 5\.000\r\n", heard);
     }
 
     [Fact]
@@ -34,7 +31,7 @@ public sealed class HttpGatewayTests
     {
         var hangUps = 1;
         await using var node = new ScriptedApi(_ => hangUps-- > 0 ? "" : "HTTP/1.1 201 Created\r\nContent-Length: 0\r\n\r\n");
-        await using var gateway = await GatewayAsync(node.Port);
+        await using var gateway = await ServedGateway.StartAsync([node.Port]);
 
         using var posted = await gateway.PostAsync("/v1/assertions", "{\"subject\":\"a\"}");
         Assert.Equal((HttpStatusCode.Created, 2), (posted.StatusCode, node.Heard.Count));
@@ -49,7 +46,7 @@ public sealed class HttpGatewayTests
     public async Task A_node_that_is_gone_is_no_failure_while_another_is_there()
     {
         await using var node = new ScriptedApi(_ => "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok");
-        await using var gateway = await GatewayAsync(node.Port, Loopback.FreePort());
+        await using var gateway = await ServedGateway.StartAsync([node.Port, Loopback.FreePort()]);
 
         for (var i = 0; i < 20; i++)
         {
@@ -59,10 +56,29 @@ public sealed class HttpGatewayTests
     }
 
     [Fact]
+    public async Task A_node_that_the_others_think_dead_is_asked_when_nobody_else_is_left()
+    {
+        await using var dead = new ScriptedApi(_ => ScriptedApi.Answer("200 OK", "dead"));
+        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("200 OK", "alive"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port, dead.Port], dead: 1);
+        await using var another = await ServedGateway.StartAsync([dead.Port], dead: 0);
+
+        for (var i = 0; i < 20; i++)
+        {
+            // Whoever owns the subject, and whichever of the two kinds of requests it is.
+            Assert.Equal("alive", await TextAsync(gateway, i % 2 == 0 ? $"/v1/query?subject=s{i}" : "/query?q=SHOW+DATABASES"));
+        }
+
+        Assert.Equal("dead", await TextAsync(another, "/v1/query"));
+
+        static Task<string> TextAsync(ServedGateway gateway, string target) => gateway.Http.GetStringAsync(new Uri(target, UriKind.Relative), TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
     public async Task A_silent_node_costs_the_callers_time_and_no_more()
     {
         await using var node = new ScriptedApi(_ => null);
-        await using var gateway = await GatewayAsync(node.Port);
+        await using var gateway = await ServedGateway.StartAsync([node.Port]);
 
         using var late = await gateway.GetAsync("/v1/query", ("X-Request-Timeout", "0.3"));
         Assert.Equal(HttpStatusCode.GatewayTimeout, late.StatusCode);
@@ -74,7 +90,7 @@ public sealed class HttpGatewayTests
     public async Task Pages_of_other_origins_and_greedy_clients_are_refused_and_health_never()
     {
         await using var node = new ScriptedApi(_ => "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
-        await using var gateway = await GatewayAsync(new HttpGatewayOptions { CorsOrigins = ["https://app.example"], ReadsPerSecond = 1 }, node.Port);
+        await using var gateway = await ServedGateway.StartAsync([node.Port], new HttpGatewayOptions { CorsOrigins = ["https://app.example"], ReadsPerSecond = 1 });
 
         using var known = await gateway.GetAsync("/v1/query", ("Origin", "https://app.example"));
         Assert.Equal("https://app.example", known.Headers.GetValues("Access-Control-Allow-Origin").Single());
@@ -88,6 +104,146 @@ public sealed class HttpGatewayTests
             using var health = await gateway.GetAsync(path);
             Assert.Equal(HttpStatusCode.OK, health.StatusCode);
         }
+    }
+
+    [Fact]
+    public async Task Clients_at_one_address_are_told_apart_by_their_credentials()
+    {
+        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("200 OK"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port], new HttpGatewayOptions { ReadsPerSecond = 1 }, new FakeClock());
+        async Task<HttpStatusCode> AskAsync(string key)
+        {
+            using var answer = await gateway.GetAsync("/v1/query", ("Authorization", key));
+            return answer.StatusCode;
+        }
+
+        Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.TooManyRequests], [await AskAsync("Bearer a"), await AskAsync("Bearer a"), await AskAsync("Bearer a")]);
+        Assert.Equal(HttpStatusCode.OK, await AskAsync("Bearer b"));
+    }
+
+    [Fact]
+    public async Task A_write_without_a_body_is_not_sent_again_when_its_node_hangs_up()
+    {
+        var isOver = false;
+        await using var node = new ScriptedApi(_ => isOver ? "" : ScriptedApi.Answer("200 OK"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port]);
+        using var first = await gateway.SendAsync(HttpMethod.Post, "/v1/admin/sync", null); // leaves an open connection
+
+        isOver = true;
+        using var second = await gateway.SendAsync(HttpMethod.Post, "/v1/admin/sync", null);
+
+        Assert.Equal((HttpStatusCode.BadGateway, 2), (second.StatusCode, node.Heard.Count));
+    }
+
+    [Fact]
+    public async Task A_client_that_is_slow_to_send_does_not_use_up_the_time_of_the_nodes()
+    {
+        var clock = new FakeClock();
+        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("201 Created"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port], time: clock);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, gateway.Port, TestContext.Current.CancellationToken);
+        var stream = client.GetStream();
+
+        await stream.WriteAsync("POST /v1/assertions HTTP/1.1\r\nHost: g\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n"u8.ToArray(), TestContext.Current.CancellationToken);
+        Assert.StartsWith("HTTP/1.1 100 ", await SomeAsync(stream), StringComparison.Ordinal); // the gateway waits for the body
+        clock.Advance(TimeSpan.FromMinutes(1));
+        await stream.WriteAsync("{}"u8.ToArray(), TestContext.Current.CancellationToken);
+
+        Assert.StartsWith("HTTP/1.1 201 ", await SomeAsync(stream), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task What_a_client_does_wrong_in_a_long_body_is_not_held_against_the_node()
+    {
+        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("201 Created"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port]);
+        var chunk = new byte[70_000]; // more than is held, so it is on its way to the node when the mistake comes
+        for (var i = 0; i < 4; i++)
+        {
+            using var client = new TcpClient();
+            await client.ConnectAsync(IPAddress.Loopback, gateway.Port, TestContext.Current.CancellationToken);
+            var stream = client.GetStream();
+            await stream.WriteAsync(Encoding.ASCII.GetBytes($"POST /v1/votes HTTP/1.1\r\nHost: g\r\nTransfer-Encoding: chunked\r\n\r\n{chunk.Length:x}\r\n"), TestContext.Current.CancellationToken);
+            await stream.WriteAsync(chunk, TestContext.Current.CancellationToken);
+            await stream.WriteAsync("\r\nno length\r\n"u8.ToArray(), TestContext.Current.CancellationToken);
+            Assert.StartsWith("HTTP/1.1 400 ", await SomeAsync(stream), StringComparison.Ordinal);
+        }
+
+        var metrics = await gateway.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative), TestContext.Current.CancellationToken);
+        Assert.Contains("trefoil_gateway_open_circuits 0\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("trefoil_gateway_pending_requests 0\n", metrics, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_answer_whose_node_freezes_in_the_middle_is_broken_off()
+    {
+        var clock = new FakeClock();
+        await using var node = new ScriptedApi(request => request.Contains("/healthz", StringComparison.Ordinal) ? null : "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf ");
+        await using var gateway = await ServedGateway.StartAsync([node.Port], time: clock);
+        using var answer = await gateway.GetAsync("/v1/query");
+        var reading = answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+
+        await Eventually.True("the client is told", () => Passes(clock, reading), TimeSpan.FromSeconds(20));
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => reading);
+    }
+
+    [Fact]
+    public async Task An_answer_that_takes_its_time_is_waited_for_while_its_node_is_there()
+    {
+        var clock = new FakeClock();
+        await using var node = new ScriptedApi(request => request.Contains("/healthz", StringComparison.Ordinal) ? ScriptedApi.Answer("200 OK") : "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf ");
+        await using var gateway = await ServedGateway.StartAsync([node.Port], time: clock);
+        using var answer = await gateway.GetAsync("/v1/query");
+        var reading = answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+
+        await clock.PassAsync(SilenceWatch.Longest * 3);
+        Assert.False(reading.IsCompleted);
+        await node.SayAsync("whole");
+
+        Assert.Equal("half whole", await reading);
+    }
+
+    [Fact]
+    public async Task Another_node_is_asked_only_beside_a_read_that_is_slower_than_most()
+    {
+        var clock = new FakeClock();
+        var isSlow = false;
+        await using var one = new ScriptedApi(_ => isSlow ? null : ScriptedApi.Answer("200 OK"));
+        await using var other = new ScriptedApi(_ => isSlow ? null : ScriptedApi.Answer("200 OK"));
+        await using var gateway = await ServedGateway.StartAsync([one.Port, other.Port], time: clock);
+        for (var i = 0; i < 200; i++)
+        {
+            using var quick = await gateway.GetAsync("/v1/query");
+        }
+
+        Assert.Equal(200, one.Heard.Count + other.Heard.Count);
+        isSlow = true;
+        var slow = gateway.GetAsync("/v1/query");
+        await Eventually.True("one node has it", () => one.Heard.Count + other.Heard.Count == 201, TimeSpan.FromSeconds(20));
+        var (first, second) = (one.Heard.Count, other.Heard.Count);
+
+        clock.Advance(Deadlines.Step);
+
+        await Eventually.True("the other has it too", () => one.Heard.Count + other.Heard.Count == 202, TimeSpan.FromSeconds(20));
+        Assert.True(one.Heard.Count > first != other.Heard.Count > second);
+        await one.SayAsync(ScriptedApi.Answer("200 OK"));
+        Assert.Equal(HttpStatusCode.OK, (await slow).StatusCode);
+    }
+
+    [Fact]
+    public async Task Who_takes_the_gateway_for_a_proxy_and_sends_a_whole_address_is_served()
+    {
+        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("200 OK"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port]);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, gateway.Port, TestContext.Current.CancellationToken);
+
+        await client.GetStream().WriteAsync("GET http://g/v1/query?subject=a%2Fb HTTP/1.1\r\nHost: g\r\n\r\n"u8.ToArray(), TestContext.Current.CancellationToken);
+
+        Assert.StartsWith("HTTP/1.1 200 ", await SomeAsync(client.GetStream()), StringComparison.Ordinal);
+        Assert.StartsWith("GET /v1/query?subject=a%2Fb HTTP/1.1\r\n", Assert.Single(node.Heard), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -106,123 +262,20 @@ public sealed class HttpGatewayTests
     public void The_subject_is_found_in_the_beginning_of_a_body(string body, string? subject) =>
         Assert.Equal(subject, Subjects.InBody(Encoding.UTF8.GetBytes(body)) is { } found ? Encoding.UTF8.GetString(found) : null);
 
-    private static Task<Running> GatewayAsync(params int[] apiPorts) => GatewayAsync(new HttpGatewayOptions(), apiPorts);
-
-    private static async Task<Running> GatewayAsync(HttpGatewayOptions options, params int[] apiPorts)
+    /// <summary>A second passes, unless it is over.</summary>
+    private static bool Passes(FakeClock clock, Task task)
     {
-        var topology = TopologyOf(apiPorts);
-        var port = Loopback.FreePort();
-        return new Running(
-            await HttpGateway.StartAsync(new IPEndPoint(IPAddress.Loopback, port), () => topology, options, () => "", NullLogger.Instance, TimeProvider.System, new Prng(1)),
-            new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") });
+        if (!task.IsCompleted)
+        {
+            clock.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        return task.IsCompleted;
     }
 
-    private static Topology TopologyOf(int[] apiPorts)
+    private static async Task<string> SomeAsync(NetworkStream stream)
     {
-        var nodes = string.Concat(apiPorts.Select((port, i) => $"[[nodes]]\nid = \"n{i}\"\naddress = \"127.0.0.1:{8000 + i}\"\napi_port = {port}\nshards = [{i}]\n"));
-        var file = ClusterFile.Read($"node_id = \"n0\"\nshard_count = {apiPorts.Length}\n{nodes}", "test");
-        return Assert.IsType<ClusterFileResult.Loaded>(file).File.Topology;
-    }
-
-    private sealed record Running(HttpGateway Gateway, HttpClient Http) : IAsyncDisposable
-    {
-        public Task<HttpResponseMessage> GetAsync(string target, params (string Name, string Value)[] headers)
-        {
-            var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Http.BaseAddress + target[1..], new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }));
-            Array.ForEach(headers, header => request.Headers.TryAddWithoutValidation(header.Name, header.Value));
-            return Http.SendAsync(request);
-        }
-
-        public Task<HttpResponseMessage> PostAsync(string target, string body) => Http.PostAsync(new Uri(target, UriKind.Relative), new StringContent(body));
-
-        public async ValueTask DisposeAsync()
-        {
-            Http.Dispose();
-            await Gateway.DisposeAsync();
-        }
-    }
-
-    /// <summary>A node's HTTP port: answers each request with raw HTTP; "" hangs up, null says nothing.</summary>
-    private sealed class ScriptedApi : IAsyncDisposable
-    {
-        private readonly TcpListener _listener = Loopback.Listen();
-        private readonly Func<string, string?> _script;
-        private readonly List<string> _heard = [];
-        private readonly Task _accepting;
-
-        public ScriptedApi(Func<string, string?> script)
-        {
-            _script = script;
-            _accepting = AcceptAsync();
-        }
-
-        public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
-
-        public IReadOnlyList<string> Heard
-        {
-            get
-            {
-                lock (_heard)
-                {
-                    return [.. _heard];
-                }
-            }
-        }
-
-        public async ValueTask DisposeAsync()
-        {
-            _listener.Stop();
-            await _accepting;
-        }
-
-        private async Task AcceptAsync()
-        {
-            try
-            {
-                while (true)
-                {
-                    _ = ServeAsync(await _listener.AcceptTcpClientAsync());
-                }
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                // Stopped.
-            }
-        }
-
-        private async Task ServeAsync(TcpClient client)
-        {
-            using var owned = client;
-            var (text, buffer) = ("", new byte[64 * 1024]);
-            while (await client.GetStream().ReadAsync(buffer) is > 0 and var count)
-            {
-                text += Encoding.ASCII.GetString(buffer, 0, count);
-                if (!IsWhole(text))
-                {
-                    continue;
-                }
-
-                lock (_heard)
-                {
-                    _heard.Add(text);
-                }
-
-                var answer = _script(text);
-                text = "";
-                if (answer is { Length: 0 })
-                {
-                    return;
-                }
-
-                await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(answer ?? ""));
-            }
-        }
-
-        private static bool IsWhole(string request)
-        {
-            var head = request.IndexOf("\r\n\r\n", StringComparison.Ordinal);
-            var length = System.Text.RegularExpressions.Regex.Match(request, @"Content-Length: (\d+)");
-            return head >= 0 && request.Length - head - 4 >= (length.Success ? int.Parse(length.Groups[1].Value, null) : 0);
-        }
+        var buffer = new byte[4096];
+        return Encoding.ASCII.GetString(buffer, 0, await stream.ReadAsync(buffer, TestContext.Current.CancellationToken));
     }
 }

@@ -12,7 +12,7 @@ public sealed class UpstreamTests
     [Fact]
     public void Extra_requests_stay_within_their_share_however_many_fail()
     {
-        var (budget, spent) = (new ExtraBudget(share: 0.2, reserve: 10), 0);
+        var (budget, spent) = (new ExtraBudget(share: 0.2, first: 10, most: 1000), 0);
         for (var request = 0; request < 10_000; request++)
         {
             budget.Earn();
@@ -20,6 +20,18 @@ public sealed class UpstreamTests
         }
 
         Assert.InRange(spent, 2000, 2010);
+    }
+
+    [Fact]
+    public void After_a_busy_time_all_that_was_under_way_to_a_node_that_dies_can_be_asked_again()
+    {
+        var budget = new ExtraBudget(share: 0.2, first: 10, most: 1000);
+        for (var request = 0; request < 10_000; request++)
+        {
+            budget.Earn();
+        }
+
+        Assert.Equal(1000, Enumerable.Range(0, 5000).Count(_ => budget.TrySpend()));
     }
 
     [Fact]
@@ -91,6 +103,21 @@ public sealed class UpstreamTests
         }
 
         Assert.Equal(2, Chosen(circuits).Count);
+    }
+
+    [Fact]
+    public void Who_is_thought_dead_is_asked_when_nobody_else_is_left()
+    {
+        var circuits = new Circuits(new Prng(1));
+        circuits.Keep(Nodes, dead: [Nodes[0]]);
+
+        Assert.DoesNotContain(Nodes[0], Chosen(circuits));
+        Assert.Null(circuits.Choose([Nodes[0]], At(0)));
+        Assert.Equal(Nodes[0], circuits.ChooseDead(Nodes));
+
+        circuits.Keep(Nodes, dead: []);
+        Assert.Contains(Nodes[0], Chosen(circuits));
+        Assert.Null(circuits.ChooseDead(Nodes));
     }
 
     [Fact]

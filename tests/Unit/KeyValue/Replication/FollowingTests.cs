@@ -40,7 +40,7 @@ public sealed class FollowingTests
         Assert.False(replica.Keys.EvictOne(EvictionPolicy.AllKeysLru, 5));
         Assert.False(replica.Keys.EvictOne(EvictionPolicy.AllKeysRandom, 5));
         Assert.False(replica.Keys.EvictOne(EvictionPolicy.VolatileTtl, 5));
-        replica.Keys.Clear();
+        Assert.False(replica.Keys.Clear());
         Assert.Equal(1, replica.Keys.Count);
         Assert.Equal(primary.Replica.LastLsn, replica.Replica.LastLsn);
 

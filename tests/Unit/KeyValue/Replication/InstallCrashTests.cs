@@ -64,38 +64,69 @@ public sealed class InstallCrashTests
         Assert.True(Ended(saved));
     }
 
-    /// <summary>One that is made the primary by force before that gives no number twice that a slot knows.</summary>
-    [Fact]
-    public void A_copy_that_leads_by_force_before_it_is_a_cut_goes_on_behind_its_slots()
+    /// <summary>Nobody has the rest of it: it is empty then, and gives no number twice that a slot knows.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Half_a_copy_that_begins_an_epoch_begins_it_without_a_key(bool appendOnly)
     {
         var random = new Prng(4);
         using var primary = Copy.Open(new MemoryDisk());
-        primary.Lead(Cluster, 2);
-        primary.HasThreads = true;
-        lock (primary.Keys.Table(HashSlot.Of("{d}"u8)))
+        var disk = new MemoryDisk();
+        using (var half = Half(primary, disk, random, appendOnly))
         {
-            primary.Replica.MakeSnapshot(1);
-            Change(primary, random, 300);
+            half.Lead(Cluster, 3);
+            Assert.Equal("", half.Contents());
+            Assert.True(half.Replica.LastLsn > half.Replica.ConsistentLsn);
+            half.Pump();
+            await half.Storage.Snapshots.Current; // without a log, the snapshot has what is left
         }
 
-        var made = Assert.IsType<ReplicaInput.SnapshotMade>(primary.Told());
-        var disk = new MemoryDisk();
-        var forced = Copy.Open(disk);
-        forced.Replica.Receive(1, 0, Read(primary, made));
-        forced.Replica.Install(1);
-        forced.Lead(Cluster, 3);
-        Assert.True(forced.Replica.LastLsn >= made.ConsistentLsn);
-        Change(forced, random, 100);
-        var contents = forced.Contents();
-        forced.Pump();
         disk.Crash(random, CrashMode.LoseAll);
-        forced.Dispose();
-        using var again = Copy.Open(disk);
-        Assert.Equal(contents, again.Contents());
+        using var again = Copy.Open(disk, appendOnly: appendOnly);
+        Assert.True(again.Log.IsConsistent);
+        Assert.Equal("", again.Contents());
         primary.Replica.Follow();
         again.Lead(Cluster, 4);
+        Change(again, random, 100);
         new Pipe(random) { IsBad = false }.CatchUp(again, primary);
         Assert.Equal(again.Contents(), primary.Contents());
+    }
+
+    /// <summary>Never half a copy that takes itself for a whole one.</summary>
+    [Fact]
+    public void A_crash_while_half_a_copy_is_let_go_of_leaves_one_that_knows_it_is_half_or_none()
+    {
+        var (halves, empties) = (0, 0);
+        foreach (var mode in Enum.GetValues<CrashMode>())
+        {
+            for (var (call, isReached) = (0, true); isReached; call++)
+            {
+                var random = new Prng((ulong)call);
+                using var primary = Copy.Open(new MemoryDisk());
+                var disk = new MemoryDisk();
+                using var half = Half(primary, disk, random, appendOnly: true);
+                var calls = disk.Calls;
+                disk.FailAt(call, stays: true);
+                try
+                {
+                    half.Lead(Cluster, 3);
+                    half.Pump();
+                }
+                catch (IOException)
+                {
+                    // The process ends.
+                }
+
+                isReached = disk.Calls > calls + call;
+                disk.Crash(random, mode);
+                using var again = Copy.Open(disk);
+                Assert.Equal(again.Log.IsConsistent, again.Contents().Length == 0);
+                (halves, empties) = again.Log.IsConsistent ? (halves, empties + 1) : (halves + 1, empties);
+            }
+        }
+
+        Assert.True(halves > 2 && empties > 2, $"{halves} halves, {empties} empty ones");
     }
 
     /// <summary>Without a log a snapshot that was written while commands ran is no state that anybody else had: it shares nothing behind its beginning.</summary>
@@ -188,6 +219,27 @@ public sealed class InstallCrashTests
         copy.Replica.Follow();
         copy.Pump();
         return copy;
+    }
+
+    /// <summary>A copy whose slots are ahead of its log: the snapshot was written while commands ran.</summary>
+    private static Copy Half(Copy primary, MemoryDisk disk, Prng random, bool appendOnly)
+    {
+        primary.Lead(Cluster, 2);
+        Change(primary, random, 100);
+        primary.HasThreads = true;
+        lock (primary.Keys.Table(HashSlot.Of("{d}"u8)))
+        {
+            primary.Replica.MakeSnapshot(1);
+            Change(primary, random, 300);
+        }
+
+        var made = Assert.IsType<ReplicaInput.SnapshotMade>(primary.Told());
+        var half = Copy.Open(disk, appendOnly: appendOnly);
+        half.Replica.Receive(1, 0, Read(primary, made));
+        half.Replica.Install(1);
+        Assert.False(half.Log.IsConsistent);
+        Assert.NotEqual("", half.Contents());
+        return half;
     }
 
     private static bool Ended(Task<bool> saved) => saved.Result;

@@ -8,7 +8,7 @@ namespace Trefoil.Unit.KeyValue.Server;
 /// <summary>A cluster source whose proposals go straight into a topology machine, at once or when the test says so.</summary>
 internal sealed class ScriptedCluster : IClusterSource
 {
-    private readonly TopologyMachine _machine = new();
+    private TopologyMachine _machine = new();
     private readonly Queue<(TaskCompletionSource<CommandResult> Answer, TopologyCommand Command)> _held = new();
     private ulong _index;
     private ulong _sequence;
@@ -59,6 +59,13 @@ internal sealed class ScriptedCluster : IClusterSource
         Apply(new TopologyCommand.UpdateNode(Next(), Ids[node], new NodeEndpoints(host, RespPort: respPort, SwimPort: respPort + 10_000), ""));
 
     public void Changed() => TopologyChanged?.Invoke();
+
+    /// <summary>This node is in that cluster from now on, under the same id.</summary>
+    public void Become(ScriptedCluster other)
+    {
+        (_machine, _index, _sequence) = (other._machine, other._index, other._sequence);
+        Changed();
+    }
 
     /// <summary>Answers the oldest held proposal: with what the machine says to it, or with <paramref name="instead"/>.</summary>
     public void Release(CommandResult? instead = null)

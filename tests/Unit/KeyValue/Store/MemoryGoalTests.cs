@@ -21,7 +21,7 @@ public sealed class MemoryGoalTests
         var perKey = HeapGrowth.Measure(Build, (space, grown) =>
         {
             accounted = space.Bytes / (double)Keys;
-            return grown / (double)Keys is > 100 and < 140;
+            return grown / (double)Keys is var each and > 100 and < 140 && Math.Abs(accounted - each) < each * 0.1;
         }) / (double)Keys;
         Assert.InRange(perKey, 100, 140);
         Assert.InRange(accounted, perKey * 0.9, perKey * 1.1);

@@ -71,7 +71,6 @@ public sealed class SortedSetValueTests
     public void Ascending_scores_take_full_leaves_and_lose_nothing_when_the_lowest_leave()
     {
         var set = new SortedSetValue([]);
-        var before = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < 100_000; i++)
         {
             set.Set(Encoding.ASCII.GetBytes($"{i:D8}"), i);
@@ -81,7 +80,7 @@ public sealed class SortedSetValueTests
             }
         }
 
-        Assert.True(GC.GetAllocatedBytesForCurrentThread() - before < 200 * 100_000, "each insertion allocates a few dozen bytes");
+        Assert.InRange(set.Bytes / set.Count, 1, 90); // with leaves half full it is 101
         Assert.Equal(50_000, set.Count);
         Assert.Equal(50_000, set.At(0).Score);
         Assert.Equal(99_999, set.At(49_999).Score);

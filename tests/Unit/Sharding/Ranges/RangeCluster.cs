@@ -37,7 +37,7 @@ internal sealed class RangeCluster
 
     public static RangeOwner Coming(int number) => new(Cluster.Member(number), false);
 
-    public CommandResult Keep(int number, bool keeps = true) => Cluster.Do(id => new TopologyCommand.KeepAssertions(id, Cluster.Member(number), keeps));
+    public CommandResult Keep(int number, bool keeps = true) => Cluster.Do(id => new TopologyCommand.KeepRanges(id, RangeKind.Assertions, Cluster.Member(number), keeps));
 
     public CommandResult Define(params int[][] owners) => Cluster.Do(id => new TopologyCommand.DefineRanges(id, [.. owners.Select(Members)]));
 

@@ -14,7 +14,7 @@ public sealed class RangeRulesTests
     {
         var cluster = new RangeCluster(3);
         cluster.Keep(3, keeps: false);
-        Assert.Equal(Refused(Refusals.KeepsNone(NodeRecord.RespIdOf(Member(3)))), cluster.Define([1], [3]));
+        Assert.Equal(Refused(Refusals.KeepsNone(NodeRecord.RespIdOf(Member(3)), RangeKind.Assertions)), cluster.Define([1], [3]));
         Assert.Equal(Refused(Refusals.UnknownNode(NodeRecord.RespIdOf(Member(9)))), cluster.Define([9]));
         Assert.Equal(Refused(Refusals.InvalidOwners), cluster.Define([1, 1]));
         Assert.Equal(Refused(Refusals.InvalidOwners), cluster.Define([1], []));
@@ -153,7 +153,7 @@ public sealed class RangeRulesTests
         Assert.True(Topology.TryDecode(cluster.Topology.Encode(), out var read));
         Assert.Equal(0, read.Ranges.ShardCount);
 
-        cluster.Do(id => new TopologyCommand.KeepAssertions(id, Member(2), true));
+        cluster.Do(id => new TopologyCommand.KeepRanges(id, RangeKind.Assertions, Member(2), true));
 
         Assert.Equal(5, cluster.Topology.Encode()[0]);
         Assert.True(Topology.TryDecode(cluster.Topology.Encode(), out read));

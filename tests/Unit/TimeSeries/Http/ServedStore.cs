@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using Trefoil.Primitives;
@@ -7,6 +8,7 @@ using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Testing;
+using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Http;
 
@@ -17,13 +19,18 @@ internal sealed class ServedStore : IAsyncDisposable
     private readonly HttpClient _http;
     private TimeSeriesService? _service;
 
-    private ServedStore(TimeSeriesApi api, TimeSeriesListener listener, int port)
+    private ServedStore(TimeSeriesApi api, TimeSeriesListener listener, int port, ConcurrentQueue<Exception> faults)
     {
-        (Api, _listener) = (api, listener);
+        (Api, _listener, Port, Faults) = (api, listener, port, faults);
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
     }
 
     public TimeSeriesApi Api { get; }
+
+    public int Port { get; }
+
+    /// <summary>What a node would log as errors.</summary>
+    public ConcurrentQueue<Exception> Faults { get; }
 
     /// <summary>With a database <c>db</c>.</summary>
     public static async Task<ServedStore> StartAsync(TimeSeriesOptions? options = null)
@@ -37,9 +44,10 @@ internal sealed class ServedStore : IAsyncDisposable
     /// <summary>While it is not open yet.</summary>
     public static async Task<ServedStore> StartingAsync()
     {
-        var api = new TimeSeriesApi(fault => throw fault);
+        var faults = new ConcurrentQueue<Exception>();
+        var api = new TimeSeriesApi(faults.Enqueue);
         var port = Loopback.FreePort();
-        return new ServedStore(api, await TimeSeriesListener.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), CancellationToken.None), port);
+        return new ServedStore(api, await TimeSeriesListener.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), CancellationToken.None), port, faults);
     }
 
     public void Open(TimeSeriesOptions options)
@@ -49,6 +57,9 @@ internal sealed class ServedStore : IAsyncDisposable
         _service = new TimeSeriesService(opened.Store, () => new HybridTime(++ticks, 0, new NodeId(1, 1)), TimeProvider.System, new QueryLimits(), error => throw error);
         Api.Open(_service);
     }
+
+    /// <summary>As when a node by itself is one of several from now on.</summary>
+    public void Reopen() => Api.Open(_service!);
 
     public Task<string> WriteAsync(string points, string more = "") => SendAsync(HttpMethod.Post, "/write?db=db" + more, new StringContent(points));
 
@@ -68,5 +79,6 @@ internal sealed class ServedStore : IAsyncDisposable
         _http.Dispose();
         await _listener.DisposeAsync();
         _service?.Dispose();
+        Assert.Empty(Faults);
     }
 }

@@ -28,6 +28,7 @@ public sealed class ParserTests
     [InlineData("a = 1 AND b = 2 OR c = 3", "a = 1 AND b = 2", "OR", "c = 3")]
     [InlineData("a - b - c", "a - b", "-", "c")]
     [InlineData("-x", "-1", "*", "x")]
+    [InlineData("a / -x", "a", "/", "-1 * x")]
     [InlineData("host =~ /a\\/b/", "host", "=~", "/a\\/b/")]
     [InlineData("\"select\" <> 'it\\'s'", "\"select\"", "!=", "'it\\'s'")]
     [InlineData("time >= now() - 90m", "time", ">=", "now() - 90m")]
@@ -36,6 +37,7 @@ public sealed class ParserTests
         var binary = Assert.IsType<Expression.Binary>(Select($"SELECT v FROM m WHERE {condition}").Condition);
 
         Assert.Equal((left, op, right), (binary.Left.ToString(), binary.Op.Text(), binary.Right.ToString()));
+        Assert.Equal($"{binary}", $"{Select($"SELECT v FROM m WHERE {binary}").Condition}");
     }
 
     [Fact]

@@ -1,7 +1,10 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Query;
@@ -15,14 +18,33 @@ internal sealed class AskedStore : IDisposable
 {
     private readonly TimeSeriesStore _store;
 
-    public AskedStore(QueryLimits? limits = null, TimeProvider? clock = null)
+    public AskedStore(QueryLimits? limits = null, TimeProvider? clock = null, ShardPlacement? placement = null, Func<TimeSeriesStore, Gatherer>? cluster = null)
     {
-        _store = Assert.IsType<StoreOpenResult.Opened>(TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions())).Store;
-        Engine = new QueryEngine(_store, Change, limits ?? new QueryLimits(), clock ?? TimeProvider.System);
+        var options = new TimeSeriesOptions { Placement = placement };
+        _store = Assert.IsType<StoreOpenResult.Opened>(TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options)).Store;
+        Engine = new QueryEngine(_store, Change, limits ?? new QueryLimits(), clock ?? TimeProvider.System, cluster?.Invoke(_store));
+        Parts = new PartAnswers(_store, limits ?? new QueryLimits(), () => HasCaughtUp);
         Change(new StoreChange.CreateDatabase("g"));
     }
 
     public QueryEngine Engine { get; }
+
+    public TimeSeriesStore Store => _store;
+
+    public bool HasCaughtUp { get; set; } = true;
+
+    /// <summary>What this store has of an answer.</summary>
+    public PartAnswers Parts { get; }
+
+    /// <summary>The shard that a line is in.</summary>
+    public static int ShardOf(string line, ShardPlacement placement)
+    {
+        var parts = line.Split(' ');
+        var series = new SeriesKeyWriter();
+        Begin(series, parts[0]);
+        return placement.ShardOf(
+            Hash64.Of(SeriesKey.MeasurementOf(series.Key)), SeriesKey.IdOf(series.Key), long.Parse(parts[2], CultureInfo.InvariantCulture));
+    }
 
     /// <summary>Writes lines of line protocol without escapes.</summary>
     public void Write(IEnumerable<string> lines)
@@ -33,14 +55,7 @@ internal sealed class AskedStore : IDisposable
             var parts = line.Split(' ');
             if (!batch.Begin(Encoding.UTF8.GetBytes(parts[0])))
             {
-                var names = parts[0].Split(',');
-                batch.Series.Begin(Encoding.UTF8.GetBytes(names[0]));
-                foreach (var tag in names[1..].Select(tag => tag.Split('=')))
-                {
-                    batch.Series.Tag(Encoding.UTF8.GetBytes(tag[0]), Encoding.UTF8.GetBytes(tag[1]));
-                }
-
-                Assert.Equal(SeriesKeyProblem.None, batch.Series.Complete());
+                Begin(batch.Series, parts[0]);
             }
 
             foreach (var field in parts[1].Split(',').Select(field => field.Split('=')))
@@ -55,8 +70,8 @@ internal sealed class AskedStore : IDisposable
         _store.Commit();
     }
 
-    /// <summary>The answer as lines: a head for each series, its rows, errors. Numbers have ten digits, for sums depend on their order.</summary>
-    public IReadOnlyList<string> Ask(string query)
+    /// <summary>The answer as lines: a head for each series, its rows, errors. Numbers have ten digits, for sums depend on their order; or all.</summary>
+    public IReadOnlyList<string> Ask(string query, bool exactly = false)
     {
         var lines = new List<string>();
         foreach (var result in Results(query))
@@ -66,7 +81,7 @@ internal sealed class AskedStore : IDisposable
                 lines.Add($"{series.Name}{{{string.Join(',', series.Tags.Select(tag => $"{tag.Key}={tag.Value}"))}}} {string.Join(' ', series.Columns)}");
                 for (var i = 0; i < series.Count; i++)
                 {
-                    lines.Add(string.Join(' ', series[i].ToArray().Select(Show)));
+                    lines.Add(string.Join(' ', series[i].ToArray().Select(cell => exactly ? cell.ToString() : Show(cell))));
                 }
             }
 
@@ -82,6 +97,18 @@ internal sealed class AskedStore : IDisposable
     public static IReadOnlyList<Statement> Parse(string query) => Assert.IsType<ParsedQuery.Parsed>(ParsedQuery.Parse(query)).Statements;
 
     public void Dispose() => _store.Dispose();
+
+    private static void Begin(SeriesKeyWriter series, string text)
+    {
+        var names = text.Split(',');
+        series.Begin(Encoding.UTF8.GetBytes(names[0]));
+        foreach (var tag in names[1..].Select(tag => tag.Split('=')))
+        {
+            series.Tag(Encoding.UTF8.GetBytes(tag[0]), Encoding.UTF8.GetBytes(tag[1]));
+        }
+
+        Assert.Equal(SeriesKeyProblem.None, series.Complete());
+    }
 
     private static void Add(PointBatch batch, byte[] name, string value)
     {

@@ -15,26 +15,6 @@ public sealed class NonsenseTests
         "m", "v", "host", "time", "now()", "5", "-1", "0", "2.5", "1m", "0s", "99999w", "9223372036854775807", "99999999999999999999", "'a'", "'2020-01-01'", "/a/", "/(/", "true", "AS", "LIMIT", "tz('UTC')", "fill(", "µ", "\n",
     ];
 
-    private static readonly string[] Columns =
-    [
-        "v", "*", "host", "/v/", "-v", "v + 1", "v / 0", "s", "time", "count(v)", "mean(v)", "sum(*)", "max(v), host", "first(s)", "last(b)", "mode(s)", "top(v, 3)", "top(v, host, 9223372036854775807)", "top(v, s, 2)", "bottom(v, 1), host",
-        "distinct(s)", "count(distinct(v))", "percentile(v, -5)", "percentile(v, 1e9)", "percentile(v, 500)", "median(host)", "stddev(v)", "spread(b)", "derivative(v, 1w)", "derivative(max(v))", "difference(count(s))",
-        "moving_average(v, 9223372036854775807)", "moving_average(mean(v), 2)", "cumulative_sum(sum(v))", "elapsed(v, 99999w)", "elapsed(s)", "integral(v)", "integral(v, 1ns)", "pow(v, 1000)", "log(v, 0)", "derivative(distinct(v))", "elapsed(top(v, 2), 1s)",
-        "difference(difference(mean(v)))", "v::string", "host::field", "x::tag", "count(x)", "mean(v) / mean(x)", "abs(mean(v)) - 5", "max(max(v))", "moving_average(top(v, host, 1), 2)", "(v)", "DISTINCT s",
-    ];
-
-    private static readonly string[] Conditions =
-    [
-        "", "", " WHERE time > 0", " WHERE time < 9223372036854775807", " WHERE time >= -9223372036854775808", " WHERE time > now() - 99999w", " WHERE time > '1677-01-01' AND time < 5m", " WHERE time = 5", " WHERE v > 5 OR time < 1h", " WHERE host = 'a' OR s = 'x'",
-        " WHERE v", " WHERE true", " WHERE false", " WHERE (v > 1) = true", " WHERE host = v", " WHERE host < 5", " WHERE -v < 5 AND time < 2h", " WHERE v / 0 = 0", " WHERE x = ''", " WHERE sin(v) > 0", " WHERE 5 = 5", " WHERE host =~ /a/ AND v !~ /5/", " WHERE time > 5h AND time < 1h",
-    ];
-
-    private static readonly string[] Groups =
-    [
-        "", "", " GROUP BY host", " GROUP BY *", " GROUP BY time(1h)", " GROUP BY time(99999w)", " GROUP BY time(7m, 99999w)", " GROUP BY time(1m, -3s), host fill(0)", " GROUP BY time(1h) fill(linear)", " GROUP BY time(1h) fill(previous) ORDER BY time DESC",
-        " GROUP BY time(1d) ORDER BY time DESC tz('America/New_York')", " GROUP BY time(1h) fill(-99999999999.5)", " GROUP BY x, /h/", " LIMIT 9223372036854775807 OFFSET 9223372036854775807", " LIMIT 1 OFFSET 1 SLIMIT 1 SOFFSET 9999999999", " GROUP BY time(1ns)",
-    ];
-
     [Fact]
     [Trait(Soak.Trait, "yes")]
     public void Random_words_are_read_or_refused()
@@ -53,16 +33,11 @@ public sealed class NonsenseTests
     public void Random_questions_are_answered_or_refused()
     {
         using var store = new AskedStore(new QueryLimits { MaxBuckets = 500 });
-        store.Write(Enumerable.Range(0, 40).Select(i => $"m,host={"ab"[i % 2]} v={i * 7 % 13},s=\"{"xyz"[i % 3]}\",b={(i % 2 == 0 ? "true" : "false")} {i * 300_000_000_000L}"));
-        store.Write(["m,host=c v=1 -9223372036854775806", "m,host=c v=2 9223372036854775806"]);
-        var random = new Prng(2);
-        string Pick(string[] from) => from[random.Below(from.Length)];
-        string Select(int depth) =>
-            $"SELECT {Pick(Columns)}{(random.Chance(0.3) ? ", " + Pick(Columns) : "")} FROM {(depth < 2 && random.Chance(0.25) ? $"({Select(depth + 1)})" : "m")}{Pick(Conditions)}{Pick(Groups)}";
-
+        store.Write(NonsenseQueries.Points);
+        var queries = new NonsenseQueries(new Prng(2));
         for (var i = 0; i < Soak.Times(3000, 200_000); i++)
         {
-            var query = Select(0);
+            var query = queries.Next();
             var failure = Record.Exception(() => ParsedQuery.Parse(query) is ParsedQuery.Parsed ? store.Ask(query) : []);
 
             Assert.True(failure is null, $"{query}\n{failure}");

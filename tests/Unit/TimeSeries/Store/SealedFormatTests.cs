@@ -1,7 +1,10 @@
 using System.Text;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -14,14 +17,29 @@ public class SealedFormatTests
     [Fact]
     public void Everything_in_the_ordered_store_has_the_bytes_that_it_always_had()
     {
-        using var world = Fill();
+        using var world = Fill(null);
+        Check(world, "ordered-store");
+    }
+
+    [Fact]
+    public void So_it_has_in_a_cluster_with_shards_and_versions()
+    {
+        using var world = Fill(new ShardPlacement(new ShardingStrategy.ByTime(100), 4));
+        world.Merge(5 << 16, "m,host=a i=7i 30", "m,host=b f=1,g=2 30");
+        world.Merge(7 << 16, "m,host=b f=3 30");
+        world.Seal();
+        Check(world, "ordered-store-cluster");
+    }
+
+    private static void Check(SeriesWorld world, string golden)
+    {
         var text = new StringBuilder();
         foreach (var (key, value) in Pairs(world.Ordered))
         {
             text.AppendLine($"{Convert.ToHexString(key)} {Convert.ToHexString(value)}");
         }
 
-        Golden.Check("time-series", "ordered-store", text.ToString());
+        Golden.Check("TimeSeries", golden, text.ToString());
     }
 
     [Fact]
@@ -35,6 +53,10 @@ public class SealedFormatTests
             new CatalogRecord.KeepDatabase("db"), new CatalogRecord.DropDatabase("db"),
             new CatalogRecord.KeepPolicy("db", 3, new RetentionPolicy("week", RetentionPolicy.WeekNs), IsDefault: true), new CatalogRecord.DropPolicy(3),
             new CatalogRecord.DropSeries([1, 2, 300]), new CatalogRecord.DeletePoints([7], -5, 5), new CatalogRecord.Expire(3, 1000),
+            new CatalogRecord.Place(null), new CatalogRecord.Place(new ShardPlacement(new ShardingStrategy.BySeries(), 16)),
+            new CatalogRecord.Place(new ShardPlacement(new ShardingStrategy.Composite(3_600_000_000_000), 65_536)),
+            new CatalogRecord.Agree(new SchemaRecord.KeepDatabase("db", SeriesWorld.At(1))), new CatalogRecord.PreferPolicy("db", 3),
+            new CatalogRecord.KeepField(3, "m", "f", FieldType.Integer), new CatalogRecord.ForgetFields(3, "m"),
         ];
         foreach (var record in records)
         {
@@ -45,7 +67,7 @@ public class SealedFormatTests
             Assert.Equivalent(record, CatalogRecord.TryRead(ref reader), strict: true);
         }
 
-        Golden.Check("time-series", "log-records", text.ToString());
+        Golden.Check("TimeSeries", "log-records", text.ToString());
     }
 
     [Theory]
@@ -68,9 +90,9 @@ public class SealedFormatTests
     [Fact]
     public void A_flipped_bit_in_any_block_is_found_and_never_read()
     {
-        using var world = Fill();
+        using var world = Fill(new ShardPlacement(new ShardingStrategy.BySeries(), 1));
         var (random, batch) = (new Prng(1), new OrderedBatch());
-        foreach (var (key, value) in Pairs(world.Ordered).Where(pair => pair.Key[0] == (byte)'B'))
+        foreach (var (key, value) in Pairs(world.Ordered).Where(pair => pair.Key[0] is (byte)'B' or (byte)'V'))
         {
             for (var i = 0; i < 20; i++)
             {
@@ -89,6 +111,8 @@ public class SealedFormatTests
         {
             using var reader = world.Store.Read();
             SeriesWorld.Show(reader);
+            using var shard = world.Store.ReadShard(0);
+            shard.DigestSeries(long.MinValue, long.MaxValue, ulong.MaxValue); // looks at versions
         }
 
         void Put(byte[] key, byte[] value)
@@ -100,9 +124,9 @@ public class SealedFormatTests
     }
 
     /// <summary>Blocks with and without summaries, with gaps, of every type.</summary>
-    private static SeriesWorld Fill()
+    private static SeriesWorld Fill(ShardPlacement? placement)
     {
-        var world = SeriesWorld.Open();
+        var world = SeriesWorld.Open(placement);
         world.Write([.. Enumerable.Range(0, 40).Select(i => $"m,host=a f={i / 4.0},i={i * i}i,u={i}u,b={(i % 3 == 0 ? "true" : "false")},s=text{i % 3} {i * 10}")]);
         world.Write("m,host=b f=1.5 10", "m,host=b f=2.5,g=0.3333333333333333 20", "n s=x -5");
         world.Seal();

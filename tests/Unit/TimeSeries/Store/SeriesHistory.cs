@@ -16,6 +16,9 @@ internal abstract record Operation
     public sealed record Delete(string Measurement, long From, long To) : Operation;
 
     public sealed record Drop(string Measurement) : Operation;
+
+    /// <summary>And made again, empty.</summary>
+    public sealed record DropDatabase : Operation;
 }
 
 /// <summary>Random operations on few series and fields, so that they meet: points in order and out of it, again and again, and deletions.</summary>
@@ -97,6 +100,9 @@ internal sealed class PointModel
                 break;
             case Operation.Drop drop:
                 Remove(drop.Measurement, long.MinValue, long.MaxValue);
+                break;
+            case Operation.DropDatabase:
+                _columns.Clear();
                 break;
         }
     }

@@ -87,7 +87,8 @@ public class SeriesModelTests
     {
         var random = new Prng(seed);
         using var world = new SeriesWorld();
-        world.Ordered.FlushesByItself = () => random.Chance(0.2);
+        var killed = false;
+        world.Ordered.FlushesByItself = () => killed && random.Chance(0.1) ? throw new IOException("killed between two batches") : random.Chance(0.2);
         var history = new SeriesHistory(random, span: 50);
         var staged = new List<Operation>();
         var acknowledged = 0;
@@ -98,6 +99,7 @@ public class SeriesModelTests
 
         for (var life = 0; life <= lives; life++)
         {
+            killed = life < lives;
             try
             {
                 world.Start();

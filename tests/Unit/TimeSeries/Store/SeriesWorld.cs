@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
@@ -15,9 +16,10 @@ internal sealed class SeriesWorld : IDisposable
     public const string Database = "db";
 
     /// <summary>Small, so that tests meet every boundary.</summary>
-    public static readonly TimeSeriesOptions Small = new() { SegmentBytes = 2000, SealBytes = 3000, MaxSeriesPerDatabase = 50, MaxValuesPerTag = 20, MaxFieldsPerMeasurement = 10 };
+    public static readonly TimeSeriesOptions Small = new() { SegmentBytes = 2000, SealBytes = 3000, SealBatchBytes = 200, MaxSeriesPerDatabase = 50, MaxValuesPerTag = 20, MaxFieldsPerMeasurement = 10 };
 
     private readonly PointBatch _batch = new();
+    private long _ms;
 
     public MemoryDisk Disk { get; } = new();
 
@@ -25,20 +27,35 @@ internal sealed class SeriesWorld : IDisposable
 
     public TimeSeriesStore Store { get; private set; } = null!;
 
+    /// <summary>How the store is opened the next time.</summary>
+    public TimeSeriesOptions Options { get; set; } = Small;
+
     /// <summary>A store with one database.</summary>
-    public static SeriesWorld Open()
+    public static SeriesWorld Open(ShardPlacement? placement = null)
     {
-        var world = new SeriesWorld();
+        var world = new SeriesWorld { Options = Small with { Placement = placement } };
         world.Start();
         world.Change(new StoreChange.CreateDatabase(Database));
         return world;
     }
 
-    public void Start() => Store = TimeSeriesStore.Open(Disk, LogDirectory, Ordered, Small) switch
+    public void Start()
     {
-        StoreOpenResult.Opened(var store, _) => store,
-        var refused => throw new InvalidOperationException(refused.ToString()),
-    };
+        if (TryStart() is StoreOpenResult.Refused refused)
+        {
+            throw new InvalidOperationException(refused.ToString());
+        }
+
+        Store.Begin(At(1));
+        Store.Commit();
+    }
+
+    public StoreOpenResult TryStart()
+    {
+        var result = TimeSeriesStore.Open(Disk, LogDirectory, Ordered, Options);
+        Store = result is StoreOpenResult.Opened(var store, _) ? store : Store;
+        return result;
+    }
 
     /// <summary>What <see cref="BeginSeal"/> began; null if no seal is under way.</summary>
     public SealTask? Sealing { get; private set; }
@@ -92,16 +109,21 @@ internal sealed class SeriesWorld : IDisposable
         switch (operation)
         {
             case Operation.Write write:
-                Store.Stage(Database, "", Batch(write.Points), At(1));
+                Store.Stage(Database, "", Batch(write.Points), Now());
                 break;
-            case Operation.Delete delete:
-                Store.Stage(new StoreChange.Delete(Database, name => name == delete.Measurement, null, delete.From, delete.To), At(1));
-                break;
-            case Operation.Drop drop:
-                Store.Stage(new StoreChange.DropSeries(Database, name => name == drop.Measurement, null), At(1));
+            case Operation.Delete or Operation.Drop:
+                Store.Stage(ChangeOf(operation), Now());
                 break;
         }
     }
+
+    /// <summary>What a deletion asks of a store.</summary>
+    public static StoreChange ChangeOf(Operation operation) => operation switch
+    {
+        Operation.Delete delete => new StoreChange.Delete(Database, SeriesSelector.Measurement(delete.Measurement), delete.From, delete.To),
+        Operation.Drop drop => new StoreChange.DropMeasurement(Database, drop.Measurement),
+        _ => throw new ArgumentException($"{operation} changes points only", nameof(operation)),
+    };
 
     /// <summary>Everything that a reader sees in a range of time, as <see cref="PointModel.Show"/> has it.</summary>
     public static string Show(StoreReader reader, long from = long.MinValue, long to = long.MaxValue, bool descending = false) =>
@@ -113,7 +135,7 @@ internal sealed class SeriesWorld : IDisposable
     /// <summary>The same of series that were selected before.</summary>
     public static string Show(StoreReader reader, List<Series> selected, long from = long.MinValue, long to = long.MaxValue, bool descending = false)
     {
-        var lines = new SortedSet<string>(StringComparer.Ordinal);
+        var lines = new SortedDictionary<string, List<string>>(StringComparer.Ordinal);
         foreach (var series in selected)
         {
             var name = string.Join(',', series.Tags.Select(tag => $"{tag.Key}={tag.Value}").Prepend(series.Measurement.Name));
@@ -121,21 +143,21 @@ internal sealed class SeriesWorld : IDisposable
             {
                 using var cursor = reader.Open(series, field, from, to, descending);
                 var values = Values(cursor, descending);
-                if (values.Count > 0)
+                if (values.Count > 0 && !lines.TryAdd($"{name} {field.Name}: ", values))
                 {
-                    lines.Add($"{name} {field.Name}: {string.Join(' ', descending ? Enumerable.Reverse(values) : values)}");
+                    lines[$"{name} {field.Name}: "].AddRange(values); // of another shard
                 }
             }
         }
 
-        return string.Join('\n', lines);
+        return string.Join('\n', lines.Select(line => line.Key + string.Join(' ', line.Value.OrderBy(value => long.Parse(value.Split('=')[0])))));
     }
 
     public void Dispose() => Store?.Dispose();
 
     public ChangeResult Change(StoreChange change)
     {
-        var result = Store.Stage(change, At(1));
+        var result = Store.Stage(change, Now());
         Store.Commit();
         return result;
     }
@@ -143,10 +165,20 @@ internal sealed class SeriesWorld : IDisposable
     /// <summary>Points as "cpu,host=a v=1.5,n=2i,s=text 10": names without escapes, numbers, true, false; anything else is a text.</summary>
     public WriteResult.Stored Write(params string[] points)
     {
-        var result = (WriteResult.Stored)Store.Stage(Database, "", Batch(points), At(1));
+        var result = (WriteResult.Stored)Store.Stage(Database, "", Batch(points), Now());
         Store.Commit();
         return result;
     }
+
+    /// <summary>Merges a batch that was accepted somewhere at a version.</summary>
+    public void Merge(ulong version, params string[] points)
+    {
+        Assert.Equal(points.Length, Assert.IsType<WriteResult.Stored>(Store.Merge(Database, "", Batch(points), version)).Written);
+        Store.Commit();
+    }
+
+    /// <summary>What the windows of a shard come to.</summary>
+    public SortedDictionary<long, ulong> Digest(int shard, ulong through = ulong.MaxValue) => Store.DigestWindows(shard, through, TestContext.Current.CancellationToken);
 
     public PointBatch Batch(params string[] points)
     {
@@ -195,6 +227,9 @@ internal sealed class SeriesWorld : IDisposable
 
         return string.Join('\n', lines);
     }
+
+    /// <summary>A clock gives no reading twice.</summary>
+    private HybridTime Now() => At(++_ms);
 
     public static HybridTime At(long ms) => new(ms, 0, NodeId.None);
 

@@ -115,7 +115,7 @@ public class TimeSeriesStoreTests
         using var world = SeriesWorld.Open();
         world.Write("m,host=a f=1 1", "m,host=a f=2 2", "m,host=a f=3 3", "m,host=b f=2 2", "n f=2 2");
         using var before = world.Store.Read();
-        Assert.Equal(new ChangeResult.Done(2), world.Change(new StoreChange.Delete(SeriesWorld.Database, name => name == "m", null, 2, 2)));
+        Assert.Equal(new ChangeResult.Done(2), world.Change(new StoreChange.Delete(SeriesWorld.Database, SeriesSelector.Measurement("m"), 2, 2)));
         Assert.Equal("host=a: 1=1 3=3", world.Read("m", "f"));
         world.Write("m,host=a f=9 2");
 
@@ -131,7 +131,7 @@ public class TimeSeriesStoreTests
     {
         using var world = SeriesWorld.Open();
         world.Write("m f=1 1");
-        world.Change(new StoreChange.DropSeries(SeriesWorld.Database, name => name == "m", null));
+        world.Change(new StoreChange.DropMeasurement(SeriesWorld.Database, "m"));
         Assert.Equal("", world.Read("m", "f"));
 
         Assert.Equal(1, world.Write("m f=1i 1").Written);

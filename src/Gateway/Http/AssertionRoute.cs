@@ -1,0 +1,62 @@
+using Microsoft.AspNetCore.Http;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Gateway.Http;
+
+/// <summary>The HTTP API of nodes.</summary>
+internal sealed class AssertionRoute : Route
+{
+    private static readonly TimeSpan ForReads = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ForWrites = TimeSpan.FromSeconds(10);
+
+    /// <summary>Claims are named by what they say: posting one again stores nothing twice.</summary>
+    private static readonly string[] Repeatable = ["/v1/assertions", "/v1/assert", "/v1/assertions:batch"];
+
+    public override string Probe => "/healthz";
+
+    /// <summary>A batch of the largest size and some.</summary>
+    public override long MostBody => HttpGateway.MostBodyBytes;
+
+    public override int MostHeld => 64 << 10;
+
+    public override bool IsLong => false;
+
+    public override Load LoadOf(HttpRequest request) => HttpMethods.IsPost(request.Method) ? Load.Write : Load.Read;
+
+    public override TimeSpan TimeFor(HttpRequest request) => IsRead(request, null) ? ForReads : ForWrites;
+
+    public override IReadOnlyList<HostPort> NodesOf(Topology topology)
+    {
+        var keeping = topology.Nodes.Where(node => node.KeepsAssertions).ToList();
+        return [.. (keeping.Count > 0 ? keeping : topology.Nodes).Select(PortOf)];
+    }
+
+    public override HostPort PortOf(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.ApiPort);
+
+    public override IReadOnlyList<HostPort> OwnersOf(Topology topology, IReadOnlyList<HostPort> all, bool isRead, string target, RequestBody? body)
+    {
+        var subject = isRead ? Subjects.InQuery(target) : body is null ? null : Subjects.InBody(body.Beginning.Span);
+        if (subject is null || topology.Ranges.Find(subject) is not { } range)
+        {
+            return all;
+        }
+
+        var owners = new List<HostPort>(range.Owners.Count);
+        foreach (var owner in range.Owners)
+        {
+            if (owner.IsServing && topology.Find(owner.Node) is { } node)
+            {
+                owners.Add(PortOf(node));
+            }
+        }
+
+        return owners;
+    }
+
+    public override bool IsRead(HttpRequest request, RequestBody? body) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+
+    public override ValueTask<bool> IsRepeatableAsync(HttpRequest request, RequestBody? body) => ValueTask.FromResult(IsRead(request, body) || Repeatable.Contains(request.Path.Value));
+
+    public override Task RefuseAsync(HttpContext context, Problem problem, string detail) => problem.AnswerAsync(context, detail);
+}

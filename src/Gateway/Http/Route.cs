@@ -1,0 +1,54 @@
+using Microsoft.AspNetCore.Http;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Gateway.Http;
+
+/// <summary>Which of a client's allowances a request is taken from.</summary>
+internal enum Load
+{
+    /// <summary>None: it is about health.</summary>
+    None,
+    Read,
+    Write,
+}
+
+/// <summary>What differs between the kinds of requests that nodes answer: on which port, how long, what may be asked twice, and how a failure is told.</summary>
+internal abstract class Route
+{
+    /// <summary>A path that a node answers at once, whatever else it does.</summary>
+    public abstract string Probe { get; }
+
+    /// <summary>The longest body, in bytes.</summary>
+    public abstract long MostBody { get; }
+
+    /// <summary>Bytes of a body that are held, so that it can be sent again.</summary>
+    public abstract int MostHeld { get; }
+
+    /// <summary>A node that takes long is left to it as long as it is there.</summary>
+    public abstract bool IsLong { get; }
+
+    /// <summary>Whom it costs something.</summary>
+    public abstract Load LoadOf(HttpRequest request);
+
+    /// <summary>Until the answer begins, if the client does not say.</summary>
+    public abstract TimeSpan TimeFor(HttpRequest request);
+
+    /// <summary>The ports of all nodes that can answer.</summary>
+    public abstract IReadOnlyList<HostPort> NodesOf(Topology topology);
+
+    /// <summary>The one of a node.</summary>
+    public abstract HostPort PortOf(NodeRecord node);
+
+    /// <summary>Those of them that need ask nobody else; <paramref name="all"/> if it cannot be seen at a glance.</summary>
+    public abstract IReadOnlyList<HostPort> OwnersOf(Topology topology, IReadOnlyList<HostPort> all, bool isRead, string target, RequestBody? body);
+
+    /// <summary>It changes nothing.</summary>
+    public abstract bool IsRead(HttpRequest request, RequestBody? body);
+
+    /// <summary>Twice is as good as once. Of a route that <see cref="IsLong"/> only looked at when once has failed.</summary>
+    public abstract ValueTask<bool> IsRepeatableAsync(HttpRequest request, RequestBody? body);
+
+    /// <summary>Answers with what the gateway itself has against it, in the form that clients of these nodes know.</summary>
+    public abstract Task RefuseAsync(HttpContext context, Problem problem, string detail);
+}

@@ -1,0 +1,215 @@
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
+
+namespace Trefoil.Node.Hints;
+
+/// <summary>Writes that this node keeps for members that are away, until they have them: drives a <see cref="HintStore"/>. Any thread.</summary>
+/// <remarks>What is to be kept while the disk is busy shares the next sync. Each member gets its hints in order, and waits for no other.</remarks>
+internal sealed class HintKeeper : IAsyncDisposable
+{
+    private const long MaxWaitingBytes = 64 << 20;
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly HintStore _store; // under _gate
+    private readonly Func<NodeId, bool> _isThere;
+    private readonly Func<NodeId, IReadOnlyList<ReadOnlyMemory<byte>>, CancellationToken, Task<bool>> _deliver;
+    private readonly TimeProvider _time;
+    private readonly Action<IOException> _diskFailed;
+    private readonly SortedSet<NodeId> _away = []; // of the loop
+    private readonly Lock _posting = new();
+    private List<Post> _posts = []; // under _posting
+    private long _waitingBytes; // the same
+    private Task _committing = Task.CompletedTask; // the same
+    private readonly Task _running;
+
+    /// <summary>Starts to deliver.</summary>
+    /// <param name="store">Opened; this closes it.</param>
+    /// <param name="isThere">Whether a member seems to be there: one that is back is tried at once, whatever pause it had come to.</param>
+    /// <param name="deliver">Gives a member its hints; true once they are durable there, or nobody wants them any more.</param>
+    /// <param name="time">The wall clock.</param>
+    /// <param name="diskFailed">Must end the process.</param>
+    public HintKeeper(
+        HintStore store, Func<NodeId, bool> isThere, Func<NodeId, IReadOnlyList<ReadOnlyMemory<byte>>, CancellationToken, Task<bool>> deliver, TimeProvider time,
+        Action<IOException> diskFailed)
+    {
+        (_store, _isThere, _deliver, _time, _diskFailed) = (store, isThere, deliver, time, diskFailed);
+        _running = Task.Run(RunAsync);
+    }
+
+    /// <summary>Bytes that are kept for all members.</summary>
+    public long Bytes
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _store.Targets.Sum(_store.BytesFor);
+            }
+        }
+    }
+
+    /// <summary>Keeps hints for a member; completes with true when they are durable, with false, and no copy of all of them, if there is no room.</summary>
+    public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints)
+    {
+        var post = new Post(target, hints);
+        lock (_posting)
+        {
+            if (_stop.IsCancellationRequested || (_posts.Count > 0 && _waitingBytes + post.Bytes > MaxWaitingBytes))
+            {
+                return Task.FromResult(false);
+            }
+
+            _posts.Add(post);
+            _waitingBytes += post.Bytes;
+            if (_posts.Count == 1 && _committing.IsCompleted)
+            {
+                _committing = Task.Run(Commit);
+            }
+        }
+
+        return post.Done.Task;
+    }
+
+    /// <summary>Commits what waits, ends deliveries; what was not delivered is on the disk.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running;
+        Task committing;
+        lock (_posting)
+        {
+            committing = _committing;
+        }
+
+        await committing;
+        _stop.Dispose();
+        _store.Dispose();
+    }
+
+    private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private void Commit()
+    {
+        while (Take() is { } posts)
+        {
+            try
+            {
+                lock (_gate)
+                {
+                    posts.ForEach(post => post.IsKept = post.Hints.All(hint => _store.Add(post.Target, hint.Span, NowMs)));
+                    _store.Commit();
+                }
+            }
+            catch (IOException error)
+            {
+                _diskFailed(error);
+                posts.ForEach(post => post.IsKept = false);
+            }
+
+            posts.ForEach(post => post.Done.SetResult(post.IsKept));
+        }
+    }
+
+    private List<Post>? Take()
+    {
+        lock (_posting)
+        {
+            if (_posts.Count == 0)
+            {
+                // Whoever comes next begins anew: that this task still runs its last lines is no matter.
+                _committing = Task.CompletedTask;
+                return null;
+            }
+
+            var posts = _posts;
+            (_posts, _waitingBytes) = ([], 0);
+            return posts;
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        var deliveries = new List<Task>(); // one for each member at most
+        try
+        {
+            while (true)
+            {
+                Welcome();
+                while (Next() is { } batch)
+                {
+                    deliveries.Add(DeliverAsync(batch));
+                }
+
+                await Task.WhenAny([.. deliveries, Task.Delay(Tick, _time, _stop.Token)]);
+                foreach (var ended in deliveries.FindAll(delivery => delivery.IsCompleted))
+                {
+                    deliveries.Remove(ended);
+                    await ended;
+                }
+
+                _stop.Token.ThrowIfCancellationRequested();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            await Task.WhenAll(deliveries).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        catch (IOException error)
+        {
+            _diskFailed(error);
+        }
+    }
+
+    private void Welcome()
+    {
+        lock (_gate)
+        {
+            foreach (var target in _store.Targets)
+            {
+                if (!_isThere(target))
+                {
+                    _away.Add(target);
+                }
+                else if (_away.Remove(target))
+                {
+                    _store.Returned(target);
+                }
+            }
+        }
+    }
+
+    private HintBatch? Next()
+    {
+        lock (_gate)
+        {
+            return _store.Next(NowMs);
+        }
+    }
+
+    private async Task DeliverAsync(HintBatch batch)
+    {
+        var isDelivered = await _deliver(batch.Target, batch.Hints, _stop.Token);
+        lock (_gate)
+        {
+            if (isDelivered)
+            {
+                _store.Delivered(batch);
+            }
+            else
+            {
+                _store.Failed(batch, NowMs);
+            }
+        }
+    }
+
+    private sealed record Post(NodeId Target, IReadOnlyList<ReadOnlyMemory<byte>> Hints)
+    {
+        public long Bytes { get; } = Hints.Sum(hint => (long)hint.Length);
+
+        public bool IsKept { get; set; }
+
+        public TaskCompletionSource<bool> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

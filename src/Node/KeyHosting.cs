@@ -1,0 +1,83 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Replication;
+using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Store;
+using Trefoil.Node.Cluster;
+using Trefoil.Node.Configuration;
+using Trefoil.Primitives;
+using Trefoil.Storage;
+
+namespace Trefoil.Node;
+
+/// <summary>The key-value leaf of a node: what was acknowledged is back before its port opens.</summary>
+internal static class KeyHosting
+{
+    /// <summary>Recovers the keys, then opens their port. <c>replicate</c> starts this node's part in its shard, if it has one.</summary>
+    public static async Task<StartFailure?> ServeAsync(
+        NodeConfig config, IPAddress bind, ILogger log, IDisk disk, Keyspace keys, IClusterSource source, ServingGate gate, TimeProvider time, Prng random,
+        Stack<Func<ValueTask>> stops, Action stopRequested, Func<KeyValueServer, IDisposable?> replicate, CancellationToken cancellation)
+    {
+        if (SavePoint.Parse(config.Save) is not { } savePoints)
+        {
+            return StartFailure.Configuration($"save must be pairs of seconds and changes such as '3600 1 60 10000', not '{config.Save}'");
+        }
+
+        if (KeyRecovery.Open(config, log, disk, keys, time, random, error => NodeHost.StopAtOnce(log, error), out var failure) is not { } storage)
+        {
+            return failure;
+        }
+
+        stops.Push(NodeHost.Stop(storage.Dispose));
+        var settings = new ServerSettings
+        {
+            MaxClients = config.MaxClients,
+            Bind = config.Bind,
+            Port = config.RespPort,
+            Directory = config.DataDir,
+            SavePoints = savePoints,
+        };
+        if (source is ConsensusClusterSource member)
+        {
+            member.Password = () => settings.Password;
+        }
+
+        var server = new KeyValueServer(keys, source, time, settings, random.Fork(), storage)
+        {
+            DiskFailed = error => NodeHost.StopAtOnce(log, error),
+            Gate = gate,
+            MaxMemoryChanged = new HeapLimit(log).Apply,
+            StopRequested = stopRequested,
+        };
+        server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
+        stops.Push(NodeHost.Stop(server.Dispose));
+        if ((server.Configure("maxmemory-policy", config.MaxMemoryPolicy) ?? server.Configure("maxmemory", config.MaxMemory)) is { } wrong)
+        {
+            return StartFailure.Configuration($"maxmemory '{config.MaxMemory}', maxmemory_policy '{config.MaxMemoryPolicy}': {wrong}");
+        }
+
+        if (RewrittenSettings.Attach(server, disk) is { } problem)
+        {
+            return StartFailure.Configuration($"{problem} (in data_dir '{config.DataDir}')");
+        }
+
+        if (replicate(server) is { } replication)
+        {
+            stops.Push(NodeHost.Stop(replication.Dispose));
+        }
+
+        try
+        {
+            var listener = await RespListener.StartAsync(server, new IPEndPoint(bind, config.RespPort), cancellation);
+            stops.Push(listener.DisposeAsync);
+            return null;
+        }
+        catch (IOException error)
+        {
+            return StartFailure.Failed(
+                $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {error.Message}");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using Trefoil.Node.Hints;
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
+using Trefoil.Rpc;
+using Trefoil.Sharding.Routing;
+using Trefoil.Storage;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Http;
+
+namespace Trefoil.Node.TimeSeries;
+
+/// <summary>What a node needs to write points to others: calls, hints, and who puts them to use.</summary>
+internal sealed class PointReplication : IAsyncDisposable
+{
+    private const string Hints = "wal/hints-ts";
+
+    /// <summary>Whoever was away is to be equal within a minute, without a membership that says when it is back.</summary>
+    private static readonly HintLimits Limits = new() { LongestPause = TimeSpan.FromSeconds(5) };
+
+    private readonly PointPeers _peers;
+    private readonly HintKeeper _hints;
+
+    private PointReplication(PointPeers peers, HintKeeper hints, WriteCoordinator coordinator) => (_peers, _hints, Coordinator) = (peers, hints, coordinator);
+
+    /// <summary>Takes writes of clients.</summary>
+    public WriteCoordinator Coordinator { get; }
+
+    /// <summary>Opens the hints and begins to deliver them; null, and why, if they are damaged.</summary>
+    public static PointReplication? Start(
+        TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, string secret, IDisk disk, Prng random, TimeProvider time,
+        Action<IOException> diskFailed, out string refusal)
+    {
+        refusal = "";
+        var opened = HintStore.Open(disk, Hints, Limits, random);
+        if (opened is not HintOpenResult.Opened { Store: var store })
+        {
+            refusal = ((HintOpenResult.Refused)opened).Refusal;
+            return null;
+        }
+
+        var peers = new PointPeers(new RpcClient(new CallProof(secret), time), router, service.Store);
+        var hints = new HintKeeper(store, peers.IsThere, peers.DeliverAsync, time, diskFailed);
+        var coordinator = new WriteCoordinator(service, router, clock, peers, (node, points) => hints.KeepAsync(node, [points]), time) { HintBytes = () => hints.Bytes };
+        return new PointReplication(peers, hints, coordinator);
+    }
+
+    /// <summary>Ends calls, then what is kept for others.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _peers.Dispose();
+        await _hints.DisposeAsync();
+    }
+}

@@ -1,0 +1,160 @@
+using Trefoil.Primitives;
+
+namespace Trefoil.Replication.Merkle;
+
+/// <summary>One comparison: a set that this node keeps, with another node.</summary>
+/// <param name="Set">Which set.</param>
+/// <param name="Node">With whom.</param>
+public readonly record struct SyncPair(ulong Set, NodeId Node);
+
+/// <summary>A comparison that there should be now and then.</summary>
+/// <param name="Pair">What, with whom.</param>
+/// <param name="IsServing">The other node has everything, so this one has not caught up without it.</param>
+public readonly record struct SyncTarget(SyncPair Pair, bool IsServing);
+
+/// <summary>Which sets are compared with whom, and when: at once after a change of owners or a peer's return, else now and then.</summary>
+/// <remarks>Synchronous, one owner, <c>now</c> since any fixed instant. A comparison of equal sets is one question, so "now and then" costs little.</remarks>
+/// <param name="random">Spreads comparisons over time.</param>
+/// <param name="interval">Between two comparisons of equal sets; null: <see cref="Interval"/>.</param>
+public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
+{
+    /// <summary>Between two comparisons of a set with one node while nothing has happened, at least; half as much again at most.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+
+    /// <summary>After a comparison that failed, doubled each time up to <see cref="Interval"/>.</summary>
+    public static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A node that asked for something may ask for more within this time.</summary>
+    public static readonly TimeSpan Turn = TimeSpan.FromSeconds(1);
+
+    /// <summary>Failures in a row after which nobody waits for a node any more: what is here is all there is now.</summary>
+    private const int MaxFailures = 4;
+
+    private readonly TimeSpan _interval = interval ?? Interval;
+    private readonly SortedDictionary<SyncPair, Entry> _entries = new(Comparer<SyncPair>.Create(
+        (left, right) => left.Set != right.Set ? left.Set.CompareTo(right.Set) : left.Node.CompareTo(right.Node)));
+
+    /// <summary>Comparisons that there are.</summary>
+    public int Count => _entries.Count;
+
+    /// <summary>Takes in what is to be compared: with nodes that are there. What is new begins at once.</summary>
+    public void Update(IEnumerable<SyncTarget> targets, TimeSpan now)
+    {
+        ArgumentNullException.ThrowIfNull(targets);
+        var wanted = new HashSet<SyncPair>(); // asked, never walked
+        foreach (var target in targets)
+        {
+            wanted.Add(target.Pair);
+            if (!_entries.TryGetValue(target.Pair, out var entry))
+            {
+                _entries[target.Pair] = entry = new Entry { Due = now };
+            }
+
+            entry.IsServing = target.IsServing;
+        }
+
+        foreach (var gone in _entries.Keys.Where(pair => !wanted.Contains(pair)).ToList())
+        {
+            _entries.Remove(gone);
+        }
+    }
+
+    /// <summary>The comparison that is due longest, which begins now; null if none is.</summary>
+    public SyncPair? Begin(TimeSpan now)
+    {
+        SyncPair? next = null;
+        var due = now;
+        foreach (var (pair, entry) in _entries)
+        {
+            if (!entry.IsUnderWay && entry.Due <= due && (next is null || entry.Due < due))
+            {
+                (next, due) = (pair, entry.Due);
+            }
+        }
+
+        if (next is { } found)
+        {
+            (_entries[found].IsUnderWay, _entries[found].Began) = (true, now);
+        }
+
+        return next;
+    }
+
+    /// <summary>A comparison is over.</summary>
+    /// <param name="pair">Which.</param>
+    /// <param name="isComplete">What the other had when it began is here now, and the other way round.</param>
+    /// <param name="now">When.</param>
+    public void End(SyncPair pair, bool isComplete, TimeSpan now)
+    {
+        if (!_entries.TryGetValue(pair, out var entry))
+        {
+            return;
+        }
+
+        entry.IsUnderWay = false;
+        entry.Failures = isComplete ? 0 : entry.Failures + 1;
+        entry.CompleteSince = isComplete ? entry.Began : entry.CompleteSince;
+        var pause = isComplete ? _interval : Backoff * (1 << Math.Min(entry.Failures, 7));
+        entry.Due = entry.IsWanted ? now : now + (pause < _interval ? pause : _interval) + (_interval / 2 * random.Fraction() * (isComplete ? 1 : 0));
+        entry.IsWanted = false;
+    }
+
+    /// <summary>A node missed something, or all are to be compared now (<see cref="NodeId.None"/>).</summary>
+    public void Hurry(NodeId node, TimeSpan now)
+    {
+        foreach (var (pair, entry) in _entries)
+        {
+            if (node.IsNone || pair.Node == node)
+            {
+                entry.IsWanted = entry.IsUnderWay;
+                entry.Due = entry.Due < now ? entry.Due : now;
+            }
+        }
+    }
+
+    /// <summary>A node asks for this one's sets: it is there, and has the word until it has asked nothing for <see cref="Turn"/>.</summary>
+    /// <remarks>From both ends at once each would send what the other one has. Two that begin at the same moment do, which costs twice and does no harm.</remarks>
+    public void YieldTo(NodeId node, TimeSpan now)
+    {
+        foreach (var (pair, entry) in _entries)
+        {
+            if (pair.Node == node && !entry.IsUnderWay && (entry.Failures > 0 || entry.Due < now + Turn))
+            {
+                entry.Due = now + Turn;
+            }
+        }
+    }
+
+    /// <summary>True once every set has been compared, since an instant, with each node that has everything; those that do not answer are not waited for.</summary>
+    public bool IsCaughtUp(TimeSpan since)
+    {
+        foreach (var entry in _entries.Values)
+        {
+            if (entry.IsServing && !(entry.CompleteSince >= since) && entry.Failures < MaxFailures)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private sealed class Entry
+    {
+        public TimeSpan Due { get; set; }
+
+        public TimeSpan Began { get; set; }
+
+        /// <summary>When the last comparison that went well began.</summary>
+        public TimeSpan? CompleteSince { get; set; }
+
+        public int Failures { get; set; }
+
+        public bool IsUnderWay { get; set; }
+
+        /// <summary>It is to begin again as soon as it is over.</summary>
+        public bool IsWanted { get; set; }
+
+        public bool IsServing { get; set; }
+    }
+}

@@ -1,0 +1,207 @@
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Records;
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
+using Trefoil.Replication.Merkle;
+using Trefoil.Storage;
+
+namespace Trefoil.Simulator.Claims;
+
+/// <summary>Writes that a machine keeps for members that are away: production's store of hints, driven as HintKeeper drives it.</summary>
+/// <remarks>Oracles: what it said to keep is there after a crash, leaves in order, and is given up only once its member has it.</remarks>
+internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng random)
+{
+    private const string Directory = "wal/hints";
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>So little that a member can be away for too long; clocks that are set by hours age nothing.</summary>
+    private static readonly HintLimits Limits = new()
+    {
+        BytesPerTarget = 3000,
+        BatchBytes = 400,
+        SegmentBytes = 1000,
+        LongestPause = TimeSpan.FromSeconds(5),
+        MaxAge = TimeSpan.FromDays(30),
+    };
+
+    private readonly List<(NodeId Target, byte[] Hint)> _said = []; // kept, by what others were told, and not delivered
+    private readonly SortedSet<NodeId> _away = [];
+    private List<(NodeId Target, IReadOnlyList<byte[]> Hints, Action<bool> Kept)> _waiting = [];
+    private HintStore? _store;
+
+    private HintStore Store => _store ?? throw new InvalidOperationException("The node was never started.");
+
+    /// <summary>A process starts on what the disk holds.</summary>
+    public void Start(MemoryDisk machine, IDisk disk)
+    {
+        (_waiting, _store) = ([], Open(disk));
+        _away.Clear();
+        CheckKept(machine);
+        node.Claims.After(Tick * random.Fraction(), Turn);
+    }
+
+    /// <summary>True if a record waits here for its member.</summary>
+    public bool Keeps(Record record) => _said.Exists(each => record.Equals(RecordCodec.TryRead(each.Hint)));
+
+    /// <summary>Keeps hints for a member; what waits while the disk is busy shares the next sync.</summary>
+    public void Keep(NodeId target, IReadOnlyList<byte[]> hints, Action<bool> kept)
+    {
+        _waiting.Add((target, hints, kept));
+        if (_waiting.Count == 1)
+        {
+            node.Claims.After(node.SyncTime(), Commit);
+        }
+    }
+
+    private void Commit()
+    {
+        var posts = _waiting;
+        _waiting = [];
+        var kept = posts.ConvertAll(post => post.Hints.All(hint => Store.Add(post.Target, hint, node.Clock.WallMs)));
+        Store.Commit();
+        for (var i = 0; i < posts.Count; i++)
+        {
+            if (kept[i])
+            {
+                world.Counts.Add(SimulationCounts.Progress.HintsKept, posts[i].Hints.Count);
+                _said.AddRange(posts[i].Hints.Select(hint => (posts[i].Target, hint)));
+            }
+
+            posts[i].Kept(kept[i]);
+        }
+    }
+
+    private void Turn()
+    {
+        node.Claims.After(Tick, Turn);
+        if (Store.DueMs is null)
+        {
+            return;
+        }
+
+        var map = node.Claims.Map;
+        foreach (var target in Store.Targets)
+        {
+            if (map.Find(target) is not { IsAlive: true })
+            {
+                _away.Add(target);
+            }
+            else if (_away.Remove(target))
+            {
+                Store.Returned(target);
+            }
+        }
+
+        while (Store.Next(node.Clock.WallMs) is { } batch)
+        {
+            Deliver(map, batch);
+        }
+    }
+
+    private void Deliver(ClusterMap map, HintBatch batch)
+    {
+        var request = new SyncRequest.StoreRecords(default, batch.Hints);
+        var takers = KeptRecords.Takers(map, batch.Target);
+        Next(0);
+
+        void Next(int at)
+        {
+            if (at == takers.Count)
+            {
+                EndHere();
+            }
+            else if (takers[at].IsAlive && world.NodeAt(takers[at].Rpc.Host) is { } peer)
+            {
+                node.Claims.Ask(peer, request, answer =>
+                {
+                    if (world.Sabotage.Delivered(node, answer is SyncAnswer.Stored))
+                    {
+                        Next(at + 1);
+                    }
+                    else
+                    {
+                        End(batch, false);
+                    }
+                });
+            }
+            else
+            {
+                End(batch, false);
+            }
+        }
+
+        void EndHere()
+        {
+            if (map.Find(batch.Target) is { } target)
+            {
+                End(batch, true, world.NodeAt(target.Rpc.Host));
+            }
+            else
+            {
+                node.Claims.Answer(request, keptFor: default, answer => End(batch, answer is SyncAnswer.Stored, node));
+            }
+        }
+    }
+
+    private void End(HintBatch batch, bool isDelivered, SimulatedNode? to = null)
+    {
+        if (!isDelivered)
+        {
+            Store.Failed(batch, node.Clock.WallMs);
+            return;
+        }
+
+        Store.Delivered(batch);
+        foreach (var hint in batch.Hints)
+        {
+            // After a restart some come again.
+            var at = _said.FindIndex(each => each.Target == batch.Target && hint.Span.SequenceEqual(each.Hint));
+            if (at < 0)
+            {
+                continue;
+            }
+
+            if (_said.FindIndex(each => each.Target == batch.Target) != at)
+            {
+                throw new OracleViolation($"n{node.Index} gives {Narrator.Short(batch.Target)} what it kept for it in another order");
+            }
+
+            var record = RecordCodec.TryRead(hint)!;
+            if (to?.Claims.HasSaid(record) != true)
+            {
+                throw new OracleViolation($"n{node.Index} gives up {record.Key.Kind} of {record.Id}, which it kept for n{to?.Index}, and that one has not said to have it");
+            }
+
+            _said.RemoveAt(at);
+            world.Counts.Add(SimulationCounts.Progress.HintsDelivered);
+        }
+    }
+
+    /// <summary>What others count as a copy is on the disk: read from a copy of it, since reading ends in delivering.</summary>
+    private void CheckKept(MemoryDisk machine)
+    {
+        if (_said.Count == 0)
+        {
+            return;
+        }
+
+        using var copy = Open(machine.Clone());
+        var found = new List<(NodeId Target, byte[] Hint)>();
+        while (copy.Next(node.Clock.WallMs) is { } batch)
+        {
+            found.AddRange(batch.Hints.Select(hint => (batch.Target, hint.ToArray())));
+            copy.Delivered(batch);
+        }
+
+        if (_said.Find(each => !found.Exists(other => other.Target == each.Target && other.Hint.AsSpan().SequenceEqual(each.Hint))) is { Hint: { } lost })
+        {
+            throw new OracleViolation($"n{node.Index} said that it keeps {RecordCodec.TryRead(lost)!.Key.Kind} for another member, and has lost it in a crash");
+        }
+    }
+
+    private HintStore Open(IDisk disk) => HintStore.Open(disk, Directory, Limits, random.Fork()) switch
+    {
+        HintOpenResult.Opened opened => opened.Store,
+        var refused => throw node.Claims.Refused(((HintOpenResult.Refused)refused).Refusal),
+    };
+}

@@ -1,0 +1,89 @@
+using Google.Protobuf;
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
+using Trefoil.Storage;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Simulator.Points;
+
+/// <summary>Keeps points for nodes that have not got them, and brings them when they are back: drives a <see cref="HintStore"/> as <c>HintKeeper</c> does.</summary>
+internal sealed class PointHints(SimulatedNode node, Simulation world, Prng random)
+{
+    private const string Directory = "wal/hints-ts";
+
+    private readonly HintLimits _limits = new() { LongestPause = TimeSpan.FromSeconds(5), BytesPerTarget = random.Chance(0.3) ? 2000 : 100_000, BatchBytes = 1000, SegmentBytes = 4000 };
+    private readonly List<(NodeId For, byte[] Points, Action<bool> Kept)> _posts = [];
+    private readonly SortedSet<NodeId> _away = [];
+    private HintStore? _store;
+
+    /// <summary>A process starts.</summary>
+    public void Start(IDisk disk)
+    {
+        _posts.Clear();
+        _away.Clear();
+        var opened = HintStore.Open(disk, Directory, _limits, random.Fork());
+        _store = opened is HintOpenResult.Opened { Store: var store } ? store : throw node.Refused(((HintOpenResult.Refused)opened).Refusal);
+    }
+
+    /// <summary>Keeps points for a node; tells whether there was room, once they are durable.</summary>
+    public void Keep(NodeId target, PointWrite write, Action<bool> kept)
+    {
+        _posts.Add((target, write.ToByteArray(), kept));
+        if (_posts.Count == 1)
+        {
+            node.Points.After(node.SyncTime(), Commit);
+        }
+    }
+
+    /// <summary>A node has answered, or has not: one that is back gets its hints at once.</summary>
+    public void Heard(NodeId peer, bool isThere)
+    {
+        if (!isThere)
+        {
+            _away.Add(peer);
+        }
+        else if (_away.Remove(peer))
+        {
+            _store!.Returned(peer);
+        }
+    }
+
+    /// <summary>Brings what is due.</summary>
+    public void Turn()
+    {
+        while (_store!.Next(node.Points.Clock.WallMs) is { } batch)
+        {
+            Deliver(batch);
+        }
+    }
+
+    private void Commit()
+    {
+        var done = _posts.ConvertAll(post => (post.Kept, IsKept: _store!.Add(post.For, post.Points, node.Points.Clock.WallMs)));
+        _posts.Clear();
+        _store!.Commit();
+        done.ForEach(post => post.Kept(post.IsKept));
+    }
+
+    private void Deliver(HintBatch batch)
+    {
+        var (store, request) = (_store!, new StorePointsRequest { Placement = PlacementCodec.Describe(node.Points.Map.Placement) });
+        request.Writes.Add(batch.Hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span)));
+        node.Points.Ask<StorePointsResponse>(PointMap.NodeOf(batch.Target), (peer, reply) => peer.Take(request, reply), answer =>
+        {
+            Heard(batch.Target, answer is not null);
+            if (world.Sabotage.HasPoints(node, answer is not null && answer.Outcomes.All(outcome => PointMessages.Read(outcome).IsSettled)))
+            {
+                world.Counts.Add(SimulationCounts.Progress.PointHintsDelivered, batch.Hints.Count);
+                store.Delivered(batch);
+                world.Points.Oracle.GivenUp(node, PointMap.NodeOf(batch.Target), request.Writes);
+            }
+            else
+            {
+                store.Failed(batch, node.Points.Clock.WallMs);
+            }
+        });
+    }
+}

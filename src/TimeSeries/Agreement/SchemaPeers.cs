@@ -1,0 +1,134 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using Trefoil.Primitives;
+using Trefoil.Replication.Merkle;
+using Trefoil.Rpc;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Schema;
+using Trefoil.Wire.Grpc;
+
+namespace Trefoil.TimeSeries.Agreement;
+
+/// <summary>Tells other nodes what was said here, and asks what they know. Any thread; a node that is away is an answer, not an exception.</summary>
+/// <param name="calls">Is not disposed by this.</param>
+/// <param name="router">Who there is.</param>
+/// <param name="observe">Takes in when others said something, so that what is said and written here later stands above it.</param>
+/// <param name="time">For deadlines.</param>
+public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Action<HybridTime> observe, TimeProvider time)
+{
+    /// <summary>Who was told something waits so long for nodes that do not answer. They get it by comparison, as those do that are away.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    /// <summary>For the answer of a node that may have to wait for its disk.</summary>
+    private static readonly TimeSpan Within = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<NodeId, bool> _silent = new(); // asked, never walked
+
+    /// <summary>Completes when every node has it on its disk that is there, and has answered within <see cref="Patience"/>.</summary>
+    /// <remarks>A dead process refuses its port at once, so only a machine that is gone, or frozen, costs time, and that once: nobody waits for it again before it has answered something.</remarks>
+    /// <returns>What they know that counts instead.</returns>
+    public async Task<IReadOnlyList<SchemaRecord>> TellAsync(IReadOnlyList<SchemaRecord> said)
+    {
+        var map = router();
+        var told = map.Nodes.Where(node => node.Id != map.Self).Select(node => (node.Id, IsAwaited: !_silent.ContainsKey(node.Id), Newer: TellAsync(node, said))).ToList();
+        try
+        {
+            await Task.WhenAll(told.Where(call => call.IsAwaited).Select(call => call.Newer)).WaitAsync(Patience, time);
+        }
+        catch (TimeoutException)
+        {
+            told.Where(call => !call.Newer.IsCompleted).ToList().ForEach(call => _silent[call.Id] = true);
+        }
+
+        return [.. told.Where(call => call.Newer.IsCompletedSuccessfully).SelectMany(call => call.Newer.Result)];
+    }
+
+    /// <summary>Asks a node what a <see cref="SyncSession"/> wants to know of it.</summary>
+    /// <param name="peer">The node.</param>
+    /// <param name="request">The question.</param>
+    /// <param name="ended">Nobody wants to know any more: it throws.</param>
+    public async Task<SyncAnswer> AskAsync(ShardNode peer, SyncRequest request, CancellationToken ended)
+    {
+        ArgumentNullException.ThrowIfNull(peer);
+        switch (request)
+        {
+            case SyncRequest.GetSubtree question:
+                var subtree = await CallAsync(peer, PointMethods.GetSchemaDigests, SchemaMessages.Write(question), ended);
+                return Answer(peer, subtree.Status, subtree.IsOk ? SchemaMessages.Read(subtree.Message) : null);
+
+            case SyncRequest.FetchRecords question:
+                var records = await CallAsync(peer, PointMethods.GetSchema, SchemaMessages.Write(question), ended);
+                return Answer(peer, records.Status, records.IsOk ? SchemaMessages.Read(records.Message) : null);
+
+            case SyncRequest.StoreRecords question:
+                var message = new MergeSchemaRequest { Records = { question.Records.Select(UnsafeByteOperations.UnsafeWrap) } };
+                var stored = await CallAsync(peer, PointMethods.MergeSchema, message, ended);
+                return Answer(peer, stored.Status, stored.IsOk ? new SyncAnswer.Stored((int)stored.Message.Changed, [.. stored.Message.Errors]) : null);
+
+            default:
+                throw new ArgumentException($"{request?.GetType()} is nothing that a peer is asked", nameof(request));
+        }
+    }
+
+    /// <summary>All that a node knows; null if it does not say.</summary>
+    /// <param name="peer">The node.</param>
+    /// <param name="ended">Nobody wants to know any more: it throws.</param>
+    public async Task<SchemaRegisters?> ReadAsync(ShardNode peer, CancellationToken ended)
+    {
+        var (read, session) = (new SchemaRegisters(), new SyncSession(default));
+        while (session.Next() is { } step)
+        {
+            session.Handle(step.Side == SyncSide.Local ? SchemaAnswers.Answer(read, step.Request) : await AskAsync(peer, step.Request, ended));
+        }
+
+        return session.Report.Failure is null ? read : null;
+    }
+
+    private static SyncAnswer Answer(ShardNode peer, GrpcStatus status, SyncAnswer? answer) =>
+        status.IsOk && answer is not null ? answer : new SyncAnswer.Refused(status.IsOk ? $"{peer.Name} answered with a message that makes no sense" : status.Message);
+
+    private async Task<IReadOnlyList<SchemaRecord>> TellAsync(ShardNode peer, IReadOnlyList<SchemaRecord> said)
+    {
+        var newer = new List<SchemaRecord>();
+        foreach (var request in SchemaMessages.Write(said))
+        {
+            var answer = await CallAsync(peer, PointMethods.MergeSchema, request, CancellationToken.None);
+            if (!answer.IsOk)
+            {
+                break;
+            }
+
+            newer.AddRange(answer.Message.Newer.Select(record => SchemaCodec.TryRead(record.Span)).OfType<SchemaRecord>());
+        }
+
+        newer.ForEach(record => observe(record.At));
+        return newer;
+    }
+
+    private async Task<RpcAnswer<TResponse>> CallAsync<TRequest, TResponse>(ShardNode peer, RpcMethod<TRequest, TResponse> method, TRequest request, CancellationToken ended)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        var began = time.GetTimestamp();
+        try
+        {
+            var answer = await calls.CallAsync(peer.Rpc, method, request, Within, ended);
+            if (answer.IsOk || time.GetElapsedTime(began) < Patience / 2)
+            {
+                _silent.TryRemove(peer.Id, out _);
+            }
+            else
+            {
+                _silent[peer.Id] = true;
+            }
+
+            return answer;
+        }
+        catch (ObjectDisposedException)
+        {
+            return new GrpcStatus(GrpcCode.Cancelled, "this node is shutting down");
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using Google.Protobuf;
+using Trefoil.Primitives;
+using Trefoil.Replication.Quorums;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.TimeSeries.Cluster;
+
+/// <summary>What a write needs to reach its owners.</summary>
+/// <param name="Store">Puts points into this node's store.</param>
+/// <param name="Send">Gives them to another node.</param>
+/// <param name="Keep">Keeps bytes for a node that has not got them; true once they are durable.</param>
+/// <param name="Time">For deadlines.</param>
+internal sealed record WritePaths(
+    Func<BatchPart, PointWrite, Task<PointAnswer>> Store, Func<NodeId, PointWrite, Task<PointAnswer>> Send, Func<NodeId, ReadOnlyMemory<byte>, Task<bool>> Keep, TimeProvider Time);
+
+/// <summary>One part of a write on its way: does what a <see cref="QuorumWrite"/> says.</summary>
+internal sealed class PartWrite
+{
+    private readonly Lock _gate = new();
+    private readonly WritePaths _paths;
+    private readonly NodeId _self;
+    private readonly PointWrite _message;
+    private readonly QuorumWrite _write; // under _gate
+    private readonly long _began;
+    private readonly TaskCompletionSource<ReplicationResult> _decided = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private WriteResult.Stored? _stored; // under _gate: of those who have it the one that refused most
+    private int _underWay = 1;
+
+    public PartWrite(WritePaths paths, NodeId self, BatchPart part, PointWrite message, Consistency level, TimeSpan within)
+    {
+        (_paths, _self, Part, _message, _began) = (paths, self, part, message, paths.Time.GetTimestamp());
+        _write = new QuorumWrite(self, part.Owners.Owners, part.Owners.Joining, level, TimeSpan.Zero, within);
+    }
+
+    public BatchPart Part { get; }
+
+    /// <summary>Completes when the client may be told.</summary>
+    public Task<ReplicationResult> Decided => _decided.Task;
+
+    /// <summary>Completes when nobody needs the points any more: every owner has them, or a hint, or has failed.</summary>
+    public Task Settled => _settled.Task;
+
+    /// <summary>What was stored and refused, once it is decided.</summary>
+    public WriteResult.Stored Stored
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _stored ?? new WriteResult.Stored(Part.Batch.Count, 0, []);
+            }
+        }
+    }
+
+    public void Begin()
+    {
+        Step(_write.Begin);
+        Leave();
+    }
+
+    /// <summary>The time is over, even if a timer was a little early.</summary>
+    public void Expire() => Step(effects => _write.Tick(_write.Deadline, effects));
+
+    private TimeSpan Now => _paths.Time.GetElapsedTime(_began);
+
+    /// <summary>Effects are performed outside the lock: some of them are done at once, and come back.</summary>
+    private void Step(Action<List<WriteEffect>> step)
+    {
+        var effects = new List<WriteEffect>();
+        lock (_gate)
+        {
+            step(effects);
+        }
+
+        foreach (var effect in effects)
+        {
+            switch (effect)
+            {
+                case WriteEffect.Send(var to):
+                    Interlocked.Increment(ref _underWay);
+                    _ = SendAsync(to);
+                    break;
+                case WriteEffect.Keep(var target):
+                    Interlocked.Increment(ref _underWay);
+                    _ = KeepAsync(target);
+                    break;
+                case WriteEffect.Decide(var result):
+                    _decided.SetResult(result);
+                    break;
+            }
+        }
+    }
+
+    private async Task SendAsync(NodeId to)
+    {
+        var answer = await (to == _self ? _paths.Store(Part, _message) : _paths.Send(to, _message));
+        Step(effects =>
+        {
+            _stored = answer.Stored is { } stored && stored.Refused >= (_stored?.Refused ?? 0) ? stored : _stored;
+            _write.Answered(Now, to, answer.Error, effects);
+        });
+        Leave();
+    }
+
+    private async Task KeepAsync(NodeId target)
+    {
+        var isKept = await _paths.Keep(target, _message.ToByteArray());
+        Step(effects => _write.Kept(target, isKept, effects));
+        Leave();
+    }
+
+    private void Leave()
+    {
+        if (Interlocked.Decrement(ref _underWay) == 0)
+        {
+            _settled.SetResult();
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using Google.Protobuf;
+using Trefoil.Replication.Quorums;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Store;
+using Trefoil.Wire.Grpc;
+
+namespace Trefoil.TimeSeries.Cluster;
+
+/// <summary>What an owner said to points.</summary>
+/// <param name="Error">Why it has none of them; null: it has all but the refused ones.</param>
+/// <param name="Stored">What its store said, if it has them.</param>
+internal readonly record struct PointAnswer(ReplicationError? Error, WriteResult.Stored? Stored)
+{
+    /// <summary>Nothing is kept for it any more: it has them, or will never be able to read them. Clocks and settings that are wrong will be put right.</summary>
+    public bool IsSettled => Error is null or ReplicationError.Serialization;
+
+    public static implicit operator PointAnswer(ReplicationError error) => new(error, null);
+}
+
+/// <summary>Points, and what a store says of them, as messages.</summary>
+internal static class PointMessages
+{
+    /// <summary>Points as they are sent; they share their bytes with the batch.</summary>
+    public static PointWrite Write(string database, string policy, ulong version, PointBatch batch) =>
+        new() { Database = database, RetentionPolicy = policy, Version = version, Points = UnsafeByteOperations.UnsafeWrap(batch.Memory) };
+
+    public static PointOutcome Write(WriteResult result)
+    {
+        switch (result)
+        {
+            case WriteResult.Stored stored:
+                var outcome = new PointOutcome { Written = (uint)stored.Written, Refused = (uint)stored.Refused };
+                outcome.Refusals.Add(stored.Refusals.Select(refusal => new RefusedPoint { Point = (uint)refusal.Point, Reason = (uint)refusal.Kind, Error = refusal.Error }));
+                return outcome;
+            case WriteResult.NoDatabase:
+                return new PointOutcome { Status = PointStatus.NoDatabase };
+            case WriteResult.NoPolicy:
+                return new PointOutcome { Status = PointStatus.NoPolicy };
+            case WriteResult.Full:
+                return new PointOutcome { Status = PointStatus.Busy };
+            default:
+                return new PointOutcome { Status = PointStatus.Stopping };
+        }
+    }
+
+    public static PointAnswer Read(PointOutcome outcome) => outcome.Status switch
+    {
+        PointStatus.Stored => new PointAnswer(null, new WriteResult.Stored(
+            (int)outcome.Written, (int)outcome.Refused, [.. outcome.Refusals.Select(refusal => new PointRefusal((int)refusal.Point, (RefusalKind)refusal.Reason, refusal.Error))])),
+        PointStatus.NoDatabase => new ReplicationError.ReplicationFailed("it does not know the database yet"),
+        PointStatus.NoPolicy => new ReplicationError.ReplicationFailed("it does not know the retention policy yet"),
+        PointStatus.Busy => new ReplicationError.ReplicationFailed("too much is waiting for its disk"),
+        PointStatus.Stopping => new ReplicationError.ReplicationFailed("it is shutting down"),
+        PointStatus.ClockAhead => new ReplicationError.ReplicationFailed("the clocks of the nodes are more than ten minutes apart"),
+        _ => new ReplicationError.Serialization("it cannot read the points"),
+    };
+
+    /// <summary>Why a call brought nothing.</summary>
+    public static ReplicationError Read(GrpcStatus status) => status.Code switch
+    {
+        GrpcCode.Unavailable or GrpcCode.DeadlineExceeded or GrpcCode.Cancelled => new ReplicationError.Network(status.Message),
+        GrpcCode.FailedPrecondition or GrpcCode.Unauthenticated => new ReplicationError.Configuration(status.Message),
+        GrpcCode.InvalidArgument => new ReplicationError.Serialization(status.Message),
+        _ => new ReplicationError.ReplicationFailed(status.Message),
+    };
+}

@@ -1,0 +1,17 @@
+using Trefoil.Rpc;
+using Trefoil.TimeSeries.Cluster.Messages;
+
+namespace Trefoil.TimeSeries.Cluster;
+
+/// <summary>The calls of <c>points.proto</c>.</summary>
+internal static class PointMethods
+{
+    private const string Service = "trefoil.timeseries.v1.PointService";
+
+    public static readonly RpcMethod<StorePointsRequest, StorePointsResponse> StorePoints = new(Service, "StorePoints", IsForMembers: true);
+    public static readonly RpcMethod<GetDigestsRequest, GetDigestsResponse> GetDigests = new(Service, "GetDigests", IsForMembers: true);
+    public static readonly RpcMethod<GetPointsRequest, GetPointsResponse> GetPoints = new(Service, "GetPoints", IsForMembers: true);
+    public static readonly RpcMethod<MergeSchemaRequest, MergeSchemaResponse> MergeSchema = new(Service, "MergeSchema", IsForMembers: true);
+    public static readonly RpcMethod<GetSchemaDigestsRequest, GetSchemaDigestsResponse> GetSchemaDigests = new(Service, "GetSchemaDigests", IsForMembers: true);
+    public static readonly RpcMethod<GetSchemaRequest, GetSchemaResponse> GetSchema = new(Service, "GetSchema", IsForMembers: true);
+}

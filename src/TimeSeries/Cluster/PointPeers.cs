@@ -1,0 +1,102 @@
+using System.Collections.Concurrent;
+using Trefoil.Primitives;
+using Trefoil.Replication.Quorums;
+using Trefoil.Rpc;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.TimeSeries.Cluster;
+
+/// <summary>Gives points to other nodes. Any thread; a node that is away is an answer, not an exception.</summary>
+/// <param name="calls">Is disposed by this.</param>
+/// <param name="router">Who there is.</param>
+/// <param name="store">Knows which databases there are.</param>
+public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSeriesStore store) : IDisposable
+{
+    /// <summary>For the answer of a node that may have to wait for its disk.</summary>
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>In bytes. What would wait behind more is kept as a hint instead.</summary>
+    private static readonly SharedCallLimits Limits = new(Calls: 4, OneCall: 3 << 20, Waiting: 64 << 20);
+
+    private readonly ConcurrentDictionary<NodeId, Peer> _peers = new();
+    private readonly CancellationTokenSource _stopping = new();
+
+    /// <summary>Whether a node answered when it was asked last.</summary>
+    public bool IsThere(NodeId node) => !_peers.TryGetValue(node, out var peer) || !peer.IsAway;
+
+    /// <summary>Brings a node what was kept for it; true once it has it on its disk, or nobody wants it any more.</summary>
+    /// <param name="target">The node.</param>
+    /// <param name="hints">Points, as they would have been sent.</param>
+    /// <param name="ended">Nobody waits for it any more: it throws.</param>
+    public async Task<bool> DeliverAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, CancellationToken ended)
+    {
+        ArgumentNullException.ThrowIfNull(hints);
+
+        // What was dropped since is not sent: a node that has never heard of it would refuse it for ever.
+        PointWrite[] writes = [.. hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span)).Where(write => store.Find(write.Database, write.RetentionPolicy, out _) is not null)];
+        if (writes.Length == 0 || router().Find(target) is null)
+        {
+            return true;
+        }
+
+        var answers = await CallAsync(PeerOf(target), writes).WaitAsync(ended);
+        return answers.All(answer => answer.IsSettled);
+    }
+
+    /// <summary>Ends all calls.</summary>
+    public void Dispose()
+    {
+        _stopping.Cancel();
+        calls.Dispose();
+        _stopping.Dispose();
+    }
+
+    /// <summary>Completes when the node has the points on its disk, or has said or shown that it has not.</summary>
+    internal Task<PointAnswer> SendAsync(NodeId node, PointWrite write) => PeerOf(node).Calls.SendAsync(write, write.Points.Length);
+
+    private Peer PeerOf(NodeId node) => _peers.GetOrAdd(node, id => new Peer(id, this));
+
+    private async Task<PointAnswer[]> CallAsync(Peer peer, PointWrite[] writes)
+    {
+        var map = router();
+        if (map.Find(peer.Id) is not { } node)
+        {
+            return Fail(new ReplicationError.NodeNotFound(peer.Id));
+        }
+
+        try
+        {
+            var request = new StorePointsRequest { Placement = PlacementCodec.Describe(map.Placement), Writes = { writes } };
+            var answer = await calls.CallAsync(node.Rpc, PointMethods.StorePoints, request, StoreTimeout, _stopping.Token);
+            var error = answer.IsOk ? null : PointMessages.Read(answer.Status);
+            peer.IsAway = error is ReplicationError.Network;
+            return error is not null ? Fail(error)
+                : answer.Message!.Outcomes.Count == writes.Length ? [.. answer.Message.Outcomes.Select(PointMessages.Read)]
+                : Fail(new ReplicationError.Serialization($"{node.Name} answered {answer.Message.Outcomes.Count} of {writes.Length} writes"));
+        }
+        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+        {
+            return Fail(new ReplicationError.Network("this node is shutting down"));
+        }
+
+        PointAnswer[] Fail(ReplicationError error) => [.. Enumerable.Repeat((PointAnswer)error, writes.Length)];
+    }
+
+    private sealed class Peer
+    {
+        public Peer(NodeId id, PointPeers peers)
+        {
+            Id = id;
+            Calls = new SharedCalls<PointWrite, PointAnswer>(
+                Limits, whenFull: new ReplicationError.ReplicationFailed("too much is on its way to it"), async writes => await peers.CallAsync(this, [.. writes]));
+        }
+
+        public NodeId Id { get; }
+
+        public SharedCalls<PointWrite, PointAnswer> Calls { get; }
+
+        public volatile bool IsAway;
+    }
+}

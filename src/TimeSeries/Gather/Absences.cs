@@ -1,0 +1,16 @@
+using System.Collections.Concurrent;
+using Trefoil.Primitives;
+
+namespace Trefoil.TimeSeries.Gather;
+
+/// <summary>Nodes that did not answer a moment ago. While there are others they are not asked: each query would wait for them anew. Any thread.</summary>
+/// <param name="time">How long a moment is.</param>
+internal sealed class Absences(TimeProvider time)
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(30);
+    private readonly ConcurrentDictionary<NodeId, long> _since = [];
+
+    public bool Has(NodeId node) => _since.TryGetValue(node, out var since) && time.GetElapsedTime(since) < Moment;
+
+    public void Add(NodeId node) => _since[node] = time.GetTimestamp();
+}

@@ -1,0 +1,167 @@
+using Trefoil.TimeSeries.InfluxQl;
+using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.TimeSeries.Gather;
+
+/// <summary>The points of a cluster. Databases and policies are what this node knows; measurements, series and points are asked of those who keep them.</summary>
+/// <remarks>
+/// Each group is put together from what the nodes have of it, series by series where points are needed, so that the engine sees what it would see in one store: the same
+/// rows in the same order.
+/// </remarks>
+/// <param name="reader">This node's store, for databases and policies.</param>
+/// <param name="ask">Begins to ask.</param>
+internal sealed class GatheredPoints(StoreReader reader, Func<Messages.Question, Gathering> ask) : IPoints
+{
+    /// <summary>Bytes of measurements' names in one question: far below the longest message.</summary>
+    private const int NameBytes = 1 << 20;
+
+    private readonly Dictionary<Measurement, IReadOnlyList<string>> _tagKeys = [];
+
+    public Database? Find(string database) => reader.Find(database);
+
+    public IReadOnlyList<string> TagKeys(Measurement measurement) => _tagKeys[measurement];
+
+    public IReadOnlyList<Measurement> Measurements(IReadOnlyList<Policy> policies, IReadOnlyList<Source> named)
+    {
+        if (policies.Count == 0)
+        {
+            return [];
+        }
+
+        var found = new SortedDictionary<(int Policy, string Name), List<Part.Schema>>(Comparer<(int Policy, string Name)>.Create(
+            (left, right) => left.Policy != right.Policy ? left.Policy.CompareTo(right.Policy) : string.CompareOrdinal(left.Name, right.Name)));
+        using var gathering = ask(Questions.Of(policies, named));
+        while (gathering.Next(lane => !lane.IsWhole) is { } part)
+        {
+            if (part is Part.Schema schema)
+            {
+                _ = found.TryGetValue((schema.Policy, schema.Name), out var known) || found.TryAdd((schema.Policy, schema.Name), known = []);
+                known!.Add(schema);
+            }
+        }
+
+        return [.. found.Select(pair => Unite(policies[pair.Key.Policy], pair.Key.Name, pair.Value))];
+    }
+
+    public IEnumerable<Group> Groups(GroupRequest request) => request.Paging is { SeriesLimit: 0, SeriesOffset: 0 } ? Merged(request, isNew: true) : Cut(request);
+
+    public Func<Measurement, IReadOnlyList<Series>> Series(IReadOnlyList<(Measurement Measurement, Expression? Condition)> measurements, Statement.ShowSchema statement)
+    {
+        var found = measurements.ToDictionary(pair => pair.Measurement, _ => new List<Series>());
+        var kind = statement.Kind switch
+        {
+            SchemaKind.Series => Messages.SeriesQuestion.Types.Kind.Series,
+            SchemaKind.TagKeys => Messages.SeriesQuestion.Types.Kind.TagKeys,
+            SchemaKind.TagValues => Messages.SeriesQuestion.Types.Kind.TagValues,
+            _ => Messages.SeriesQuestion.Types.Kind.Existence,
+        };
+        var keys = statement.HasKey is { } hasKey ? measurements.SelectMany(pair => TagKeys(pair.Measurement)).Distinct().Where(hasKey) : [];
+
+        // The same condition may mean a tag in one measurement and a field in another.
+        foreach (var same in measurements.GroupBy(pair => pair.Condition?.ToString()))
+        {
+            foreach (var some in Slices(same.Select(pair => pair.Measurement)))
+            {
+                using var gathering = ask(Questions.Of(some, same.First().Condition, kind, keys));
+                while (gathering.Next(lane => !lane.IsWhole) is { } part)
+                {
+                    if (part is Part.Tagged tagged)
+                    {
+                        found[some[tagged.Source]].Add(new Series(0, some[tagged.Source], [], 0, 0, [.. tagged.Tags], 0));
+                    }
+                }
+            }
+        }
+
+        foreach (var series in found.Values)
+        {
+            series.Sort(Store.Series.Compare);
+        }
+
+        return measurement => [.. found[measurement].Where((series, i) => i == 0 || Store.Series.Compare(found[measurement][i - 1], series) != 0)];
+    }
+
+    /// <summary>What the nodes know of a measurement, as one. Where they disagree about a field, which they do not for long, the type counts that is preferred elsewhere too.</summary>
+    private Measurement Unite(Policy policy, string name, List<Part.Schema> parts)
+    {
+        var measurement = new Measurement(policy, name);
+        foreach (var same in parts.SelectMany(part => part.Fields).GroupBy(field => field.Name))
+        {
+            measurement.Add(same.Key, same.MinBy(field => Typing.Of(field.Type))!.Type);
+        }
+
+        _tagKeys[measurement] = [.. parts.SelectMany(part => part.TagKeys).Distinct().Order(StringComparer.Ordinal)];
+        return measurement;
+    }
+
+    /// <summary>The groups of all nodes in their order. Each node is read on only when its group was taken.</summary>
+    /// <param name="request">Without SLIMIT.</param>
+    /// <param name="isNew">Its series were not counted yet.</param>
+    private IEnumerable<Group> Merged(GroupRequest request, bool isNew)
+    {
+        var byName = request.Descending
+            ? request.Measurements.OrderByDescending(measurement => measurement.Name, StringComparer.Ordinal)
+            : request.Measurements.OrderBy(measurement => measurement.Name, StringComparer.Ordinal);
+        foreach (var some in Slices(byName))
+        {
+            using var gathering = ask(Questions.Of(request with { Measurements = some }));
+            gathering.CountsSeries = isNew;
+            while (true)
+            {
+                while (gathering.Next(lane => !lane.IsWhole) is not null)
+                {
+                }
+
+                var waiting = gathering.Lanes.Where(lane => lane.Group is not null).ToList();
+                if ((request.Descending ? waiting.MaxBy(lane => lane.Group) : waiting.MinBy(lane => lane.Group))?.Group is not { } next)
+                {
+                    break;
+                }
+
+                var group = new Group(next.Name, next.Tags);
+                group.Sources.AddRange(waiting.Where(lane => lane.Group!.CompareTo(next) == 0).SelectMany(lane => lane.TakeGroup()).Order());
+                yield return group;
+            }
+        }
+    }
+
+    /// <summary>SLIMIT: which groups there are is asked first, then those are read which are wanted.</summary>
+    private IEnumerable<Group> Cut(GroupRequest request)
+    {
+        var groups = new GroupSet();
+        foreach (var measurement in request.Measurements)
+        {
+            var one = request with { Measurements = [measurement], Paging = default };
+            var wanted = request.Paging.CutSeries(Merged(one with { Reads = [], Descending = false }, isNew: true)).Select(group => new Group(group.Name, group.Tags)).ToList();
+            if (wanted.Count > 0)
+            {
+                groups.Add(Merged(one with { First = wanted[0], Last = wanted[^1] }, isNew: false));
+            }
+        }
+
+        return request.Descending ? groups.InOrder.Reverse() : groups.InOrder;
+    }
+
+    /// <summary>As many as one question has room for. Neighbours of one name stay together, for their groups may be the same.</summary>
+    private static IEnumerable<List<Measurement>> Slices(IEnumerable<Measurement> measurements)
+    {
+        var (slice, bytes) = (new List<Measurement>(), 0);
+        foreach (var measurement in measurements)
+        {
+            if (bytes > NameBytes && measurement.Name != slice[^1].Name)
+            {
+                yield return slice;
+                (slice, bytes) = ([], 0);
+            }
+
+            slice.Add(measurement);
+            bytes += 3 * (measurement.Name.Length + measurement.Policy.Settings.Name.Length + measurement.Policy.Database.Name.Length + 4);
+        }
+
+        if (slice.Count > 0)
+        {
+            yield return slice;
+        }
+    }
+}

@@ -1,0 +1,72 @@
+using Trefoil.Primitives;
+using Trefoil.Rpc;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Store;
+using Trefoil.Wire.Grpc;
+
+namespace Trefoil.TimeSeries.Gather;
+
+/// <summary>Answers queries from the points of a whole cluster, and other nodes' questions from those of this one. Any thread.</summary>
+public sealed class Gatherer : IDisposable
+{
+    private readonly Func<ShardRouter> _router;
+    private readonly Func<bool> _hasCaughtUp;
+    private readonly Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> _open;
+    private readonly Absences _absences;
+    private readonly QuestionService? _service;
+
+    /// <param name="store">This node's points.</param>
+    /// <param name="limits">What one statement may cost, here and on each node that is asked.</param>
+    /// <param name="router">Who keeps what now.</param>
+    /// <param name="hasCaughtUp">This node has what was written while it was away. Until then others are asked, where there are some.</param>
+    /// <param name="calls">Calls other nodes.</param>
+    /// <param name="time">The clock.</param>
+    public Gatherer(TimeSeriesStore store, QueryLimits limits, Func<ShardRouter> router, Func<bool> hasCaughtUp, RpcClient calls, TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(limits);
+        var answers = new PartAnswers(store, limits, hasCaughtUp);
+        (_router, _hasCaughtUp, _absences) = (router, hasCaughtUp, new Absences(time));
+        _open = (node, question, news, stop) => node == router().Self
+            ? new LocalParts(answers.Answer(question, stop))
+            : new RemoteParts((asked, take, ended) => CallAsync(node, asked, take, ended), question, news, stop);
+        _service = new QuestionService(answers, router);
+        Handlers = [RpcHandler.Streaming(QuestionService.Ask, _service.AnswerAsync)];
+
+        async Task<GrpcStatus> CallAsync(NodeId node, Messages.Question question, Func<Messages.Piece, ValueTask> take, CancellationToken stop) => router().Find(node) is { } peer
+            ? await calls.StreamAsync(peer.Rpc, QuestionService.Ask, question, take, limits.Timeout, stop)
+            : new GrpcStatus(GrpcCode.Unavailable, "it has left the cluster");
+    }
+
+    /// <param name="router">Who keeps what now.</param>
+    /// <param name="hasCaughtUp">This node has what was written while it was away.</param>
+    /// <param name="open">Asks a node; it is given what to call when there is something new, and when to stop.</param>
+    /// <param name="time">The clock.</param>
+    internal Gatherer(Func<ShardRouter> router, Func<bool> hasCaughtUp, Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> open, TimeProvider time) =>
+        (_router, _hasCaughtUp, _open, _absences, Handlers) = (router, hasCaughtUp, open, new Absences(time), []);
+
+    /// <summary>What this node answers to others.</summary>
+    public IReadOnlyList<RpcHandler> Handlers { get; }
+
+    /// <inheritdoc/>
+    public void Dispose() => _service?.Dispose();
+
+    /// <summary>The points as a statement sees them; null if this node is the first to ask about all of them, and its store has the whole answer.</summary>
+    internal IPoints? PointsOf(StoreReader reader, Budget budget)
+    {
+        var map = _router();
+        if ((map.Nodes.Count == 1 || _hasCaughtUp()) && map.Shards.All(shard => shard.Primary == map.Self && shard.TakesReads))
+        {
+            return null;
+        }
+
+        var owners = new OwnerChoice(_router, _absences);
+        return new GatheredPoints(reader, question =>
+        {
+            question.Placement = PlacementCodec.Describe(map.Placement);
+            var gathering = new Gathering(owners, (node, part, news) => _open(node, part, news, budget.Stop), budget);
+            gathering.Ask(question, owners.Shards);
+            return gathering;
+        });
+    }
+}

@@ -1,0 +1,91 @@
+using System.Collections.Concurrent;
+
+namespace Trefoil.TimeSeries.Query;
+
+/// <summary>Threads for what computes long or waits for other nodes, so that no thread of the pool does. As many as its callers let run at once; those that have nothing to do stay for a while, for a thread costs more than a short query.</summary>
+internal sealed class QueryThreads
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private readonly List<Worker> _idle = []; // also the lock; the one that was busy last is taken first, so that the others may end
+
+    /// <summary>Runs a method on a thread that is its own until it completes, also what follows its waits.</summary>
+    public async Task RunAsync(Func<Task> method)
+    {
+        var worker = Take();
+        try
+        {
+            await worker.RunAsync(method).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_idle)
+            {
+                _idle.Add(worker);
+            }
+        }
+    }
+
+    private Worker Take()
+    {
+        lock (_idle)
+        {
+            if (_idle is [.., var worker])
+            {
+                _idle.RemoveAt(_idle.Count - 1);
+                return worker;
+            }
+        }
+
+        return new Worker(this);
+    }
+
+    /// <summary>Whether a thread that got nothing to do for long may end: not if it has just been taken.</summary>
+    private bool Release(Worker worker)
+    {
+        lock (_idle)
+        {
+            return _idle.Remove(worker);
+        }
+    }
+
+    private sealed class Worker : SynchronizationContext
+    {
+        private readonly BlockingCollection<(SendOrPostCallback Callback, object? State)> _work = [];
+        private readonly QueryThreads _threads;
+
+        public Worker(QueryThreads threads)
+        {
+            _threads = threads;
+            new Thread(Run) { IsBackground = true, Name = "query" }.Start();
+        }
+
+        public override void Post(SendOrPostCallback d, object? state) => _work.Add((d, state));
+
+        public Task RunAsync(Func<Task> method)
+        {
+            // Whoever waits for the end goes on elsewhere: the thread is the next one's.
+            var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            Post(
+                _ => method().ContinueWith(ended.SetFromTask, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default),
+                null);
+            return ended.Task;
+        }
+
+        private void Run()
+        {
+            SetSynchronizationContext(this);
+            while (true)
+            {
+                if (_work.TryTake(out var item, Patience))
+                {
+                    item.Callback(item.State);
+                }
+                else if (_threads.Release(this))
+                {
+                    _work.Dispose();
+                    return;
+                }
+            }
+        }
+    }
+}

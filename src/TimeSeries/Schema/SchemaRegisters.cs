@@ -1,0 +1,177 @@
+using Trefoil.Primitives;
+using Trefoil.Replication.Merkle;
+
+namespace Trefoil.TimeSeries.Schema;
+
+/// <summary>What came of a record.</summary>
+/// <param name="IsNews">It was taken.</param>
+/// <param name="Newer">What is known here and counts instead; null if the record was taken, known, or so old that it is forgotten.</param>
+public readonly record struct SchemaMerge(bool IsNews, SchemaRecord? Newer);
+
+/// <summary>What this node knows of all that nodes must agree on: databases, retention policies, types of fields, and what was dropped.</summary>
+/// <remarks>
+/// A set of records that converges (a state-based CRDT; Shapiro et al. 2011): nodes that have had the same records, in any order and any number of
+/// times, hold the same. So every node may say something new at any time, without a leader and without a majority. One owner.
+/// </remarks>
+public sealed class SchemaRegisters
+{
+    /// <summary>Drops are known for so many days. A node that was away for longer could bring back what it missed the drop of: it has to be emptied first.</summary>
+    public const int KeptDays = 10;
+
+    /// <summary>Drops that are known at most; one more, and the oldest is forgotten.</summary>
+    public const int MaxDrops = 10_000;
+
+    private const long DayMs = 24 * 3_600_000;
+    private readonly SortedDictionary<string, SortedDictionary<SchemaKey, SchemaRecord>> _databases = new(StringComparer.Ordinal);
+    private readonly SortedSet<(HybridTime At, SchemaKey Key)> _drops = [];
+    private readonly SortedSet<SchemaKey> _unsaved = [];
+    private readonly ByteWriter _bytes = new();
+    private ILookup<ushort, (ulong Digest, SchemaRecord Record)>? _leaves; // since the last change, if somebody asked
+    private long _forgottenMs;
+
+    /// <summary>Digests of all records: equal roots, equal registers.</summary>
+    public DigestTree Digests { get; } = new();
+
+    /// <summary>All records, in one order on all nodes.</summary>
+    public IEnumerable<SchemaRecord> Records => _databases.Values.SelectMany(records => records.Values);
+
+    /// <summary>The latest drop; points that were written later are under none.</summary>
+    internal HybridTime LastDrop => _drops.Count > 0 ? _drops.Max.At : default;
+
+    /// <summary>What was dropped in a database at a <see cref="HybridTime.Packed"/> or later, the latest first.</summary>
+    internal IEnumerable<SchemaRecord> DropsFrom(string database, ulong packed) =>
+        _drops.Reverse().TakeWhile(drop => drop.At.Packed >= packed).Where(drop => drop.Key.Database == database).Select(drop => Find(drop.Key)!);
+
+    /// <summary>What has changed since the last <see cref="Saved"/>: registers, and what they hold now.</summary>
+    internal IEnumerable<(SchemaKey Key, SchemaRecord? Record)> Unsaved => _unsaved.Select(key => (key, Find(key)));
+
+    /// <summary>The records of a leaf of <see cref="Digests"/>, and as what it lists them. Only nodes that differ ask, so it is put together for them.</summary>
+    internal IEnumerable<(ulong Digest, SchemaRecord Record)> InLeaf(ushort leaf) =>
+        (_leaves ??= Records.Select(record => (Digest: DigestOf(record), Record: record)).ToLookup(item => LeafOf(item.Digest), item => (item.Digest.Short, item.Record)))[leaf];
+
+    /// <summary>The records of a database, in order.</summary>
+    public IEnumerable<SchemaRecord> Of(string database) => _databases.TryGetValue(database, out var records) ? records.Values : [];
+
+    /// <summary>Takes a record in, if it counts.</summary>
+    public SchemaMerge Merge(SchemaRecord record)
+    {
+        ArgumentNullException.ThrowIfNull(record);
+        var key = SchemaKey.Of(record);
+        var known = Find(key);
+        if (known == record || (record.IsDrop && IsForgotten(record.At)))
+        {
+            return default;
+        }
+
+        if (known is not null && SchemaRules.Counts(known, record))
+        {
+            return new SchemaMerge(false, known);
+        }
+
+        if (DropsOver(record).FirstOrDefault(drop => SchemaRules.Ends(drop, record)) is { } end)
+        {
+            return new SchemaMerge(false, end);
+        }
+
+        Put(key, known, record);
+        if (record.IsDrop && record is not SchemaRecord.DeletePoints)
+        {
+            foreach (var ended in Of(record.Database).Where(other => SchemaRules.Ends(record, other)).ToList())
+            {
+                Put(SchemaKey.Of(ended), ended, null);
+            }
+        }
+
+        while (_drops.Count > MaxDrops)
+        {
+            Forget(_drops.Min.Key);
+        }
+
+        return new SchemaMerge(true, null);
+    }
+
+    /// <summary>What <see cref="SchemaRecord.KeepField.Since"/> is for a field of this measurement that is registered now.</summary>
+    public ulong SinceOf(string database, string policy, string measurement) =>
+        DropsOver(database, policy, measurement).Select(drop => drop.At.Packed).DefaultIfEmpty().Max();
+
+    /// <summary>Lets go of drops that are older than <see cref="KeptDays"/>, and takes no more of these.</summary>
+    /// <param name="nowMs">Milliseconds since 1970.</param>
+    public void Forget(long nowMs)
+    {
+        _forgottenMs = Math.Max(_forgottenMs, nowMs - (KeptDays * DayMs));
+        while (_drops.Count > 0 && _drops.Min.At.PhysicalMs < _forgottenMs)
+        {
+            Forget(_drops.Min.Key);
+        }
+    }
+
+    /// <summary>Everything is saved, or was loaded.</summary>
+    internal void Saved() => _unsaved.Clear();
+
+    private bool IsForgotten(HybridTime drop) => drop.PhysicalMs < _forgottenMs || (_drops.Count == MaxDrops && drop < _drops.Min.At);
+
+    private void Forget(SchemaKey drop) => Put(drop, Find(drop), null);
+
+    private SchemaRecord? Find(SchemaKey key) => _databases.TryGetValue(key.Database, out var records) ? records.GetValueOrDefault(key) : null;
+
+    /// <summary>The drops that may end a record.</summary>
+    private IEnumerable<SchemaRecord> DropsOver(SchemaRecord record) => record switch
+    {
+        SchemaRecord.KeepPolicy keep => DropsOver(record.Database, keep.Settings.Name),
+        SchemaRecord.KeepField keep => DropsOver(record.Database, keep.Policy, keep.Measurement),
+        _ => DropsOver(record.Database),
+    };
+
+    private IEnumerable<SchemaRecord> DropsOver(string database, string? policy = null, string? measurement = null)
+    {
+        SchemaKey?[] keys =
+        [
+            new(database, SchemaKind.DropDatabase, "", "", "", default),
+            policy is null ? null : new(database, SchemaKind.DropPolicy, policy, "", "", default),
+            measurement is null ? null : new(database, SchemaKind.DropMeasurement, "", measurement, "", default),
+        ];
+        return keys.OfType<SchemaKey>().Select(Find).OfType<SchemaRecord>();
+    }
+
+    /// <summary>Puts one record in the place of another; null is none.</summary>
+    private void Put(SchemaKey key, SchemaRecord? before, SchemaRecord? after)
+    {
+        _unsaved.Add(key);
+        _leaves = null;
+        if (before is not null)
+        {
+            var digest = DigestOf(before);
+            Digests.Remove(LeafOf(digest), digest);
+            _databases[key.Database].Remove(key);
+            _drops.Remove((before.At, key));
+        }
+
+        if (after is null)
+        {
+            return;
+        }
+
+        if (!_databases.TryGetValue(key.Database, out var records))
+        {
+            _databases[key.Database] = records = [];
+        }
+
+        records.Add(key, after);
+        var added = DigestOf(after);
+        Digests.Add(LeafOf(added), added);
+        if (after.IsDrop)
+        {
+            _drops.Add((after.At, key));
+        }
+    }
+
+    private SetDigest DigestOf(SchemaRecord record)
+    {
+        _bytes.Clear();
+        SchemaCodec.Write(_bytes, record);
+        return SetDigest.Of(_bytes.Written);
+    }
+
+    /// <summary>Any bits of the digest but those that a leaf lists.</summary>
+    private static ushort LeafOf(SetDigest digest) => (ushort)digest.B;
+}

@@ -1,0 +1,180 @@
+using Trefoil.Primitives;
+using Trefoil.TimeSeries.Schema;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Takes in what nodes agree on, and makes databases, policies, fields and points of this store follow.</summary>
+/// <remarks>
+/// What a drop means for points is in one record of the log with the drop itself. Databases, policies and fields are compared with the registers, so what a crash
+/// kept from them <see cref="Begin"/> makes up for.
+/// </remarks>
+/// <param name="catalog">Of the store.</param>
+/// <param name="said">Puts a change into the words that all nodes are told.</param>
+/// <param name="planner">Finds the points of a deletion.</param>
+/// <param name="apply">Logs records, makes them true, and stores points again that went with others.</param>
+internal sealed class AgreedSchema(Catalog catalog, SaidChange said, ChangePlanner planner, Action<List<CatalogRecord>, IReadOnlyList<VersionedPoints>, HybridTime> apply)
+{
+    private readonly List<ReplacedType> _replaced = []; // by the records that are taken in now
+    private long _rules;
+    private long _replacedTypes;
+
+    /// <summary>Grows when points may be taken that were refused before. Any thread.</summary>
+    public long Rules => Interlocked.Read(ref _rules);
+
+    /// <summary>See <see cref="TimeSeriesStore.ReplacedTypes"/>.</summary>
+    public long ReplacedTypes => Interlocked.Read(ref _replacedTypes);
+
+    private SchemaRegisters Registers => catalog.Agreed!;
+
+    /// <summary>The store has been opened. What it had as a node by itself becomes what it says to others.</summary>
+    /// <param name="at">When.</param>
+    /// <param name="others">What these have agreed on already, as far as it is known.</param>
+    public void Begin(HybridTime at, SchemaRegisters? others)
+    {
+        if (Registers.Digests.Count == 0)
+        {
+            Merge([.. catalog.Databases.SelectMany(database => LoneSchema.Describe(database, others, at))], at);
+        }
+
+        Registers.Records.Select(record => record.Database).Concat(catalog.Databases.Select(database => database.Name)).Distinct().ToList().ForEach(name => Follow(name, at));
+    }
+
+    /// <summary>Makes a change here; whoever asked tells the other nodes.</summary>
+    public ChangeResult Stage(StoreChange change, HybridTime at)
+    {
+        var (result, records) = said.Of(change, at);
+        Merge(records, at);
+        return result is ChangeResult.Done done ? done with { Said = records } : result;
+    }
+
+    /// <summary>Takes records in, whoever said them.</summary>
+    public SchemaAnswer Merge(IReadOnlyList<SchemaRecord> records, HybridTime at)
+    {
+        _replaced.Clear();
+        var (news, newer, refused) = (new List<SchemaRecord>(), new List<SchemaRecord>(), 0);
+        foreach (var record in records)
+        {
+            if (record is SchemaRecord.DeletePoints delete && SeriesSelector.TryParse(delete.Series) is null)
+            {
+                refused++;
+                continue;
+            }
+
+            var merged = Registers.Merge(record);
+            if (merged.IsNews)
+            {
+                news.Add(record);
+            }
+            else if (merged.Newer is not null)
+            {
+                newer.Add(merged.Newer);
+            }
+        }
+
+        Apply(at, news.Where(record => !record.IsDrop).Select(record => new CatalogRecord.Agree(record)));
+        foreach (var drop in news.Where(record => record.IsDrop))
+        {
+            Drop(drop, at);
+        }
+
+        foreach (var database in news.GroupBy(record => record.Database))
+        {
+            Follow(database.Key, at, database.All(record => record is SchemaRecord.KeepField or SchemaRecord.DeletePoints) ? database : null);
+        }
+
+        if (news.Exists(record => record is not (SchemaRecord.DeletePoints or SchemaRecord.KeepField)))
+        {
+            Interlocked.Increment(ref _rules);
+        }
+
+        return new SchemaAnswer(news.Count, newer, refused) { Replaced = [.. _replaced] };
+    }
+
+    /// <summary>Takes away what was there before a drop. Databases and policies that are no more go when they are followed; those that somebody has made again are still there.</summary>
+    private void Drop(SchemaRecord drop, HybridTime at)
+    {
+        var there = (catalog.Find(drop.Database)?.Policies ?? []).Where(policy => Head(drop.Database).OfType<SchemaRecord.KeepPolicy>().Any(keep => keep.Settings.Name == policy.Settings.Name));
+        var (policies, series, from, to) = drop switch
+        {
+            SchemaRecord.DropPolicy(_, var name, _) => (there.Where(policy => policy.Settings.Name == name), SeriesSelector.All, long.MinValue, long.MaxValue),
+            SchemaRecord.DropMeasurement(_, var name, _) => (there, SeriesSelector.Measurement(name), long.MinValue, long.MaxValue),
+            SchemaRecord.DeletePoints delete => (there, SeriesSelector.TryParse(delete.Series)!, delete.FromNs, delete.ToNs),
+            _ => (there, SeriesSelector.All, long.MinValue, long.MaxValue),
+        };
+        var forgotten = drop is SchemaRecord.DeletePoints ? [] : policies.SelectMany(policy => policy.Measurements)
+            .Where(measurement => measurement.IsAgreed && series.Has(measurement.Name))
+            .Select(measurement => new CatalogRecord.ForgetFields(measurement.Policy.Number, measurement.Name));
+        var deletion = planner.Delete(policies, series, from, to, catalog.KeepsVersions ? drop.At.Packed : ulong.MaxValue);
+        apply([new CatalogRecord.Agree(drop), .. deletion.Records, .. forgotten], deletion.Rest, at);
+    }
+
+    /// <summary>What the registers say of a database and its policies.</summary>
+    private IEnumerable<SchemaRecord> Head(string database) => Registers.Of(database).TakeWhile(record => record is not SchemaRecord.KeepField);
+
+    /// <summary>Makes a database as the registers have it.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="at">When.</param>
+    /// <param name="fields">All that may differ; null if anything may.</param>
+    private void Follow(string name, HybridTime at, IEnumerable<SchemaRecord>? fields = null)
+    {
+        if (fields is null && !FollowPolicies(name, at))
+        {
+            return;
+        }
+
+        Apply(at, (fields ?? Registers.Of(name)).OfType<SchemaRecord.KeepField>().Select(field => Follow(field, catalog.Find(name))).OfType<CatalogRecord>());
+    }
+
+    private bool FollowPolicies(string name, HybridTime at)
+    {
+        var (database, said) = (catalog.Find(name), Head(name).ToList());
+        if (!said.OfType<SchemaRecord.KeepDatabase>().Any())
+        {
+            Apply(at, database is null ? [] : [new CatalogRecord.DropDatabase(name)]);
+            return false;
+        }
+
+        var (next, wanted) = (catalog.NextPolicy, said.OfType<SchemaRecord.KeepPolicy>().Select(keep => keep.Settings).ToList());
+        var known = database?.Policies ?? [];
+        Apply(at,
+        [
+            .. database is null ? [new CatalogRecord.KeepDatabase(name)] : Array.Empty<CatalogRecord>(),
+            .. known.Where(policy => !wanted.Exists(settings => settings.Name == policy.Settings.Name)).Select(policy => new CatalogRecord.DropPolicy(policy.Number)),
+            .. wanted.Where(settings => database?.Find(settings.Name)?.Settings != settings)
+                .Select(settings => new CatalogRecord.KeepPolicy(name, database?.Find(settings.Name)?.Number ?? next++, settings, IsDefault: false)),
+        ]);
+
+        database = catalog.Find(name)!;
+        var preferred = said.OfType<SchemaRecord.PreferPolicy>().FirstOrDefault()?.Policy is { Length: > 0 } policy ? database.Find(policy) : null;
+        Apply(at, preferred == database.Default ? [] : [new CatalogRecord.PreferPolicy(name, preferred?.Number ?? 0)]);
+        return true;
+    }
+
+    private CatalogRecord.KeepField? Follow(SchemaRecord.KeepField field, Database? database)
+    {
+        var policy = database?.Find(field.Policy);
+        var known = policy?.Find(field.Measurement)?.Find(field.Field);
+        if (policy is null || (known is { IsAgreed: true } && known.Type == field.Type))
+        {
+            return null;
+        }
+
+        if (known is not null && known.Type != field.Type)
+        {
+            Interlocked.Increment(ref _rules);
+            Interlocked.Increment(ref _replacedTypes);
+            _replaced.Add(new ReplacedType(field, known.Type));
+        }
+
+        return new CatalogRecord.KeepField(policy.Number, field.Measurement, field.Field, field.Type);
+    }
+
+    private void Apply(HybridTime at, IEnumerable<CatalogRecord> records)
+    {
+        var list = records.ToList();
+        if (list.Count > 0)
+        {
+            apply(list, [], at);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>What all nodes agree on, and what follows from it here.</summary>
+internal sealed partial class Catalog
+{
+    /// <summary>Null on a node that has always been by itself.</summary>
+    public SchemaRegisters? Agreed { get; private set; }
+
+    /// <summary>Everything was loaded: fields that nodes agree on stay from here on.</summary>
+    public void MarkAgreed()
+    {
+        foreach (var agreed in Agreed!.Records.OfType<SchemaRecord.KeepField>())
+        {
+            if (Find(agreed.Database)?.Find(agreed.Policy)?.Find(agreed.Measurement)?.Find(agreed.Field) is { } field)
+            {
+                field.IsAgreed = field.Type == agreed.Type;
+            }
+        }
+    }
+
+    private void ApplyAgreed(CatalogRecord record, Heads? heads)
+    {
+        switch (record)
+        {
+            case CatalogRecord.Agree(var agreed):
+                Agreed!.Merge(agreed);
+                break;
+            case CatalogRecord.PreferPolicy(var name, var number) when Find(name) is { } database:
+                database.Prefer(Find(number));
+                break;
+            case CatalogRecord.KeepField(var number, var name, var field, var type) when Find(number) is { } policy:
+                Keep(policy.Take(name), field, type, heads);
+                break;
+            case CatalogRecord.ForgetFields(var number, var name) when Find(number)?.Find(name) is { } measurement:
+                Forget(measurement);
+                break;
+        }
+    }
+
+    private static void Keep(Measurement measurement, string name, FieldType type, Heads? heads)
+    {
+        var field = measurement.Find(name);
+        if (field?.Type != type)
+        {
+            field = measurement.Add(name, type);
+            heads?.Forget(measurement);
+        }
+
+        field.IsAgreed = true;
+    }
+
+    private void Forget(Measurement measurement)
+    {
+        if (measurement is { IsAgreed: true, LiveSeries: 0 })
+        {
+            Remove(measurement);
+        }
+
+        foreach (var field in measurement.Fields)
+        {
+            field.IsAgreed = false;
+        }
+    }
+}

@@ -1,0 +1,10 @@
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>A batch on its way into the heads.</summary>
+/// <param name="Policy">Where its points go.</param>
+/// <param name="Lsn">Of its record.</param>
+/// <param name="Version">Of its values; 0 where none are kept.</param>
+/// <param name="Heads">What they become rows of.</param>
+/// <param name="Late">Takes points that may be older than what is there; null if all count.</param>
+/// <param name="IsNew">It is not from the log: types and limits are looked at.</param>
+internal readonly record struct Intake(Policy Policy, ulong Lsn, ulong Version, Heads Heads, LatePoints? Late, bool IsNew);

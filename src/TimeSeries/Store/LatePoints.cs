@@ -1,0 +1,249 @@
+using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Blocks;
+using Trefoil.TimeSeries.Model;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Points of a batch that may be older than what the store has for the same series, time and field: decides value by value which of them count.</summary>
+/// <remarks>
+/// Of two values the one with the higher version counts, of equal versions the greater one: its bits, of texts the bytes. That is a maximum, so all nodes that had the
+/// same batches have the same values, in whatever order they came and however often. Inside the store what came later counts, so what does not count is left out here.
+/// </remarks>
+internal sealed class LatePoints
+{
+    private const ulong Decided = ulong.MaxValue; // the version of a field that a later point of the batch has, too
+    private readonly List<LatePoint> _points = [];
+    private readonly RowGroup _known = new(keepsVersions: true); // what the store has at the times of one series' points
+    private readonly RowGroup _group = new(keepsVersions: true);
+    private int[] _places = [];
+    private bool[] _counts = [];
+
+    /// <summary>Points that were cut down to the fields that count: to be staged as a record of its own, of the same version.</summary>
+    public PointBatch Rest { get; } = new();
+
+    /// <summary>Points of which nothing counts as they are.</summary>
+    public int Superseded { get; private set; }
+
+    /// <summary>Forgets what was.</summary>
+    public void Begin()
+    {
+        _points.Clear();
+        Rest.Clear();
+        Superseded = 0;
+    }
+
+    /// <summary>Puts a point off.</summary>
+    /// <param name="series">What it is of.</param>
+    /// <param name="timeNs">When.</param>
+    /// <param name="start">Where in the batch it is.</param>
+    /// <param name="shape">Its fields, by their number in the heads.</param>
+    public void Add(Series series, long timeNs, int start, int shape) => _points.Add(new LatePoint(series, timeNs, start, shape));
+
+    /// <summary>Adds what counts to the heads, and marks the rest in the batch.</summary>
+    public void Settle(in Intake intake, PointBatch batch, Heads? sealing, IOrderedStore ordered)
+    {
+        if (_points.Count == 0)
+        {
+            return;
+        }
+
+        _points.Sort();
+        using var snapshot = ordered.Snapshot();
+        using var cursors = new CursorPool(snapshot);
+        var groups = new StoredGroups(snapshot, cursors);
+        for (int start = 0, end; start < _points.Count; start = end)
+        {
+            var series = _points[start].Series;
+            end = start + 1;
+            while (end < _points.Count && _points[end].Series == series)
+            {
+                end++;
+            }
+
+            Look(_points[start..end], groups, intake, sealing);
+            for (var (i, row) = (end - 1, _known.Count - 1); i >= start; i--)
+            {
+                row -= _points[i].TimeNs < _known.Times[row] ? 1 : 0;
+                Settle(_points[i], row, intake, batch);
+            }
+        }
+    }
+
+    /// <summary>Fills <see cref="_known"/> for points of one series, in order.</summary>
+    private void Look(List<LatePoint> points, StoredGroups groups, in Intake intake, Heads? sealing)
+    {
+        var times = _known.Begin(points.Count);
+        var count = 0;
+        foreach (var point in points)
+        {
+            if (count == 0 || times[count - 1] != point.TimeNs)
+            {
+                times[count++] = point.TimeNs;
+            }
+        }
+
+        _known.Trim(count);
+        var series = points[0].Series;
+        if (!series.Front!.KnowsLast)
+        {
+            var last = groups.LastUpTo(series.Number, long.MaxValue);
+            series.Front.Know(last.Rows > 0 ? last.LastNs : long.MinValue);
+        }
+
+        LookInGroups(series, groups);
+
+        // Without what came earlier in this batch: a later point of it counts.
+        LookInHead(series, sealing, intake.Lsn - 1);
+        LookInHead(series, intake.Heads, intake.Lsn - 1);
+    }
+
+    private void LookInGroups(Series series, StoredGroups groups)
+    {
+        for (var next = 0; next < _known.Count;)
+        {
+            var time = _known.Times[next];
+            var group = groups.LastUpTo(series.Number, time);
+            if (group.Rows == 0 || group.LastNs < time)
+            {
+                // Between two groups there is nothing.
+                var start = groups.StartAfter(series.Number, time);
+                next = start is null ? _known.Count : _known.FirstAt(next, start.Value);
+                continue;
+            }
+
+            // Most points that another node missed are at times that it does not know: then no values are read.
+            var behind = _known.FirstAfter(next, group.LastNs);
+            groups.ReadTimes(series.Number, group, _group);
+            if (HasAny(_group.Times, _known.Times[next..behind]))
+            {
+                groups.ReadValues(series.Number, series.Measurement.ByNumber, group, _group);
+                PutGroup();
+            }
+
+            next = behind;
+        }
+    }
+
+    private static bool HasAny(ReadOnlySpan<long> times, ReadOnlySpan<long> wanted)
+    {
+        foreach (var time in wanted)
+        {
+            if (times.BinarySearch(time) >= 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private void PutGroup()
+    {
+        _places = _places.Length < _group.Count ? new int[SealedBlock.MaxRows] : _places;
+        for (var row = 0; row < _group.Count; row++)
+        {
+            _places[row] = Math.Max(-1, _known.Times.BinarySearch(_group.Times[row]));
+        }
+
+        _known.Put(_group, _places.AsSpan(0, _group.Count));
+    }
+
+    private void LookInHead(Series series, Heads? heads, ulong lsn)
+    {
+        if (heads?.Find(series) is not { } head)
+        {
+            return;
+        }
+
+        var (first, last) = (_known.Times[0], _known.Times[^1]);
+        var reader = new HeadReader(heads, head, lsn);
+        while (reader.MoveNext())
+        {
+            if (reader.Shape is null)
+            {
+                _known.Remove(reader.Time, reader.Values[0]);
+            }
+            else if (reader.Time >= first && reader.Time <= last && _known.Times.BinarySearch(reader.Time) is var row and >= 0)
+            {
+                var version = heads.VersionAt(reader.Lsn);
+                for (var i = 0; i < reader.Values.Length; i++)
+                {
+                    var (column, value) = (_known.Column(reader.Shape.Fields[i]), (ulong)reader.Values[i]);
+                    column.Set(row, column.Texts is null ? value : column.NumberOf(head.Texts.AsSpan((int)(value >> 32), (int)value)), version);
+                }
+            }
+        }
+    }
+
+    /// <summary>Points of one time come here from the last to the first.</summary>
+    private void Settle(LatePoint point, int row, in Intake intake, PointBatch batch)
+    {
+        var reader = new PointReader(batch.Bytes, point.Start);
+        reader.MoveNext();
+        var fields = intake.Heads.ShapeAt(point.Shape).Fields;
+        _counts = _counts.Length < fields.Length ? new bool[fields.Length] : _counts;
+        var kept = 0;
+        var texts = reader.Texts;
+        for (var i = fields.Length - 1; i >= 0; i--)
+        {
+            var value = BitConverter.ToUInt64(reader.Values[(i * sizeof(ulong))..]);
+            var text = fields[i].Type == FieldType.Text ? texts[^(int)value..] : default;
+            texts = texts[..^text.Length];
+            _counts[i] = Counts(_known.Column(fields[i]), row, intake.Version, value, text);
+            kept += _counts[i] ? 1 : 0;
+        }
+
+        if (kept == fields.Length)
+        {
+            intake.Heads.Add(point.Series, point.TimeNs, intake.Lsn, point.Shape, reader.Values, reader.Texts);
+            return;
+        }
+
+        batch.Refuse(point.Start);
+        Superseded++;
+        if (kept > 0)
+        {
+            CutDown(point, fields, reader);
+        }
+    }
+
+    /// <summary>Whether a value counts against what is known; earlier ones of the same batch do not from here on.</summary>
+    private static bool Counts(RowColumn column, int row, ulong version, ulong value, ReadOnlySpan<byte> text)
+    {
+        var known = column.Has(row) ? column.VersionAt(row) : 0;
+        var counts = !column.Has(row) || known < version
+            || (known == version && known != Decided
+                && (column.Texts is null ? value > column.Values[row] : text.SequenceCompareTo(column.Texts[(int)column.Values[row]]) > 0));
+        column.Set(row, 0, Decided);
+        return counts;
+    }
+
+    private void CutDown(LatePoint point, Field[] fields, PointReader reader)
+    {
+        Rest.BeginOf(point.Series.Key);
+        var texts = reader.Texts;
+        for (var i = 0; i < fields.Length; i++)
+        {
+            var value = BitConverter.ToUInt64(reader.Values[(i * sizeof(ulong))..]);
+            var text = fields[i].Type == FieldType.Text ? texts[..(int)value] : default;
+            texts = texts[text.Length..];
+            if (_counts[i])
+            {
+                Rest.Add(fields[i], value, text);
+            }
+        }
+
+        Rest.End(point.TimeNs);
+    }
+
+    /// <summary>In the order of series and time; of one time as they came.</summary>
+    private readonly record struct LatePoint(Series Series, long TimeNs, int Start, int Shape) : IComparable<LatePoint>
+    {
+        public int CompareTo(LatePoint other)
+        {
+            var order = Series.Number.CompareTo(other.Series.Number);
+            order = order != 0 ? order : TimeNs.CompareTo(other.TimeNs);
+            return order != 0 ? order : Start.CompareTo(other.Start);
+        }
+    }
+}

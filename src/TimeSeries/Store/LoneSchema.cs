@@ -1,0 +1,48 @@
+using Trefoil.Primitives;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>What a node that has been by itself says of its databases when it comes to others, so that neither side loses points by it.</summary>
+internal static class LoneSchema
+{
+    /// <summary>A field that has another type there: values of one of the two would be hidden. Null if there is none.</summary>
+    public static string? Conflict(IEnumerable<Database> databases, SchemaRegisters others)
+    {
+        foreach (var database in databases)
+        {
+            var there = others.Of(database.Name).OfType<SchemaRecord.KeepField>().ToDictionary(field => (field.Policy, field.Measurement, field.Field), field => field.Type);
+            foreach (var measurement in database.Policies.SelectMany(policy => policy.Measurements))
+            {
+                var field = measurement.Fields.FirstOrDefault(field => there.TryGetValue((measurement.Policy.Settings.Name, measurement.Name, field.Name), out var type) && type != field.Type);
+                if (field is not null)
+                {
+                    return $"Field '{field.Name}' of '{measurement.Name}' in database '{database.Name}' has another type in this node's store than in the cluster. "
+                        + "Take the node out of the cluster and start it by itself; write the field under another name and drop the old one, then join again.";
+                }
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Records of a database. Of a retention policy that both have, the longer duration counts; which one is the default is for the others to say.</summary>
+    public static IEnumerable<SchemaRecord> Describe(Database database, SchemaRegisters? others, HybridTime at)
+    {
+        var there = others?.Of(database.Name).ToList() ?? [];
+        return
+        [
+            new SchemaRecord.KeepDatabase(database.Name, at),
+            there.OfType<SchemaRecord.PreferPolicy>().FirstOrDefault() ?? new SchemaRecord.PreferPolicy(database.Name, database.Default?.Settings.Name ?? "", at),
+            .. database.Policies.Select(policy => Longer(policy.Settings)),
+            .. database.Policies.SelectMany(policy => policy.Measurements).SelectMany(measurement => measurement.Fields.Select(field =>
+                new SchemaRecord.KeepField(database.Name, measurement.Policy.Settings.Name, measurement.Name, field.Name, field.Type, Since: 0, at))),
+        ];
+
+        SchemaRecord.KeepPolicy Longer(RetentionPolicy settings) =>
+            there.OfType<SchemaRecord.KeepPolicy>().FirstOrDefault(keep => keep.Settings.Name == settings.Name) is { } known && !settings.KeepsLongerThan(known.Settings)
+                ? known
+                : new SchemaRecord.KeepPolicy(database.Name, settings, at);
+    }
+}

@@ -1,0 +1,75 @@
+using Trefoil.Primitives;
+using Trefoil.TimeSeries.Schema;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>A <see cref="StoreChange"/> as what is said to all nodes.</summary>
+/// <param name="catalog">As it is with everything staged.</param>
+/// <param name="planner">Knows what may be asked.</param>
+/// <param name="maxFields">Of one measurement.</param>
+internal sealed class SaidChange(Catalog catalog, ChangePlanner planner, int maxFields)
+{
+    /// <summary>The records that say it; or the refusal, and no records.</summary>
+    public (ChangeResult Result, IReadOnlyList<SchemaRecord> Records) Of(StoreChange change, HybridTime at)
+    {
+        var (result, records) = change switch
+        {
+            // Others may have what is not known here yet.
+            StoreChange.DropDatabase { Name: "" } => (new ChangeResult.Done(), []),
+            StoreChange.DropDatabase drop => (new ChangeResult.Done(), [new SchemaRecord.DropDatabase(drop.Name, at)]),
+            StoreChange.DropMeasurement drop => In(drop.Database, new SchemaRecord.DropMeasurement(drop.Database, drop.Name, at)),
+            StoreChange.DropSeries drop => In(drop.Database, new SchemaRecord.DeletePoints(drop.Database, drop.Series.Text, long.MinValue, long.MaxValue, at)),
+            StoreChange.Delete { FromNs: var from, ToNs: var to } when from > to => (new ChangeResult.Done(), []),
+            StoreChange.Delete delete => In(delete.Database, new SchemaRecord.DeletePoints(delete.Database, delete.Series.Text, delete.FromNs, delete.ToNs, at)),
+            StoreChange.KeepFields keep => (new ChangeResult.Done(), Say(keep, at)),
+            _ => (planner.Plan(change), planner.Records.SelectMany(record => Say(record, at)).ToArray()),
+        };
+        return Array.TrueForAll(records, SchemaCodec.IsSound)
+            ? (result, records)
+            : (new ChangeResult.Refused($"names and conditions are longer than the {SchemaCodec.MaxBytes} bytes that nodes tell each other at once"), []);
+    }
+
+    private (ChangeResult Result, SchemaRecord[] Records) In(string database, SchemaRecord record) =>
+        catalog.Find(database) is null ? (ChangePlanner.NoDatabase(database), []) : (new ChangeResult.Done(), [record]);
+
+    /// <summary>Those that no store would take are left out: who gets the points says why.</summary>
+    private SchemaRecord[] Say(StoreChange.KeepFields keep, HybridTime at) =>
+    [
+        .. keep.Fields
+            .GroupBy(field => field.Measurement)
+            .Where(fields => (catalog.Find(keep.Database)?.Find(keep.Policy)?.Find(fields.Key)?.Fields.Count ?? 0) + fields.Count() <= maxFields)
+            .SelectMany(fields => fields.Select(field => new SchemaRecord.KeepField(
+                keep.Database, keep.Policy, fields.Key, field.Name, field.Type, catalog.Agreed!.SinceOf(keep.Database, keep.Policy, fields.Key), at)))
+            .Where(SchemaCodec.IsSound),
+    ];
+
+    private IEnumerable<SchemaRecord> Say(CatalogRecord record, HybridTime at)
+    {
+        switch (record)
+        {
+            case CatalogRecord.KeepDatabase(var name):
+                yield return new SchemaRecord.KeepDatabase(name, at);
+                break;
+            case CatalogRecord.KeepPolicy(var database, var number, var settings, var isDefault):
+                if (catalog.Find(number)?.Settings != settings)
+                {
+                    yield return new SchemaRecord.KeepPolicy(database, settings, at);
+                }
+
+                if (isDefault)
+                {
+                    yield return new SchemaRecord.PreferPolicy(database, settings.Name, at);
+                }
+
+                break;
+            case CatalogRecord.DropPolicy(var number) when catalog.Find(number) is { } policy:
+                yield return new SchemaRecord.DropPolicy(policy.Database.Name, policy.Settings.Name, at);
+                if (policy.Database.Default == policy)
+                {
+                    yield return new SchemaRecord.PreferPolicy(policy.Database.Name, "", at);
+                }
+
+                break;
+        }
+    }
+}

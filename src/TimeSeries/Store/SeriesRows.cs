@@ -1,0 +1,86 @@
+using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Blocks;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Some rows of a series, in order; valid until the next are asked for.</summary>
+/// <param name="Rows">Where they are.</param>
+/// <param name="Start">The first, at least one.</param>
+/// <param name="End">Behind the last.</param>
+internal readonly record struct RowSlice(RowGroup Rows, int Start, int End);
+
+/// <summary>Series as a reader sees them, whole rows with the version of each value: what other nodes compare and take. One thread.</summary>
+internal sealed class SeriesRows(Generations generations, IOrderedReader stored, CursorPool cursors, ulong lsn)
+{
+    private readonly StoredGroups _groups = new(stored, cursors);
+    private readonly RowUnion _union = new();
+    private readonly HeadRows _sealing = new(keepsVersions: true);
+    private readonly HeadRows _current = new(keepsVersions: true);
+    private readonly RowGroup _fresh = new(keepsVersions: true); // of both heads
+    private readonly RowGroup _group = new(keepsVersions: true);
+    private readonly RowGroup _united = new(keepsVersions: true);
+    private readonly List<(long FromNs, long ToNs)> _deleted = []; // of what is sealed
+
+    /// <summary>The rows from one time to another, both included, that have not expired.</summary>
+    public IEnumerable<RowSlice> Read(Series series, long fromNs, long toNs)
+    {
+        fromNs = Math.Max(fromNs, series.Measurement.Policy.CutoffNs);
+        var fresh = Fresh(series);
+        var next = fresh.FirstAt(0, fromNs);
+        foreach (var group in _groups.Between(series.Number, fromNs, toNs))
+        {
+            var start = fresh.FirstAt(next, group.StartNs);
+            if (start > next)
+            {
+                yield return new RowSlice(fresh, next, start);
+            }
+
+            next = fresh.FirstAfter(start, group.LastNs);
+            _groups.Read(series.Number, series.Measurement.ByNumber, group, _group);
+            var rows = _group;
+            if (next > start || _deleted.Exists(range => range.FromNs <= group.LastNs && range.ToNs >= group.StartNs))
+            {
+                _union.Unite(_group, _deleted, fresh, start, next, _united);
+                rows = _united;
+            }
+
+            var (from, to) = (rows.FirstAt(0, fromNs), rows.FirstAfter(0, toNs));
+            if (to > from)
+            {
+                yield return new RowSlice(rows, from, to);
+            }
+        }
+
+        var end = fresh.FirstAfter(next, toNs);
+        if (end > next)
+        {
+            yield return new RowSlice(fresh, next, end);
+        }
+    }
+
+    /// <summary>What the heads have of a series, and into <see cref="_deleted"/> what they took away.</summary>
+    private RowGroup Fresh(Series series)
+    {
+        _deleted.Clear();
+        var (sealing, current) = (Load(generations.Sealing, series, _sealing), Load(generations.Current, series, _current));
+        if (sealing is null || current is null)
+        {
+            return current ?? sealing ?? _fresh.Emptied();
+        }
+
+        _union.Unite(sealing, _current.Deleted, current, 0, current.Count, _fresh);
+        return _fresh;
+    }
+
+    private RowGroup? Load(Heads? heads, Series series, HeadRows into)
+    {
+        if (heads?.Find(series) is not { } head)
+        {
+            return null;
+        }
+
+        into.Load(heads, head, lsn);
+        _deleted.AddRange(into.Deleted);
+        return into.Rows;
+    }
+}

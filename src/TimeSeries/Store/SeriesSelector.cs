@@ -1,0 +1,46 @@
+using Trefoil.TimeSeries.InfluxQl;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Series of a database by their measurements and tags, as a deletion names them. One thread at a time: patterns remember what they were asked.</summary>
+public sealed class SeriesSelector
+{
+    /// <summary>Every series there is.</summary>
+    public static readonly SeriesSelector All = new([], null);
+
+    private readonly Source.Measurement[] _sources;
+
+    private SeriesSelector(Source.Measurement[] sources, Expression? condition)
+    {
+        (_sources, Where) = (sources, TagConditions.Of(condition));
+        var from = sources.Length == 0 ? "" : $"FROM {string.Join(", ", sources.Select(source => source.Pattern?.ToString() ?? Quoting.Name(source.Name)))}";
+        Text = condition is null ? from : $"{from} WHERE {condition}".TrimStart();
+    }
+
+    /// <summary>What follows DELETE in InfluxQL; empty for all series. Another node reads the same from it.</summary>
+    public string Text { get; }
+
+    /// <summary>Which series of the measurements; null means all.</summary>
+    internal TagPredicate? Where { get; }
+
+    /// <summary>All series of one measurement.</summary>
+    public static SeriesSelector Measurement(string name) => new([new Source.Measurement("", "", name)], null);
+
+    /// <summary>What a statement names.</summary>
+    /// <param name="sources">FROM; empty for all measurements.</param>
+    /// <param name="condition">WHERE, of tags only (<see cref="TagConditions.Rest"/>); null without it.</param>
+    public static SeriesSelector Of(IReadOnlyList<Source> sources, Expression? condition) => new([.. sources.OfType<Source.Measurement>()], condition);
+
+    /// <summary>Reads a <see cref="Text"/>; null if it is none.</summary>
+    public static SeriesSelector? TryParse(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return text.Length == 0 ? All
+            : ParsedQuery.Parse($"DELETE {text}") is ParsedQuery.Parsed { Statements: [Statement.Delete delete] } && TagConditions.Rest(delete.Condition) is null
+                ? Of(delete.Sources, delete.Condition)
+            : null;
+    }
+
+    /// <summary>Whether there may be series of this measurement among them.</summary>
+    internal bool Has(string measurement) => _sources.Length == 0 || Array.Exists(_sources, source => source.Has(measurement));
+}

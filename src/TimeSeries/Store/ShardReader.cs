@@ -1,0 +1,163 @@
+using Trefoil.Primitives;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Points that some node accepted together, or what is left of them.</summary>
+/// <param name="Database">Where.</param>
+/// <param name="Policy">Its retention policy.</param>
+/// <param name="Version"><see cref="HybridTime.Packed"/> of when they were accepted.</param>
+/// <param name="Points">For <see cref="Model.PointBatch.TryLoad"/>.</param>
+public sealed record VersionedPoints(string Database, string Policy, ulong Version, ReadOnlyMemory<byte> Points);
+
+/// <summary>Points of some series, as many as were asked for.</summary>
+/// <param name="Batches">To be given to <see cref="TimeSeriesStore.Merge"/>.</param>
+/// <param name="Looked">So many series are complete.</param>
+/// <param name="NextNs">Of the one after these what is earlier is here, too.</param>
+public sealed record ShardPage(IReadOnlyList<VersionedPoints> Batches, int Looked, long NextNs);
+
+/// <summary>A shard at one commit as other nodes compare it: sums of hashes of its values, and points with their versions. One thread; dispose it.</summary>
+/// <remarks>Values that have expired here do not count. Series go by their <see cref="PointHash.OfSeries"/>.</remarks>
+public sealed class ShardReader : IDisposable
+{
+    private readonly StoreReader _reader;
+    private readonly SeriesRows _rows;
+    private readonly List<(long Key, Series Series)> _series = [];
+
+    /// <param name="reader">Of this shard only; disposed with this.</param>
+    internal ShardReader(StoreReader reader)
+    {
+        (_reader, _rows) = (reader, reader.Rows());
+        foreach (var policy in reader.Databases.SelectMany(database => database.Policies))
+        {
+            var hash = PointHash.OfPolicy(policy.Database.Name, policy.Settings.Name);
+            _series.AddRange(reader.Series(policy).Select(series => (PointHash.OfSeries(hash, series.Id), series)));
+        }
+
+        _series.Sort((left, right) => left.Key != right.Key ? left.Key.CompareTo(right.Key) : left.Series.Number.CompareTo(right.Series.Number));
+    }
+
+    /// <summary>The record of the log up to which it is.</summary>
+    internal ulong Lsn => _reader.Lsn;
+
+    /// <summary>What points come to by time: parts of 2^<paramref name="bits"/> ns, each under its first nanosecond. Those without points are left out.</summary>
+    /// <param name="bits">0..62.</param>
+    /// <param name="fromNs">The first time, included.</param>
+    /// <param name="toNs">The last time, included.</param>
+    /// <param name="through">Values with a higher version do not count.</param>
+    /// <param name="cancel">Looked at between series.</param>
+    public SortedDictionary<long, ulong> DigestTimes(int bits, long fromNs, long toNs, ulong through, CancellationToken cancel = default)
+    {
+        var sums = new SortedDictionary<long, ulong>();
+        foreach (var (start, sum) in Sum(bits, fromNs, toNs, through, cancel))
+        {
+            sums.Add(start, sum.Digest);
+        }
+
+        return sums;
+    }
+
+    /// <summary>What they come to by series; those without points are left out.</summary>
+    /// <param name="fromNs">The first time, included.</param>
+    /// <param name="toNs">The last time, included.</param>
+    /// <param name="through">Values with a higher version do not count.</param>
+    public SortedDictionary<long, ulong> DigestSeries(long fromNs, long toNs, ulong through)
+    {
+        var sums = new SortedDictionary<long, ulong>();
+        foreach (var (key, series) in _series)
+        {
+            var sum = new DigestSum();
+            foreach (var slice in _rows.Read(series, fromNs, toNs))
+            {
+                sum.Add(key, slice, through);
+            }
+
+            if (sum.Count > 0)
+            {
+                sums[key] = sums.GetValueOrDefault(key) + sum.Digest;
+            }
+        }
+
+        return sums;
+    }
+
+    /// <summary>Points of some series, as they were accepted; at least one if there are any.</summary>
+    /// <param name="series">Their numbers, ascending.</param>
+    /// <param name="fromNs">The first time, included.</param>
+    /// <param name="toNs">The last time, included.</param>
+    /// <param name="firstFromNs">Of the first series only what is not earlier: <see cref="ShardPage.NextNs"/> of the page before.</param>
+    /// <param name="maxBytes">The page ends with the point that brings it here.</param>
+    public ShardPage Read(IReadOnlyList<long> series, long fromNs, long toNs, long firstFromNs, int maxBytes)
+    {
+        ArgumentNullException.ThrowIfNull(series);
+        var points = new VersionedRows();
+        for (var looked = 0; looked < series.Count; looked++)
+        {
+            var found = Find(series[looked]);
+            foreach (var one in found)
+            {
+                foreach (var (rows, start, end) in _rows.Read(one, looked == 0 ? Math.Max(fromNs, firstFromNs) : fromNs, toNs))
+                {
+                    for (var row = start; row < end; row++)
+                    {
+                        // Of two series with one number there is no place between: they come whole.
+                        if (points.Bytes > 0 && points.Bytes >= maxBytes && found.Count == 1)
+                        {
+                            return new ShardPage(points.Batches(), looked, rows.Times[row]);
+                        }
+
+                        points.Add(one, rows, row);
+                    }
+                }
+            }
+        }
+
+        return new ShardPage(points.Batches(), series.Count, long.MinValue);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _reader.Dispose();
+
+    /// <summary>The same as <see cref="DigestTimes"/>, in no order, with what is needed to remember it.</summary>
+    internal Dictionary<long, DigestSum> Sum(int bits, long fromNs, long toNs, ulong through, CancellationToken cancel)
+    {
+        var sums = new Dictionary<long, DigestSum>();
+        foreach (var (key, series) in _series)
+        {
+            cancel.ThrowIfCancellationRequested();
+            foreach (var (rows, start, end) in _rows.Read(series, fromNs, toNs))
+            {
+                for (int from = start, to; from < end; from = to)
+                {
+                    var part = rows.Times[from] >> bits << bits;
+                    to = Math.Min(end, rows.FirstAfter(from, part + (1L << bits) - 1));
+                    var sum = sums.GetValueOrDefault(part);
+                    sum.Add(key, new RowSlice(rows, from, to), through);
+                    if (sum.Count > 0)
+                    {
+                        sums[part] = sum;
+                    }
+                }
+            }
+        }
+
+        return sums;
+    }
+
+    private List<Series> Find(long key)
+    {
+        var found = new List<Series>();
+        var (low, high) = (0, _series.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = _series[middle].Key < key ? (middle + 1, high) : (low, middle);
+        }
+
+        for (; low < _series.Count && _series[low].Key == key; low++)
+        {
+            found.Add(_series[low].Series);
+        }
+
+        return found;
+    }
+}

@@ -1,0 +1,57 @@
+using Trefoil.Primitives;
+using Trefoil.Rpc;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Store;
+using Trefoil.Wire.Grpc;
+
+namespace Trefoil.TimeSeries.Sync;
+
+/// <summary>Answers other nodes that compare their shards with those here.</summary>
+/// <param name="here">Answers for this node.</param>
+/// <param name="asked">Told of who begins to compare, or goes on.</param>
+/// <param name="placement">What puts points into shards.</param>
+public sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardAnswer>> here, Action<NodeId> asked, ShardPlacement placement)
+{
+    private readonly string _placement = PlacementCodec.Describe(placement);
+
+    /// <summary>For the server of this node.</summary>
+    public IReadOnlyList<RpcHandler> Handlers =>
+    [
+        RpcHandler.Unary(PointMethods.GetDigests, GetDigestsAsync),
+        RpcHandler.Unary(PointMethods.GetPoints, GetPointsAsync),
+    ];
+
+    private async Task<RpcAnswer<GetDigestsResponse>> GetDigestsAsync(GetDigestsRequest request, CancellationToken ended)
+    {
+        if (request.Placement != _placement)
+        {
+            return new GrpcStatus(GrpcCode.FailedPrecondition, $"the sender has {request.Placement}, this node {_placement}: they must be the same on all nodes");
+        }
+
+        if (ShardMessages.Read(request) is not { } question)
+        {
+            return new GrpcStatus(GrpcCode.InvalidArgument, $"level is at most {(int)DigestLevel.Series}");
+        }
+
+        if (request.Asker.Length == NodeId.Size)
+        {
+            asked(NodeId.Read(request.Asker.Span));
+        }
+
+        return await here(question, ended) is ShardAnswer.Digests digests ? ShardMessages.Write(digests) : Busy;
+    }
+
+    private async Task<RpcAnswer<GetPointsResponse>> GetPointsAsync(GetPointsRequest request, CancellationToken ended)
+    {
+        if (request.Series.Count is 0 or > ShardLimits.SeriesPerRequest)
+        {
+            return new GrpcStatus(GrpcCode.InvalidArgument, $"{request.Series.Count} series are asked for: it must be 1 to {ShardLimits.SeriesPerRequest}");
+        }
+
+        return await here(ShardMessages.Read(request), ended) is ShardAnswer.Points points ? ShardMessages.Write(points) : Busy;
+    }
+
+    private static GrpcStatus Busy => new(GrpcCode.Unavailable, "points cannot be read now: try again");
+}

@@ -1,0 +1,225 @@
+using Trefoil.Primitives;
+using Trefoil.Replication.Merkle;
+using Trefoil.Sharding.Routing;
+
+namespace Trefoil.TimeSeries.Sync;
+
+/// <summary>A session with another node.</summary>
+/// <param name="Pair">What it is in the plan.</param>
+/// <param name="Peer">The other node.</param>
+/// <param name="Session">What to ask whom.</param>
+/// <param name="Began">When.</param>
+public sealed record ShardComparison(SyncPair Pair, ShardNode Peer, ShardSession Session, TimeSpan Began);
+
+/// <summary>What follows from comparisons.</summary>
+public abstract record ShardOutcome
+{
+    private ShardOutcome()
+    {
+    }
+
+    /// <summary>This node has all that a shard has, and may become an owner of it.</summary>
+    public sealed record CaughtUp(int Shard) : ShardOutcome;
+
+    /// <summary>All owners of a shard have what is here of it, and this node is none: its points may go, if they still come to this digest.</summary>
+    public sealed record LetGo(int Shard, ulong Digest) : ShardOutcome;
+}
+
+/// <summary>Decides what a node compares with whom, and what follows: owners become equal, new ones are confirmed, others give away what they have.</summary>
+/// <remarks>
+/// Each node takes from the others what it lacks, so two are equal after one session from either end. Synchronous, one owner, <c>now</c> since any fixed instant: the driver runs the sessions.
+/// </remarks>
+/// <param name="random">Spreads comparisons over time.</param>
+public sealed class ShardComparisons(Prng random)
+{
+    /// <summary>Writes get to all owners that are there within this time. What is younger is not compared: it would differ everywhere, always.</summary>
+    public static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
+
+    /// <summary>A comparison has so long for itself: what one owner gives need not come from the next one, too.</summary>
+    public static readonly TimeSpan Alone = TimeSpan.FromSeconds(10);
+
+    private const ulong Taking = 0; // sets of the plan: each covers all shards that it is about
+    private const ulong Giving = 1;
+
+    private readonly SyncPlan _plan = new(random);
+    private readonly Dictionary<SyncPair, TakenWindows> _taken = []; // looked up, never walked
+    private readonly SortedDictionary<int, Joining> _joining = [];
+    private readonly SortedDictionary<int, Given> _given = [];
+    private SortedDictionary<NodeId, SharedShards> _shared = [];
+    private ShardRouter? _map;
+    private int _underWay;
+    private TimeSpan _began;
+    private TimeSpan _since;
+    private TimeSpan? _again;
+
+    /// <summary>This node has what was written while it was away, as far as the others that are there have it.</summary>
+    public bool HasCaughtUp => _map is not null && _plan.IsCaughtUp(_since + (2 * Settling));
+
+    /// <summary>This node was not there until now, or others may have thought so: they wrote without it.</summary>
+    public void Return(TimeSpan now)
+    {
+        _since = now;
+        CompareAll(now);
+    }
+
+    /// <summary>Takes in who keeps what.</summary>
+    public void Follow(ShardRouter map, TimeSpan now)
+    {
+        ArgumentNullException.ThrowIfNull(map);
+        if (map != _map)
+        {
+            Change(map, now);
+        }
+
+        if (now >= _again)
+        {
+            _again = null;
+            _plan.Hurry(NodeId.None, now);
+        }
+    }
+
+    /// <summary>The comparison that is due longest, which begins now; null if none is.</summary>
+    /// <param name="now">For the plan.</param>
+    /// <param name="clock">The time that versions are read from.</param>
+    public ShardComparison? Begin(TimeSpan now, HybridTime clock)
+    {
+        if ((_underWay > 0 && now - _began < Alone) || _plan.Begin(now) is not { } pair)
+        {
+            return null;
+        }
+
+        (_underWay, _began) = (_underWay + 1, now);
+
+        var shared = _shared[pair.Node];
+        if (!_taken.TryGetValue(pair, out var taken))
+        {
+            _taken[pair] = taken = new TakenWindows();
+        }
+
+        var settled = new HybridTime(clock.PhysicalMs - (long)Settling.TotalMilliseconds, 0, clock.Node).Packed;
+        var session = pair.Set == Taking
+            ? new ShardSession(shared.Takes, SyncSide.Remote, settled, taken)
+            : new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken);
+        return new ShardComparison(pair, shared.Peer, session, now);
+    }
+
+    /// <summary>A comparison is over, or was broken off. Outcomes come again with later ones until the map, or what is here, has changed.</summary>
+    public IReadOnlyList<ShardOutcome> End(ShardComparison comparison, TimeSpan now)
+    {
+        ArgumentNullException.ThrowIfNull(comparison);
+        var (pair, report) = (comparison.Pair, comparison.Session.Report);
+        var isComplete = report.Failure is null && comparison.Session.Next() is null;
+        _plan.End(pair, isComplete, now);
+        _underWay--;
+        return !_shared.TryGetValue(pair.Node, out var shared) ? []
+            : pair.Set == Taking ? [.. Taken(shared, pair.Node, report, isComplete, comparison.Began)]
+            : [.. Gave(shared, pair.Node, report)];
+    }
+
+    /// <summary>Another node asks for what is here.</summary>
+    public void Asked(NodeId node, TimeSpan now) => _plan.YieldTo(node, now);
+
+    /// <summary>What was refused may be taken now: types of fields or limits have changed.</summary>
+    public void Forget()
+    {
+        foreach (var taken in _taken)
+        {
+            taken.Value.Clear();
+        }
+    }
+
+    private void Change(ShardRouter map, TimeSpan now)
+    {
+        var shared = SharedShards.Of(map);
+        foreach (var pair in _taken.Keys.Where(pair => !IsSame(_shared, shared, pair)).ToList())
+        {
+            // What was taken may have gone with a shard, and come back with it.
+            _taken.Remove(pair);
+        }
+
+        // New owners are confirmed shard by shard: the first of these comparisons must not be the only one for half a minute.
+        var more = shared.Keys.Where(node => _shared.TryGetValue(node, out var before) && !(before.Takes.IsSupersetOf(shared[node].Takes) && before.Gives.IsSupersetOf(shared[node].Gives))).ToList();
+        _given.Clear();
+        (_map, _shared) = (map, shared);
+        _plan.Update(_shared.Values.SelectMany(Targets), now);
+        more.ForEach(node => _plan.Hurry(node, now));
+        var joining = map.Shards.Where(shard => shard.Joining.Contains(map.Self)).ToDictionary(shard => shard.Id);
+        foreach (var ended in _joining.Keys.Where(shard => !joining.ContainsKey(shard)).ToList())
+        {
+            _joining.Remove(ended);
+        }
+
+        foreach (var shard in joining.Keys.Where(shard => !_joining.ContainsKey(shard)).Order())
+        {
+            _joining.Add(shard, new Joining(now + (2 * Settling), []));
+            CompareAll(now);
+        }
+    }
+
+    private static bool IsSame(SortedDictionary<NodeId, SharedShards> before, SortedDictionary<NodeId, SharedShards> after, SyncPair pair) =>
+        after.TryGetValue(pair.Node, out var shared) && before[pair.Node] is var known
+        && (pair.Set == Taking ? shared.Takes.SetEquals(known.Takes) : shared.Gives.SetEquals(known.Gives));
+
+    /// <summary>Now, for what there is; and once more when everything has settled that was under way meanwhile.</summary>
+    private void CompareAll(TimeSpan now)
+    {
+        _plan.Hurry(NodeId.None, now);
+        _again = now + (2 * Settling);
+    }
+
+    private static IEnumerable<SyncTarget> Targets(SharedShards shared)
+    {
+        if (shared.Takes.Count > 0)
+        {
+            yield return new SyncTarget(new SyncPair(Taking, shared.Peer.Id), IsServing: true);
+        }
+
+        if (shared.Gives.Count > 0)
+        {
+            yield return new SyncTarget(new SyncPair(Giving, shared.Peer.Id), IsServing: false);
+        }
+    }
+
+    /// <summary>A write that was acknowledged is on a majority of the owners, so whoever has taken from all but a minority has it.</summary>
+    private IEnumerable<ShardOutcome> Taken(SharedShards shared, NodeId node, ShardReport report, bool isComplete, TimeSpan began)
+    {
+        foreach (var (shard, joining) in _joining)
+        {
+            if (began >= joining.Since && shared.Takes.Contains(shard) && (isComplete || report.Complete.ContainsKey(shard)))
+            {
+                joining.From.Add(node);
+            }
+
+            var owners = _map!.Shards[shard].Owners;
+            if (owners.Count(joining.From.Contains) >= owners.Count - (owners.Count / 2))
+            {
+                yield return new ShardOutcome.CaughtUp(shard);
+            }
+        }
+    }
+
+    private IEnumerable<ShardOutcome> Gave(SharedShards shared, NodeId node, ShardReport report)
+    {
+        foreach (var (shard, digest) in report.Complete.Where(complete => shared.Gives.Contains(complete.Key) && !report.Refusing.Contains(complete.Key)))
+        {
+            if (!_given.TryGetValue(shard, out var given) || given.Digest != digest)
+            {
+                _given[shard] = given = new Given(digest, []);
+            }
+
+            given.To.Add(node);
+            if (_map!.Shards[shard].Owners.All(given.To.Contains))
+            {
+                yield return new ShardOutcome.LetGo(shard, digest);
+            }
+        }
+    }
+
+    /// <param name="Since">Sessions from then on have what was written by nodes that did not know of this one yet.</param>
+    /// <param name="From">Owners that all was taken from.</param>
+    private sealed record Joining(TimeSpan Since, SortedSet<NodeId> From);
+
+    /// <param name="Digest">Of what is here.</param>
+    /// <param name="To">Owners that have it.</param>
+    private sealed record Given(ulong Digest, SortedSet<NodeId> To);
+}

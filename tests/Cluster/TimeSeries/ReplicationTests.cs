@@ -1,0 +1,107 @@
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.TimeSeries;
+
+/// <summary>Points on several nodes: what is acknowledged outlives a node, and a node that returns has what it missed.</summary>
+public sealed class ReplicationTests
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public async Task One_of_three_is_killed_under_load_writes_go_on_and_no_acknowledged_point_is_lost()
+    {
+        using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3, "Quorum");
+        var writers = cluster.Clients.Select((client, number) => new PointWriter(client.Port, number, first: 0, seed: number)).ToArray();
+        await PointWriter.AwaitAsync(writers, 10_000);
+
+        writers[2].ExpectKill();
+        await cluster.Nodes[2].KillAsync();
+        await writers[2].EndedAsync();
+        await PointWriter.AwaitAsync(writers[..2], 20_000 + (int)writers[..2].Sum(writer => writer.Acknowledged));
+        await Task.WhenAll(writers[..2].Select(writer => writer.StopAsync()));
+
+        // What the dead node took from clients may be on one of the others only.
+        foreach (var writer in writers)
+        {
+            var there = (await Task.WhenAll(writer.NumbersAsync(cluster.Clients[0]), writer.NumbersAsync(cluster.Clients[1]))).SelectMany(numbers => numbers).ToHashSet();
+            Assert.Equal([], Enumerable.Range(0, (int)writer.Acknowledged).Where(number => !there.Contains(number)));
+        }
+
+        await cluster.Nodes[2].StartAsync();
+        foreach (var writer in writers[..2])
+        {
+            await Eventually.See(
+                "the node that was killed returns", $"what writer {writer.Number} wrote is equal on all", () => SumsAsync(cluster, writer.Number), sums => sums.Distinct().Count() == 1, Minute);
+        }
+    }
+
+    [Fact]
+    public async Task Where_all_owners_must_acknowledge_a_dead_one_makes_writes_fail_with_how_many_there_are_while_reads_go_on()
+    {
+        using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2, "Synchronous");
+        await cluster.Clients[1].MustWriteAsync("k", "load,writer=0 n=1i 1");
+        await cluster.Nodes[1].KillAsync();
+
+        var (status, body) = await cluster.Clients[0].WriteAsync("k", "load,writer=0 n=2i 2");
+
+        Assert.Equal(503, status);
+        Assert.StartsWith("""{"error":"QuorumNotReached {got: 1, needed: 2}: """, body, StringComparison.Ordinal);
+        Assert.Equal(204, (await cluster.Clients[0].WriteAsync("k", "load,writer=0 n=3i 3", "&consistency=one")).Status);
+        Assert.Equal(3, (await cluster.Clients[0].RowsAsync("SELECT n FROM load", "k")).Count);
+
+        await cluster.Nodes[1].StartAsync();
+        await cluster.Clients[0].MustWriteAsync("k", "load,writer=0 n=4i 4");
+        var sums = await Eventually.See("the node that was killed returns", "equal points", () => SumsAsync(cluster, 0), sums => sums.Distinct().Count() == 1, Minute);
+        Assert.Equal("4 10", sums[0]);
+    }
+
+    [Fact]
+    public async Task Another_mode_holds_after_a_restart_and_another_strategy_is_refused_while_there_are_points()
+    {
+        using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2, "Synchronous");
+        await cluster.Clients[0].MustWriteAsync("k", "load,writer=0 n=1i 1");
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
+
+        cluster.Edit("\"Synchronous\"", "\"Asynchronous\"");
+        await cluster.Nodes[0].StartAsync();
+        await cluster.Clients[0].MustWriteAsync("k", "load,writer=0 n=2i 2"); // the other owner is away
+        Assert.Equal(2, (await cluster.Clients[0].RowsAsync("SELECT n FROM load", "k")).Count);
+
+        cluster.Edit("\"BySeries\"", "\"ByMeasurement\"");
+        var (code, said) = await cluster.Nodes[1].StartRefusedAsync();
+        Assert.Equal(1, code);
+        Assert.Contains("placed by", said, StringComparison.Ordinal);
+        Assert.Contains("Start it as before", said, StringComparison.Ordinal);
+
+        cluster.Edit("\"ByMeasurement\"", "\"BySeries\"");
+        await cluster.Nodes[1].StartAsync();
+        await Eventually.Equals("the node starts as before", "2 3", async () => (await SumsAsync(cluster, 0))[1], Minute);
+    }
+
+    [Fact]
+    public async Task What_is_said_at_one_node_is_so_at_all_also_at_one_that_was_killed_meanwhile()
+    {
+        using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3, "Quorum");
+        var (one, other, third) = (cluster.Clients[0], cluster.Clients[1], cluster.Clients[2]);
+        await one.RowsAsync("CREATE DATABASE house", "");
+        await other.MustWriteAsync("house", "room t=1 1\nroom t=2 2\nroof t=1 1");
+        Assert.Equal(2, (await third.RowsAsync("SELECT t FROM room", "house")).Count);
+
+        await cluster.Nodes[2].KillAsync();
+        await one.RowsAsync("DELETE FROM room WHERE time = 1", "house");
+        await other.RowsAsync("DROP MEASUREMENT roof", "house");
+        await other.RowsAsync("CREATE DATABASE garden", "");
+        await cluster.Nodes[2].StartAsync();
+
+        await Eventually.See("the node that was killed returns", "it has what was written to a new database", () => third.WriteAsync("garden", "tree h=1 1"), answer => answer.Status == 204, Minute);
+        foreach (var client in cluster.Clients)
+        {
+            Assert.Equal(2, Assert.Single(await client.RowsAsync("SELECT t FROM room", "house", local: true))[0].GetInt64());
+            Assert.Empty(await client.RowsAsync("SELECT t FROM roof", "house", local: true));
+        }
+    }
+
+    private static async Task<string[]> SumsAsync(PointCluster cluster, int writer) => await Task.WhenAll(cluster.Clients.Select(async client =>
+        await client.RowsAsync($"SELECT count(n), sum(n) FROM load WHERE writer = '{writer}'", "k", local: true) is [var row] ? $"{row[1]} {row[2]}" : ""));
+}

@@ -1,0 +1,136 @@
+using System.Net;
+using System.Text;
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Rpc;
+using Trefoil.Primitives;
+using Trefoil.Rpc;
+using Trefoil.Sharding;
+using Trefoil.Unit.Assertions.Http;
+using Trefoil.Unit.Sharding.Ranges;
+using Trefoil.Unit.Testing;
+using static Trefoil.Unit.Sharding.Cluster;
+
+namespace Trefoil.Unit.Assertions.Cluster;
+
+/// <summary>Nodes that answer HTTP on loopback and ask each other. Each goes by the topology that a test has shown it last.</summary>
+internal sealed class ServedCluster : IAsyncDisposable
+{
+    private readonly RpcClient _calls = new(new CallProof(""), TimeProvider.System);
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly SortedDictionary<int, Node> _nodes = [];
+
+    private ServedCluster(RangeCluster ranges) => Ranges = ranges;
+
+    /// <summary>What the cluster has agreed on; nodes know of changes once they are shown.</summary>
+    public RangeCluster Ranges { get; }
+
+    /// <summary>Exceptions that requests ended in.</summary>
+    public List<Exception> Faults { get; } = [];
+
+    /// <summary>A node that the others think dead.</summary>
+    public int Dead { get; set; }
+
+    /// <summary>Starts every member, which knows what was agreed on so far.</summary>
+    public static async Task<ServedCluster> StartAsync(RangeCluster ranges)
+    {
+        var cluster = new ServedCluster(ranges);
+        var members = ranges.Topology.Nodes.Count;
+        for (var number = 1; number <= members; number++)
+        {
+            var (node, endpoints) = (Member(number), new NodeEndpoints("127.0.0.1", ApiPort: Loopback.FreePort()));
+            ranges.Cluster.Do(id => new TopologyCommand.UpdateNode(id, node, endpoints, ""));
+        }
+
+        for (var number = 1; number <= members; number++)
+        {
+            cluster._nodes.Add(number, await cluster.StartAsync(number));
+        }
+
+        return cluster;
+    }
+
+    /// <summary>The news reach these nodes.</summary>
+    public void Show(params int[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            _nodes[node].Topology = Ranges.Topology;
+            _nodes[node].Cluster.Changed();
+        }
+    }
+
+    public AssertionCluster Of(int node) => _nodes[node].Cluster;
+
+    public int PortOf(int node) => _nodes[node].Port;
+
+    /// <summary>Asks a node; posts what is given.</summary>
+    public async Task<(HttpStatusCode Status, string Body)> AskAsync(int node, string path, string? posted = null) =>
+        await AskAsync(node, path, posted, session: null) is var (status, body, _) ? (status, body) : default;
+
+    /// <summary>The same in a session: with the token of the answer before, and that of this one.</summary>
+    public async Task<(HttpStatusCode Status, string Body, string Session)> AskAsync(int node, string path, string? posted, string? session)
+    {
+        using var request = new HttpRequestMessage(posted is null ? HttpMethod.Get : HttpMethod.Post, $"http://127.0.0.1:{_nodes[node].Port}{path}");
+        request.Content = posted is null ? null : new StringContent(posted, Encoding.UTF8, "application/json");
+        if (session is not null)
+        {
+            request.Headers.Add("X-Trefoil-Min-Hlc", session);
+        }
+
+        using var answer = await _http.SendAsync(request);
+        return (answer.StatusCode, await answer.Content.ReadAsStringAsync(), answer.Headers.GetValues("X-Trefoil-Hlc").Single());
+    }
+
+    /// <summary>Nobody answers there any more.</summary>
+    public ValueTask StopAsync(int node)
+    {
+        _nodes.Remove(node, out var stopped);
+        return stopped!.DisposeAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var node in _nodes.Values)
+        {
+            await node.DisposeAsync();
+        }
+
+        _http.Dispose();
+        _calls.Dispose();
+    }
+
+    private async Task<Node> StartAsync(int number)
+    {
+        var (self, ticks) = (Member(number), 0);
+        var service = LoneService.Open(TimeProvider.System, () => new HybridTime(1 + Interlocked.Increment(ref ticks), 0, self), self);
+        var node = new Node(service, Ranges.Topology);
+        node.Cluster = new AssertionCluster(
+            service,
+            new ClusterAccess(alone => new ClusterMap(self, node.Topology, other => other != Member(Dead), alone), (_, _) => throw new InvalidOperationException("nothing is agreed on here"), new SyncClient(_calls)),
+            TimeProvider.System);
+        var api = new AssertionApi(() => new ClusterView("test", "", 1, [], []), Faults.Add);
+        api.Open(service, node.Cluster);
+        node.Port = Ranges.Topology.Find(self)!.Endpoints.ApiPort;
+        node.Listener = await AssertionListener.StartAsync(api, new IPEndPoint(IPAddress.Loopback, node.Port), CancellationToken.None);
+        return node;
+    }
+
+    private sealed class Node(AssertionService service, Topology topology) : IAsyncDisposable
+    {
+        public Topology Topology { get; set; } = topology;
+
+        public AssertionCluster Cluster { get; set; } = null!;
+
+        public AssertionListener Listener { get; set; } = null!;
+
+        public int Port { get; set; }
+
+        public async ValueTask DisposeAsync()
+        {
+            await Listener.DisposeAsync();
+            Cluster.Dispose();
+            service.Dispose();
+        }
+    }
+}

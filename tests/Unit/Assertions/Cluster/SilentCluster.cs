@@ -1,0 +1,31 @@
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Rpc;
+using Trefoil.Rpc;
+
+namespace Trefoil.Unit.Assertions.Cluster;
+
+/// <summary>A node among others of whom it knows, and none of whom answers.</summary>
+internal sealed class SilentCluster : IDisposable
+{
+    private readonly RpcClient _calls;
+
+    /// <param name="service">What is stored on the node.</param>
+    /// <param name="look">What it sees; asked again after <see cref="AssertionCluster.Changed"/>.</param>
+    /// <param name="time">Null: the system's.</param>
+    public SilentCluster(AssertionService service, Func<ClusterMap> look, TimeProvider? time = null)
+    {
+        _calls = new RpcClient(new CallProof(""), time ?? TimeProvider.System);
+        var access = new ClusterAccess(_ => look(), (_, _) => throw new InvalidOperationException("nothing is agreed on here"), new SyncClient(_calls));
+        View = new AssertionCluster(service, access, time ?? TimeProvider.System);
+    }
+
+    /// <summary>The cluster as the node's parts have it.</summary>
+    public AssertionCluster View { get; }
+
+    public void Dispose()
+    {
+        View.Dispose();
+        _calls.Dispose();
+    }
+}

@@ -1,0 +1,50 @@
+using Trefoil.TimeSeries.Query;
+using Xunit;
+
+namespace Trefoil.Unit.TimeSeries.Query;
+
+public sealed class QueryThreadsTests
+{
+    [Fact]
+    public async Task A_method_keeps_its_thread_over_waits_and_the_next_one_gets_it()
+    {
+        var (threads, seen) = (new QueryThreads(), new List<Thread>());
+        for (var i = 0; i < 2; i++)
+        {
+            await threads.RunAsync(async () =>
+            {
+                seen.Add(Thread.CurrentThread);
+                await Task.Run(() => { }, TestContext.Current.CancellationToken);
+                seen.Add(Thread.CurrentThread);
+            });
+        }
+
+        Assert.False(Assert.Single(seen.Distinct()).IsThreadPoolThread);
+    }
+
+    [Fact]
+    public async Task Methods_at_one_time_have_threads_of_their_own()
+    {
+        var threads = new QueryThreads();
+        using var both = new Barrier(2); // each blocks its thread until the other has come
+
+        await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => threads.RunAsync(() =>
+        {
+            both.SignalAndWait(TestContext.Current.CancellationToken);
+            return Task.CompletedTask;
+        })));
+    }
+
+    [Fact]
+    public async Task What_a_method_throws_is_thrown_to_who_waits_and_its_thread_stays()
+    {
+        var threads = new QueryThreads();
+
+        await Assert.ThrowsAsync<InvalidDataException>(() => threads.RunAsync(async () =>
+        {
+            await Task.Yield();
+            throw new InvalidDataException();
+        }));
+        await threads.RunAsync(() => Task.CompletedTask);
+    }
+}

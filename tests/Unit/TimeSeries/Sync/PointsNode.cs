@@ -1,0 +1,103 @@
+using Trefoil.Primitives;
+using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Http;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Store;
+using Trefoil.TimeSeries.Sync;
+using Trefoil.Unit.Rpc;
+using Trefoil.Unit.TimeSeries.Store;
+using Xunit;
+using static Trefoil.Unit.Sharding.Cluster;
+
+namespace Trefoil.Unit.TimeSeries.Sync;
+
+/// <summary>A node's points on a disk in memory, and the calls by which others compare them, over loopback.</summary>
+internal sealed class PointsNode : IAsyncDisposable
+{
+    public static readonly ShardPlacement Placement = new(new ShardingStrategy.BySeries(), 2);
+    private readonly SeriesWorld _batches = SeriesWorld.Open();
+    private readonly RpcWorld _calls;
+    private readonly ShardAnswers _answers;
+    private readonly ShardClient _client;
+    private ShardSyncer? _syncer;
+
+    private PointsNode(int number, TimeSeriesService service, ShardAnswers answers, RpcWorld calls) =>
+        (Number, Service, _answers, _calls, _client) = (number, service, answers, calls, new ShardClient(calls.Client, Member(number), Placement));
+
+    public int Number { get; }
+
+    public TimeSeriesService Service { get; }
+
+    public ShardNode Record => new(Member(Number), $"node{Number}", new NodeEndpoints("127.0.0.1", RpcPort: _calls.Peer.Port));
+
+    public bool HasCaughtUp => _syncer?.HasCaughtUp == true;
+
+    /// <summary>Starts it with one database.</summary>
+    /// <param name="number">Its name.</param>
+    /// <param name="nowMs">Its clock, for what expires.</param>
+    public static async Task<PointsNode> StartAsync(int number, long nowMs = 1)
+    {
+        var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(
+            new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement, SealBytes = 3000 });
+        var service = new TimeSeriesService(opened.Store, () => new HybridTime(nowMs, 0, Member(number)), TimeProvider.System, new QueryLimits(), error => throw error);
+        var answers = new ShardAnswers(service, Placement, _ => { });
+        PointsNode? node = null;
+        var calls = new ShardCalls(answers.AnswerAsync, asker => node?._syncer?.Asked(asker), Placement);
+        node = new PointsNode(number, service, answers, await RpcWorld.StartAsync([.. calls.Handlers, .. PointService.Handlers(service, Placement, _ => { })]));
+        await service.Pump.ChangeAsync(new StoreChange.CreateDatabase("db", new RetentionPolicy("rp", 24 * RetentionPolicy.HourNs, RetentionPolicy.HourNs)));
+        return node;
+    }
+
+    /// <summary>Takes a batch as it was accepted somewhere.</summary>
+    public async Task MergeAsync(ulong version, params string[] points) =>
+        Assert.IsType<WriteResult.Stored>(await Service.Pump.MergeAsync("db", "rp", _batches.Batch(points), version));
+
+    /// <summary>What all its points come to, by shard.</summary>
+    public async Task<string> DigestAsync()
+    {
+        var question = new ShardRequest.GetDigests(DigestLevel.Shards, 0, 0, 0, 0, ulong.MaxValue);
+        return string.Join(' ', ((ShardAnswer.Digests)await _answers.AnswerAsync(question, CancellationToken.None)).Parts);
+    }
+
+    public string Show()
+    {
+        using var reader = Service.Store.Read();
+        return SeriesWorld.Show(reader);
+    }
+
+    /// <summary>Takes what it lacks from another node, once.</summary>
+    public async Task<ShardReport> TakeAsync(PointsNode other, TakenWindows? taken = null)
+    {
+        var session = new ShardSession(new SortedSet<int> { 0, 1 }, SyncSide.Remote, ulong.MaxValue, taken ?? new TakenWindows());
+        while (session.Next() is { } step)
+        {
+            session.Handle(step.Side == SyncSide.Local
+                ? await _answers.AnswerAsync(step.Request, CancellationToken.None)
+                : await _client.AskAsync(other.Record.Rpc, step.Request, CancellationToken.None));
+        }
+
+        return session.Report;
+    }
+
+    /// <summary>Compares with others from now on, by itself.</summary>
+    public void Compare(ShardRouter map) => _syncer = new ShardSyncer(
+        new SyncSurroundings(
+            () => map, () => new HybridTime(1_000_000, 0, Member(Number)), _answers.AnswerAsync, _client.AskAsync,
+            (outcome, _) => outcome is ShardOutcome.LetGo(var shard, var digest) ? Service.Pump.LetGoAsync(shard, digest) : Task.CompletedTask, (_, _) => { },
+            () => Service.Store.Rules),
+        new Prng((ulong)Number), TimeProvider.System, Task.CompletedTask);
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_syncer?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await _calls.DisposeAsync();
+        Service.Dispose();
+        _batches.Dispose();
+    }
+}

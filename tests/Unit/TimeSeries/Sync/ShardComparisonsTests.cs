@@ -1,0 +1,185 @@
+using Trefoil.Primitives;
+using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Sync;
+using Xunit;
+using static Trefoil.Unit.Sharding.Cluster;
+
+namespace Trefoil.Unit.TimeSeries.Sync;
+
+/// <summary>Who compares what with whom, and what follows: with models of three nodes.</summary>
+public sealed class ShardComparisonsTests
+{
+    private readonly ModelShards[] _nodes = [new(), new(), new(), new(), new()]; // from 1
+    private readonly HashSet<int> _dead = [];
+    private readonly List<string> _outcomes = [];
+    private TimeSpan _now = TimeSpan.FromSeconds(100);
+
+    [Fact]
+    public void An_owner_that_missed_writes_has_them_seconds_after_its_return()
+    {
+        Write(1, 2);
+        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2, 3], [2, 3, 1]));
+        node.Return(_now);
+
+        Work(node, map, 3);
+        Assert.Equal(_nodes[1].Points, _nodes[3].Points);
+        Assert.False(node.HasCaughtUp);
+
+        // What was under way when it returned has settled.
+        Pass(node, map, 3, seconds: 5);
+        Assert.True(node.HasCaughtUp);
+    }
+
+    [Fact]
+    public void An_owner_that_others_do_not_answer_has_caught_up_with_what_there_is()
+    {
+        _dead.UnionWith([1, 2]);
+        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2, 3]));
+        node.Return(_now);
+
+        Pass(node, map, 3, seconds: 3);
+        Assert.False(node.HasCaughtUp);
+        Pass(node, map, 3, seconds: 30);
+        Assert.True(node.HasCaughtUp);
+    }
+
+    [Fact]
+    public void A_node_that_is_asked_lets_the_other_one_finish_first()
+    {
+        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(1, [1, 2]));
+        node.Return(_now);
+        node.Follow(map, _now);
+        node.Asked(Member(2), _now);
+
+        Assert.Null(node.Begin(_now, Clock));
+        _now += SyncPlan.Turn;
+        Assert.NotNull(node.Begin(_now, Clock));
+    }
+
+    [Fact]
+    public void A_new_owner_is_confirmed_once_it_has_taken_from_all_but_a_minority()
+    {
+        Write(1, 2);
+        _dead.Add(2);
+        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2], joining: 3));
+        var three = MapOf(4, [1, 2, 3], joining: 4);
+
+        Pass(node, map, 3, seconds: 3);
+        Assert.Equal(_nodes[1].Points, _nodes[3].Points);
+        Assert.Empty(_outcomes); // a node that has not heard of it may have written to the others only
+
+        Pass(node, map, 3, seconds: 3);
+        Assert.Equal(["CaughtUp { Shard = 0 }"], _outcomes.Distinct());
+
+        _outcomes.Clear();
+        Pass(new ShardComparisons(new Prng(1)), three, 4, seconds: 10);
+        Assert.Equal(["CaughtUp { Shard = 0 }"], _outcomes.Distinct()); // from two of three
+        _outcomes.Clear();
+        _dead.Add(3);
+        Pass(new ShardComparisons(new Prng(1)), three, 4, seconds: 10);
+        Assert.Empty(_outcomes);
+    }
+
+    [Fact]
+    public void What_a_new_owner_brings_along_is_taken_at_once_also_of_shards_that_it_keeps_since_later()
+    {
+        Write(2);
+        var node = new ShardComparisons(new Prng(1));
+        Pass(node, MapOf(1, [1], [1, 2]), 1, seconds: 1);
+        Assert.Empty(_nodes[1].Points);
+
+        Pass(node, MapOf(1, [1, 2], [1, 2]), 1, seconds: 1);
+        Assert.Equal(_nodes[2].Points, _nodes[1].Points);
+    }
+
+    [Fact]
+    public void Points_of_a_shard_that_others_keep_are_given_to_all_of_them_and_then_let_go()
+    {
+        Write(3);
+        _nodes[1].Add(new ModelPoint(0, 9, 9, 9, 9)); // an owner may have more
+        _dead.Add(2);
+        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2], [3]));
+
+        Pass(node, map, 3, seconds: 10);
+        Assert.Empty(_outcomes);
+        Assert.Equal(21, _nodes[1].Points.Count());
+
+        _dead.Clear();
+        Pass(node, map, 3, seconds: 40);
+        Assert.StartsWith("LetGo { Shard = 0", _outcomes[0], StringComparison.Ordinal);
+        Assert.Empty(_nodes[3].Points);
+        Assert.Equal((21, 20), (_nodes[1].Points.Count(), _nodes[2].Points.Count()));
+    }
+
+    [Fact]
+    public void Points_that_an_owner_refuses_stay_where_they_are()
+    {
+        Write(3);
+        _nodes[1].CutoffNs = 5;
+        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1], [3]));
+
+        Pass(node, map, 3, seconds: 100);
+
+        Assert.Empty(_outcomes);
+        Assert.Equal(20, _nodes[3].Points.Count());
+        Assert.Equal(20, _nodes[1].Stored);
+    }
+
+    private HybridTime Clock => new(_now.Ticks / TimeSpan.TicksPerMillisecond, 0, Member(1));
+
+    /// <summary>Two shards, both of the same owners unless it is said.</summary>
+    private static ShardRouter MapOf(int self, int[] first, int[]? second = null, int joining = 0) => new(
+        Member(self), new ShardPlacement(new ShardingStrategy.BySeries(), 2), ReplicationMode.Quorum,
+        Enumerable.Range(1, 4).Select(node => new ShardNode(Member(node), $"node{node}", Record(node).Endpoints)),
+        [ShardOf(0, first, joining), ShardOf(1, second ?? first, joining: 0)]);
+
+    private static Shard ShardOf(int id, int[] owners, int joining) => new(id, Member(owners[0]), new HostPort("127.0.0.1", 0), [.. owners[1..].Select(Member)], ShardState.Active)
+    {
+        Joining = joining == 0 ? [] : [Member(joining)],
+    };
+
+    /// <summary>Twenty points of shard 0 to each of some nodes.</summary>
+    private void Write(params int[] nodes)
+    {
+        for (var i = 0; i < 20; i++)
+        {
+            foreach (var node in nodes)
+            {
+                _nodes[node].Add(new ModelPoint(0, i % 3, i, 1, 7));
+            }
+        }
+    }
+
+    private void Pass(ShardComparisons node, ShardRouter map, int place, int seconds)
+    {
+        for (var end = _now + TimeSpan.FromSeconds(seconds); _now < end; _now += TimeSpan.FromMilliseconds(100))
+        {
+            Work(node, map, place);
+        }
+    }
+
+    /// <summary>Runs all sessions that are due.</summary>
+    private void Work(ShardComparisons node, ShardRouter map, int place)
+    {
+        node.Follow(map, _now);
+        while (node.Begin(_now, Clock) is { } comparison)
+        {
+            var peer = Enumerable.Range(1, 4).Single(number => Member(number) == comparison.Peer.Id);
+            while (comparison.Session.Next() is { } step)
+            {
+                comparison.Session.Handle(
+                    step.Side == SyncSide.Local ? _nodes[place].Answer(step.Request)
+                    : _dead.Contains(peer) ? new ShardAnswer.Refused("dead")
+                    : _nodes[peer].Answer(step.Request));
+            }
+
+            foreach (var outcome in node.End(comparison, _now))
+            {
+                _outcomes.Add($"{outcome}");
+                Assert.True(outcome is not ShardOutcome.LetGo(var shard, var digest) || _nodes[place].LetGo(shard, digest));
+            }
+        }
+    }
+}
