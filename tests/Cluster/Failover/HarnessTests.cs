@@ -20,11 +20,12 @@ public sealed class HarnessTests
         var replica = cluster.ReplicaOf(primary);
 
         using var registers = new RegisterLoad(cluster, primary);
-        registers.Start(4, cluster.MakeSocket);
+        registers.Start(RegisterLoad.Registers - 1, cluster.MakeSocket);
 
         // Once the kernel's buffers between the two are full, what is acknowledged is nowhere but in the primary.
         await cluster.PauseAsync(replica);
         await load.WritesAsync(2500, TimeSpan.FromSeconds(60));
+        await registers.WritesAsync(50, TimeSpan.FromSeconds(30));
         await cluster.KillAsync(primary);
         await cluster.ResumeAsync(replica);
         await KillRounds.BackAsync(shard);

@@ -10,7 +10,9 @@ namespace Trefoil.Cluster.Failover.Load;
 /// <summary>Clients that read and write a few registers of one slot, each write a value of its own, and the history of all they were told.</summary>
 internal sealed class RegisterLoad : IDisposable
 {
-    private const int Registers = 4;
+    /// <summary>Each client may write one register at a new primary before it knows of the change: with fewer clients than this, one is surely read first.</summary>
+    public const int Registers = 4;
+
     private static readonly TimeSpan SlowestPause = TimeSpan.FromMilliseconds(20);
 
     private readonly CancellationTokenSource _stop = new();
@@ -102,23 +104,24 @@ internal sealed class RegisterLoad : IDisposable
     private void Work(LoadClient client, int number)
     {
         var random = new Random(number);
+        string[] keys = [.. Enumerable.Range(0, Registers).Select(register => $"{{{_tag}}}:{register}")];
+        HostPort? served = null;
         while (!_stop.IsCancellationRequested)
         {
-            var key = $"{{{_tag}}}:{random.Next(Registers)}";
-            if (random.Next(2) == 0)
+            var key = keys[random.Next(Registers)];
+            var answer = random.Next(2) == 0 ? Write(client, number, key) : Read(client, number, key);
+            if (answer.Outcome == Outcome.Done && answer.Node != served)
             {
-                Write(client, number, key);
-            }
-            else
-            {
-                Read(client, number, key);
+                // What a failover lost shows only until the register is written again.
+                served = answer.Node;
+                Array.ForEach(keys, each => Read(client, number, each));
             }
 
             _stop.Token.WaitHandle.WaitOne(random.Next((int)SlowestPause.TotalMilliseconds));
         }
     }
 
-    private void Write(LoadClient client, int number, string key)
+    private Answer Write(LoadClient client, int number, string key)
     {
         var value = Interlocked.Increment(ref _value);
         var answer = client.Execute(_slot, ["SET", key, value.ToString(CultureInfo.InvariantCulture)]);
@@ -131,15 +134,20 @@ internal sealed class RegisterLoad : IDisposable
         {
             Add(key, new RegisterOperation(number, RegisterAction.Write, null, value, OutcomeOf(answer), answer.Call, answer.Return));
         }
+
+        return answer;
     }
 
-    private void Read(LoadClient client, int number, string key)
+    private Answer Read(LoadClient client, int number, string key)
     {
-        if (client.Execute(_slot, ["GET", key]) is { Outcome: Outcome.Done } answer)
+        var answer = client.Execute(_slot, ["GET", key]);
+        if (answer.Outcome == Outcome.Done)
         {
             long? value = answer.Last.Text is { } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;
             Add(key, new RegisterOperation(number, RegisterAction.Read, null, value, RegisterOutcome.Done, answer.Call, answer.Return));
         }
+
+        return answer;
     }
 
     private void Add(string key, RegisterOperation operation)
