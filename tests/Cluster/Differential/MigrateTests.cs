@@ -42,7 +42,7 @@ public sealed class MigrateTests
         using var sink = await RedisServer.StartAsync();
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        var (port, unanswered, nobody) = ($"{sink.Port}", $"{((IPEndPoint)silent.LocalEndpoint).Port}", $"{RedisServer.FreePort(sink.Port + 20)}");
+        var (port, unanswered, nobody) = ($"{sink.Port}", $"{((IPEndPoint)silent.LocalEndpoint).Port}", $"{RedisServer.FreePort()}");
         string[][] commands =
         [
             ["MIGRATE"], ["MIGRATE", "127.0.0.1", port, "a", "0"], ["MIGRATE", "127.0.0.1", port, "a", "0", "x"],

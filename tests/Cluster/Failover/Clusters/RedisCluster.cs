@@ -23,12 +23,7 @@ internal sealed class RedisCluster : IFailoverCluster
     private RedisCluster(int count)
     {
         _processes = new Process?[count];
-        _ports = new int[2 * count];
-        var from = 0;
-        for (var i = 0; i < _ports.Length; i++)
-        {
-            from = (_ports[i] = RedisServer.FreePort(from)) + 1;
-        }
+        _ports = [.. Enumerable.Range(0, 2 * count).Select(_ => RedisServer.FreePort())];
     }
 
     public string Name => string.Create(CultureInfo.InvariantCulture, $"Redis 7.0.15, cluster-node-timeout {NodeTimeoutMs}");
