@@ -98,7 +98,8 @@ install_packages() (
     { apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@"; } >&2 || true
 )
 
-build() { dotnet build Trefoil.slnx --configuration "${1:-Debug}" --verbosity quiet --nologo -warnaserror; }
+# Debug for its assertions, but optimized: the tests take half the time. The compiler does not live long enough for profiles to pay.
+build() { DOTNET_TieredPGO=0 dotnet build Trefoil.slnx --configuration Debug -p:Optimize=true --verbosity quiet --nologo -warnaserror; }
 
 check() {
     need_sdk
