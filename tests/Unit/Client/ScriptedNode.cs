@@ -49,9 +49,9 @@ internal sealed class ScriptedNode : IAsyncDisposable
                 _serving.Add(ServeAsync(await _listener.AcceptTcpClientAsync()));
             }
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is SocketException or InvalidOperationException)
         {
-            // Stopped.
+            // Stopped, while it waited or just before.
         }
     }
 

@@ -30,7 +30,7 @@ public sealed class HintKeeperTests
         hanging.SetResult(true);
         await Eventually.True("Ann has hers", () => Of(Ann).Count() == 20, Long);
         Assert.Equal(Enumerable.Range(0, 20).Select(i => (byte)(2 * i)), Of(Ann));
-        Assert.Equal(0, keeper.Bytes);
+        await Eventually.True("nothing is kept any more", () => keeper.Bytes == 0, Long);
     }
 
     [Fact]

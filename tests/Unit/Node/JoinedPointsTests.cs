@@ -30,8 +30,10 @@ public sealed class JoinedPointsTests : IDisposable
         foreach (var node in new[] { first, second })
         {
             await Eventually.True("all points are on both", async () => (await AskAsync(node, Sum, "&local=true")).Contains(",33,4]", StringComparison.Ordinal), Within);
-            Assert.Contains(",33,4]", await AskAsync(node, Sum), StringComparison.Ordinal);
         }
+
+        Assert.Contains(",33,4]", await AskAsync(first, Sum), StringComparison.Ordinal);
+        Assert.Contains(",33,4]", await AskAsync(second, Sum), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class HttpGatewayTests
     public async Task Pages_of_other_origins_and_greedy_clients_are_refused_and_health_never()
     {
         await using var node = new ScriptedApi(_ => "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
-        await using var gateway = await ServedGateway.StartAsync([node.Port], new HttpGatewayOptions { CorsOrigins = ["https://app.example"], ReadsPerSecond = 1 });
+        await using var gateway = await ServedGateway.StartAsync([node.Port], new HttpGatewayOptions { CorsOrigins = ["https://app.example"], ReadsPerSecond = 1 }, new FakeClock());
 
         using var known = await gateway.GetAsync("/v1/query", ("Origin", "https://app.example"));
         Assert.Equal("https://app.example", known.Headers.GetValues("Access-Control-Allow-Origin").Single());
@@ -224,9 +224,9 @@ public sealed class HttpGatewayTests
         await Eventually.True("one node has it", () => one.Heard.Count + other.Heard.Count == 201, TimeSpan.FromSeconds(20));
         var (first, second) = (one.Heard.Count, other.Heard.Count);
 
-        clock.Advance(Deadlines.Step);
+        await clock.PassUntilAsync("the other has it too", () => one.Heard.Count + other.Heard.Count == 202, stepMs: 1);
 
-        await Eventually.True("the other has it too", () => one.Heard.Count + other.Heard.Count == 202, TimeSpan.FromSeconds(20));
+        Assert.True(clock.Elapsed < TimeSpan.FromSeconds(1), "only after the first was given up");
         Assert.True(one.Heard.Count > first != other.Heard.Count > second);
         await one.SayAsync(ScriptedApi.Answer("200 OK"));
         Assert.Equal(HttpStatusCode.OK, (await slow).StatusCode);

@@ -56,9 +56,9 @@ internal sealed partial class ScriptedApi : IAsyncDisposable
                 _ = ServeAsync(await _listener.AcceptTcpClientAsync());
             }
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is SocketException or InvalidOperationException)
         {
-            // Stopped.
+            // Stopped, while it waited or just before.
         }
     }
 
@@ -80,6 +80,7 @@ internal sealed partial class ScriptedApi : IAsyncDisposable
                 text.Clear();
                 lock (_heard)
                 {
+                    _last = IsProbe(request) ? _last : client.GetStream();
                     _heard.Add(request);
                 }
 
@@ -89,7 +90,6 @@ internal sealed partial class ScriptedApi : IAsyncDisposable
                     return;
                 }
 
-                _last = IsProbe(request) ? _last : client.GetStream();
                 await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(answer ?? ""));
             }
         }

@@ -24,7 +24,8 @@ internal sealed record ServedGateway(HttpGateway Gateway, HttpClient Http) : IAs
         var port = Loopback.FreePort();
         var gateway = await HttpGateway.StartAsync(
             new IPEndPoint(IPAddress.Loopback, port), () => cluster, options ?? new HttpGatewayOptions(), () => "", NullLogger.Instance, time ?? TimeProvider.System, new Prng(1));
-        return new ServedGateway(gateway, new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") });
+        var patient = new SocketsHttpHandler { Expect100ContinueTimeout = TimeSpan.FromMinutes(1) };
+        return new ServedGateway(gateway, new HttpClient(patient) { BaseAddress = new Uri($"http://127.0.0.1:{port}") });
     }
 
     public int Port => Http.BaseAddress!.Port;

@@ -9,10 +9,13 @@ internal static class SlowClock
     public static Task PassAsync(this FakeClock clock, TimeSpan time)
     {
         var end = clock.Elapsed + time;
-        return Eventually.True("time passes", () =>
-        {
-            clock.Advance(TimeSpan.FromMilliseconds(25));
-            return clock.Elapsed >= end;
-        }, TimeSpan.FromMinutes(1));
+        return clock.PassUntilAsync("time passes", () => clock.Elapsed >= end);
     }
+
+    /// <summary>The same until something has happened.</summary>
+    public static Task PassUntilAsync(this FakeClock clock, string phase, Func<bool> condition, int stepMs = 25) => Eventually.True(phase, () =>
+    {
+        clock.Advance(TimeSpan.FromMilliseconds(stepMs));
+        return condition();
+    }, TimeSpan.FromMinutes(1));
 }

@@ -112,7 +112,12 @@ public sealed class TimeSeriesRouteTests
     {
         var clock = new FakeClock();
         var isFrozen = false;
-        await using var slow = new ScriptedApi(request => request.StartsWith("GET /ping ", StringComparison.Ordinal) && !isFrozen ? ScriptedApi.Answer("204 No Content") : null);
+        await using var slow = new ScriptedApi(request => (IsPing: request.StartsWith("GET /ping ", StringComparison.Ordinal), isFrozen) switch
+        {
+            (IsPing: true, isFrozen: false) => ScriptedApi.Answer("204 No Content"),
+            (IsPing: false, isFrozen: true) => ScriptedApi.Answer("200 OK"), // it plays the other node too
+            _ => null,
+        });
         await using var gateway = await ServedGateway.StartAsync([slow.Port], time: clock);
         var query = gateway.GetAsync("/query?q=SELECT%20t%20FROM%20room");
 
@@ -121,17 +126,16 @@ public sealed class TimeSeriesRouteTests
         Assert.Single(slow.Heard);
 
         isFrozen = true;
-        await Eventually.True("it is asked again, which here means the same node", () => Passes(clock, query) || slow.Heard.Count > 1, TimeSpan.FromSeconds(20));
-        await slow.SayAsync(ScriptedApi.Answer("200 OK"));
+        await clock.PassUntilAsync("it is asked again", () => query.IsCompleted);
         using var answer = await query;
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        Assert.Equal((HttpStatusCode.OK, 2), (answer.StatusCode, slow.Heard.Count));
     }
 
     [Fact]
     public async Task Overload_is_told_in_a_way_after_which_agents_keep_their_batch_and_health_is_never_limited()
     {
         await using var node = new ScriptedApi(_ => ScriptedApi.Answer("204 No Content"));
-        await using var gateway = await ServedGateway.StartAsync([node.Port], new HttpGatewayOptions { WritesPerSecond = 1, ReadsPerSecond = 1 });
+        await using var gateway = await ServedGateway.StartAsync([node.Port], new HttpGatewayOptions { WritesPerSecond = 1, ReadsPerSecond = 1 }, new FakeClock());
         for (var i = 0; i < 2; i++)
         {
             using var written = await gateway.PostAsync("/write?db=house", Timed);
@@ -167,15 +171,5 @@ public sealed class TimeSeriesRouteTests
 
         Assert.Equal([2], PortsOf(Node(1, 1, keeps: false), Node(2, 2, keeps: true), Node(3, 0, keeps: false)));
         Assert.Equal([1, 2], PortsOf(Node(1, 1, keeps: false), Node(2, 2, keeps: false), Node(3, 0, keeps: false)));
-    }
-
-    private static bool Passes(FakeClock clock, Task task)
-    {
-        if (!task.IsCompleted)
-        {
-            clock.Advance(TimeSpan.FromSeconds(1));
-        }
-
-        return task.IsCompleted;
     }
 }

@@ -10,6 +10,7 @@ using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Rpc;
+using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Store;
 using Trefoil.Wire.Grpc;
 using Xunit;
@@ -29,7 +30,7 @@ public sealed class PointCallTests : IDisposable
     {
         var placement = new ShardPlacement(new ShardingStrategy.BySeries(), 4);
         var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = placement });
-        _service = new TimeSeriesService(opened.Store, () => new HybridTime(1, 0, default), TimeProvider.System, new QueryLimits(), error => throw error);
+        _service = new TimeSeriesService(opened.Store, () => new HybridTime(1, 0, default), new FakeClock(), new QueryLimits(), error => throw error);
         _calls = new PointCalls(_service, placement, _observed.Add);
     }
 
