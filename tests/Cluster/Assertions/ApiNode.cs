@@ -107,7 +107,7 @@ internal sealed partial class ApiNode : IDisposable
         Assert.Equal(File.ReadAllText(path).ReplaceLineEndings("\n"), Transcript.ToString());
     }
 
-    private string Normal(string answer)
+    private static string Normal(string answer)
     {
         var end = answer.IndexOf("\n\n", StringComparison.Ordinal);
         var head = answer[..end].Split('\n');
@@ -116,8 +116,7 @@ internal sealed partial class ApiNode : IDisposable
         text = Hlc().Replace(text, "(hlc)");
         text = Milliseconds().Replace(text, "(ms)");
         text = Counter().Replace(text, "(n)"); // of a millisecond: which readings share one is the machine's affair
-        text = Node32().Replace(text, "(node)");
-        return text.Replace($"{Port}", "(port)", StringComparison.Ordinal);
+        return Node32().Replace(text, "(node)");
     }
 
     [GeneratedRegex(@"\d{13}-\d+-[0-9a-f]{32}")]

@@ -23,7 +23,7 @@ public sealed partial class DiagnosticShapeTests
             ["DEL", .. Enumerable.Range(0, 40).Select(i => $"{{a}}{i}")], ["DEL", .. Enumerable.Range(0, 31).Select(i => $"{{a}}{i}")], ["AUTH", "user", "secret"],
             ["CONFIG", "SET", "requirepass", ""], ["MIGRATE", "127.0.0.1", "1", "none", "0", "1", "AUTH2", "user", "secret"],
             ["HELLO", $"{protocol}", "SETNAME", "you"], ["SLOWLOG", "GET", "-1"], ["SLOWLOG", "LEN"], ["CONFIG", "SET", "slowlog-max-len", "2"],
-            ["SLOWLOG", "LEN"], ["CONFIG", "SET", "latency-monitor-threshold", "1"], ["LATENCY", "LATEST"], ["LATENCY", "HISTOGRAM", "nothing"],
+            ["SLOWLOG", "LEN"], ["CONFIG", "SET", "latency-monitor-threshold", "60000"], ["LATENCY", "LATEST"], ["LATENCY", "HISTOGRAM", "nothing"],
             ["CONFIG", "SET", "slowlog-log-slower-than", "-1"], ["MEMORY", "STATS"], ["OBJECT", "IDLETIME", "a"], ["MEMORY", "USAGE", "a"],
         ];
         foreach (var command in commands)

@@ -21,6 +21,12 @@ public sealed class InfluxClientTests
         using var gateway = await GatewayProcess.StartAsync(cluster);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{gateway.HttpPort}") };
         await Eventually.See("the gateway knows the cluster", "OK", () => StatusAsync(http, "/readyz"), status => status == HttpStatusCode.OK, TimeSpan.FromSeconds(20));
+        foreach (var node in cluster.Indexes)
+        {
+            using var direct = new InfluxClient(cluster.BasePort + 500 + node);
+            await Eventually.See($"node {node} serves time series", "a pong", direct.IsUpAsync, isUp => isUp, TimeSpan.FromSeconds(20));
+        }
+
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(http, "/query?q=CREATE%20DATABASE%20house"));
 
         using var stop = new CancellationTokenSource();

@@ -69,6 +69,10 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     public Task<string> RaftAsync(int node, string field) => FieldAsync(node, field, "INFO", "raft");
 
+    /// <summary>Returns once every node shows so many slots with an owner: an OK says that of one node only.</summary>
+    public Task SlotsAssignedAsync(int count) => Task.WhenAll(Indexes.Select(node => Eventually.Equals(
+        $"node {node} counts the assigned slots", $"{count}", () => FieldAsync(node, "cluster_slots_assigned", "cluster", "info"), TimeSpan.FromSeconds(20))));
+
     /// <summary>Resident memory in bytes.</summary>
     public long MemoryOf(int node)
     {

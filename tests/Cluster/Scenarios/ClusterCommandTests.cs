@@ -65,6 +65,7 @@ public sealed class ClusterCommandTests
         var data = new EveryType(client, 2_000);
         await data.WriteAsync();
         Assert.Equal("OK", await cluster.CallAsync(2, "config", "set", "slot-migration-rate", "100"));
+        await Eventually.See("any node may be lost", "three voters", () => cluster.RaftAsync(2, "raft_voters"), voters => voters.Split(',').Length == 3, Deadline);
 
         // Node 1 is a primary: nodes of one host are dealt out in turn, the first ones as primaries.
         var reshard = Tool.TrefoilAsync("cluster", "reshard", "--node", At(cluster, 2), "--to", At(cluster, 2), "--slots", "500");

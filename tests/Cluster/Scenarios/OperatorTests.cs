@@ -56,12 +56,14 @@ public sealed class OperatorTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>,
     {
         await SetAsync("{c}1", "kept");
         Assert.Equal("OK", await Cluster.CallAsync(2, "cluster", "delslots", "7365"));
+        await Cluster.SlotsAssignedAsync(16383);
         var check = await ClusterAsync("check");
         Assert.Contains("[ERR] Not all 16384 slots are covered by nodes.", check.Output, StringComparison.Ordinal);
 
         // This question --cluster-yes does not answer.
         (await Tool.RunWithInputAsync("yes\n", "redis-cli", "--cluster", "fix", At(1))).Ok();
 
+        await Cluster.SlotsAssignedAsync(16384);
         (await ClusterAsync("check")).Ok();
         Assert.Equal("kept", await GetAsync("{c}1"));
     }

@@ -66,7 +66,8 @@ public sealed class PublishingTests
         Assert.Equal($"-MOVED {slot} 127.0.0.1:{cluster.Resp(target)}\r\n", Text(waiting.ReadReply()));
         Assert.Equal($"-MOVED {slot} 127.0.0.1:{cluster.Resp(target)}\r\n", Text(listener.Call("SSUBSCRIBE", "shard")));
         using var there = new RawConnection(cluster.Resp(target));
-        there.Call("SSUBSCRIBE", "shard");
+        await Eventually.Equals(
+            "the new owner knows of it", "*3\r\n$10\r\nssubscribe\r\n$5\r\nshard\r\n:1\r\n", () => Task.FromResult(Text(there.Call("SSUBSCRIBE", "shard"))), TimeSpan.FromSeconds(20));
         Assert.Equal("1", await cluster.CallAsync(target, "spublish", "shard", "m"));
         Assert.Equal("*3\r\n$8\r\nsmessage\r\n$5\r\nshard\r\n$1\r\nm\r\n", Text(there.ReadReply()));
     }

@@ -73,6 +73,7 @@ public sealed class RedisCliReplicaTests
         await LoadAsync(cluster, keys: 50);
         var primary = (await ShardsAsync(cluster, 1)).Keys.First();
         Assert.Equal("OK", await cluster.CallAsync(primary, "cluster", "delslotsrange", "100", "120"));
+        await cluster.SlotsAssignedAsync(16384 - 21);
         Assert.NotEqual(0, (await ClusterAsync("check", At(cluster, 1))).ExitCode);
 
         // It asks once for slots without keys, and once for those with some.

@@ -47,7 +47,7 @@ public sealed class ShutdownTests
         await node.StartAsync();
         Assert.Contains(node.Log, line => line.Contains("the heap is limited to 1324 MiB", StringComparison.Ordinal));
         using var again = new RawConnection(node.Port);
-        Assert.Equal(":5\r\n", Encoding.ASCII.GetString(again.Call("OBJECT", "FREQ", "key")));
+        Assert.Matches("^:[45]\r\n$", Encoding.ASCII.GetString(again.Call("OBJECT", "FREQ", "key"))); // one less if a minute has begun since the start
         await node.StopAsync();
     }
 }

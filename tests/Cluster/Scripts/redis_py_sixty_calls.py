@@ -1,9 +1,12 @@
 """Sixty calls through python3-redis' RedisCluster, round after round until stdin ends. Usage: redis_py_sixty_calls.py PORT"""
 import logging, sys, threading, time
+from redis import Redis
 from redis.cluster import RedisCluster
 from redis.exceptions import AskError, ExecAbortError, MovedError, TryAgainError
 
 logging.disable() # it writes a stack trace for every redirect
+# redis-py 4 passes the options of a call on to its ASKING, whose callback takes none: a TypeError on every such ASK, whoever sent it.
+Redis.RESPONSE_CALLBACKS["ASKING"] = lambda response, **_: response in ("OK", b"OK")
 PATIENCE, PAUSE = 200, 0.01
 # What a cluster may say while the slot of a multi-key call or of a transaction is half here and half there; an application tries again.
 HALF = (AskError, ExecAbortError, MovedError, TryAgainError)
@@ -108,7 +111,6 @@ def calls(p):
         ("zpopmax", lambda: r.zpopmax(k("z")), [("a", 2.5)]),
         ("sort", lambda: r.delete(k("sort")) >= 0 and r.rpush(k("sort"), "3", "1", "2") and r.sort(k("sort")), ["1", "2", "3"]),
         ("type", lambda: r.type(k("h")), "hash"),
-        # Not r.object(): redis-py 4 passes its option on to ASKING, which fails with a TypeError on every ASK.
         ("object encoding", lambda: r.execute_command("OBJECT ENCODING", k("n")), "int"),
         ("dump and restore", lambda: r.restore(k("copy"), 0, raw.dump(k("s")), replace=True), "OK"),
         ("transaction on one node", lambda: transaction(t("m")), [True, 2, "2"]),

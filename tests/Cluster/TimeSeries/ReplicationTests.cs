@@ -85,7 +85,7 @@ public sealed class ReplicationTests
         using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3, "Quorum");
         var (one, other, third) = (cluster.Clients[0], cluster.Clients[1], cluster.Clients[2]);
         await one.RowsAsync("CREATE DATABASE house", "");
-        await other.MustWriteAsync("house", "room t=1 1\nroom t=2 2\nroof t=1 1");
+        Assert.Equal((204, ""), await other.WriteAsync("house", "room t=1 1\nroom t=2 2\nroof t=1 1", "&consistency=all"));
         Assert.Equal(2, (await third.RowsAsync("SELECT t FROM room", "house")).Count);
 
         await cluster.Nodes[2].KillAsync();

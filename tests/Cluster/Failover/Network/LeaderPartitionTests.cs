@@ -17,6 +17,8 @@ public sealed class LeaderPartitionTests
         var others = Enumerable.Range(1, 3).Where(n => n != old).ToArray();
         var id = cluster.Say(old, "CLUSTER", "MYID");
 
+        // Three voters show while the first one still has a veto. Who has applied a later command knows that this is over.
+        Assert.All(others, node => Assert.Matches("^(BUMPED|STILL)", cluster.Say(node, "CLUSTER", "BUMPEPOCH")));
         await cluster.Lab.CutAsync([old], others);
 
         foreach (var node in others)

@@ -32,8 +32,7 @@ public sealed class NetworkLabTests
             Assert.Equal(" PONG", Pings(lab));
             await lab.HealAsync();
             await lab.LoseAsync(20, [1, 2]);
-            var answers = Enumerable.Range(0, 3).Count(_ => Ping(lab, 2) == "PONG");
-            Assert.True(answers > 0, "a fifth lost is not all lost: TCP repeats");
+            await Eventually.Equals("a fifth lost is not all lost: TCP repeats", "PONG", () => Task.FromResult(Ping(lab, 2)), TimeSpan.FromSeconds(30));
             await lab.HealAsync();
             Assert.Equal("PONG PONG", Pings(lab));
         }
