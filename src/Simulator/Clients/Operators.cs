@@ -241,6 +241,12 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
     /// <summary>A slot that somebody left open: what is left of it goes where it was to go.</summary>
     private void GoOn(Topology topology, SlotMark mark)
     {
+        // A replica will inherit the mark and the keys of an end that is gone. STABLE before that has clients make those keys anew, as with Redis.
+        if (Find(mark.Peer) is null && topology.ShardOf(mark.Peer) is { } shard && shard.ReplicaSet.Any(member => Find(member) is not null))
+        {
+            return;
+        }
+
         var (owner, other) = (Find(topology.OwnerOf(mark.Slot)?.Id), Find(mark.Kind == SlotMarkKind.Importing ? mark.Holder : mark.Peer));
         if (owner is null || other is null || owner == other)
         {

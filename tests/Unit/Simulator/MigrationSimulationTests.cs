@@ -1,3 +1,4 @@
+using Trefoil.Cli.Simulate;
 using Trefoil.Simulator;
 using Trefoil.Simulator.Slots;
 using Trefoil.Unit.Testing;
@@ -30,6 +31,10 @@ public sealed class MigrationSimulationTests
             Assert.True(result.Counts["moves: completed"] == 1, $"{(CrashRole)role} ends behind step {step}: who may be elected goes on with it");
         }
     }
+
+    [Fact]
+    public void Keys_that_were_moved_to_a_primary_that_is_lost_are_not_made_anew_before_its_replica_takes_over() =>
+        Assert.Null(Simulation.Run(ScenarioCatalog.Find("all-layers")!.OptionsOf(37432)).Failure);
 
     [Fact]
     public void The_scripted_migration_has_as_many_steps_as_are_walked()
