@@ -45,7 +45,8 @@ internal static class CommandLine
     {
         var root = new RootCommand("Trefoil: a clustered data server that Redis Cluster clients can use.")
         {
-            ServeCommand.Build(TimeProvider.System),
+            ServeCommand.Start(TimeProvider.System),
+            ServeCommand.Serve(TimeProvider.System),
             GatewayCommand.Build(TimeProvider.System),
             DemoCommand.Build(TimeProvider.System),
             LocalCommand.Build(TimeProvider.System),

@@ -52,4 +52,13 @@ public sealed record ControlConfig
 
     /// <summary>Proposals of this node in flight at once; one more is refused at once. Half of what the machine remembers.</summary>
     public int MaxPending { get; init; } = 128;
+
+    /// <summary>Whether the first cluster that this node founds is managed.</summary>
+    internal bool IsManaged { get; init; }
+
+    /// <summary>Whether that cluster has one shard per three nodes.</summary>
+    internal bool IsSharded { get; init; }
+
+    /// <summary>The wall clock at time zero, in milliseconds since 1970. Only used to timestamp records.</summary>
+    internal long StartedAtMs { get; init; }
 }

@@ -74,4 +74,5 @@ public enum ControlEvent : byte
     ElectionBegins,
     Promoting,
     ReplicaMoves,
+    Placement,
 }

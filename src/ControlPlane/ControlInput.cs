@@ -21,6 +21,9 @@ public abstract record ControlInput
     /// <summary>CLUSTER MEET: bring this node's cluster and the peer's together; answered under <paramref name="Token"/>.</summary>
     public sealed record Meet(ulong Token, MeetPeer Other) : ControlInput;
 
+    /// <summary>This node was elected among so many seeds to found the cluster. May be repeated.</summary>
+    internal sealed record Found(int Seeds) : ControlInput;
+
     /// <summary>CLUSTER RESET: leave and become lone; HARD also takes a new node id. Answered under <paramref name="Token"/>.
     /// <paramref name="NowMs"/> is the wall clock, milliseconds since 1970.</summary>
     public sealed record Reset(ulong Token, bool Hard, long NowMs) : ControlInput;

@@ -18,9 +18,9 @@ public sealed partial class ControlNode
     // Term of the last entry that Raft handed out, which a snapshot cut there needs.
     private ulong _appliedTerm;
 
-    /// <summary>Becomes a cluster of one. The log starts with a snapshot that holds the founding, at index 1 and term 1.</summary>
+    /// <summary>Becomes a cluster of one. The log starts with a snapshot that holds the founding, at term 1.</summary>
     /// <remarks>A snapshot, not an entry: whoever joins later needs the first configuration, which no entry carries.</remarks>
-    private void Found(ClusterId cluster, List<ControlEffect> effects)
+    private void Found(ClusterId cluster, List<ControlEffect> effects, params TopologyCommand[] first)
     {
         _identity = _identity with { Cluster = cluster, MemberId = 1, Offer = null, Contacts = Contacts.None };
         _machine = new TopologyMachine();
@@ -35,20 +35,25 @@ public sealed partial class ControlNode
             ConfigEpoch = _keptEpoch,
         };
         _machine.Apply(1, new TopologyCommand.FoundCluster(NextRequest(), cluster, _identity.ClusterName, founder));
-        var snapshot = new Snapshot(1, 1, Configuration.Of(1), _machine.Snapshot());
+        foreach (var command in first)
+        {
+            _machine.Apply(_machine.Topology.Version + 1, command with { Request = NextRequest() });
+        }
+
+        var snapshot = new Snapshot(_machine.Topology.Version, 1, Configuration.Of(1), _machine.Snapshot());
         effects.Add(new ControlEffect.StartLog(cluster, 1));
         effects.Add(new ControlEffect.Persist(new RaftWrite
         {
             Ballot = (1, 0),
             Snapshot = ToStored(snapshot),
             SnapshotReplacesLog = true,
-            Commit = 1,
+            Commit = snapshot.Index,
             MustSync = true,
         }));
         effects.Add(new ControlEffect.SaveIdentity(_identity));
         _dormant = false;
         _raft = new RaftNode(
-            RaftConfigOf(1), new RaftRestore(1, 0, 1, snapshot, [], null), _random.Fork(), _now);
+            RaftConfigOf(1), new RaftRestore(1, 0, snapshot.Index, snapshot, [], null), _random.Fork(), _now);
         _raft.Campaign(_now);
         effects.Add(new ControlEffect.Rebase(_identity.Node, cluster, []));
         Note(ControlEvent.Founded, $"cluster {cluster}", effects);

@@ -62,7 +62,7 @@ public sealed partial class ControlNode
                 ProposeQuietly(new TopologyCommand.MoveRange(NextRequest(), range.Id, range.Generation, owners), effects);
             }
         }
-        else if (RangeController.First(members, settings) is { } shards)
+        else if (members.Count >= topology.MinCopies(duty.Kind) && RangeController.First(members, settings) is { } shards)
         {
             ProposeQuietly(
                 duty.Kind == RangeKind.Assertions

@@ -1,3 +1,4 @@
+using Trefoil.ControlPlane.Placement;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -9,14 +10,64 @@ public sealed partial class ControlNode
     private static readonly TimeSpan OrphanCheck = TimeSpan.FromMilliseconds(500);
 
     private readonly SortedDictionary<NodeId, TimeSpan> _orphanSince = [];
+    private readonly PlacementController _placement = new();
     private TimeSpan _nextOrphanCheck;
 
     /// <summary>The topology in which no setting was missing: nothing to look for in it again.</summary>
     private Topology? _withSettings;
 
+    /// <summary>Founds the configured cluster. Only a founder makes a cluster managed, never a later leader.</summary>
+    private void FoundFirst(int seeds, List<ControlEffect> effects)
+    {
+        var isForming = seeds >= PlacementSettings.Copies;
+        var state = isForming ? PlacementSettings.Forming : PlacementSettings.Auto;
+        TopologyCommand[] slots = [new TopologyCommand.AssignSlots(default, _identity.Node, [SlotRange.All])];
+        TopologyCommand[] first = !_config.IsManaged ? [] :
+        [
+            .. _config.Settings.Select(setting => new TopologyCommand.SetSetting(default, setting.Key, setting.Value)),
+            new TopologyCommand.SetSetting(default, PlacementSettings.ShardedKey, _config.IsSharded ? "true" : ""),
+            new TopologyCommand.SetSetting(default, PlacementSettings.Key, state),
+            .. isForming ? [] : slots,
+        ];
+        if (_identity.Cluster.IsNone)
+        {
+            Found(ClusterId.Draw(_random), effects, first);
+        }
+        else if (_machine.Topology.SettingOf(PlacementSettings.Key) is null && _pending.Count == 0)
+        {
+            // The directory was used by a manual node that never had keys or peers.
+            Array.ForEach(first, command => ProposeQuietly(command with { Request = NextRequest() }, effects));
+        }
+    }
+
+    /// <summary>
+    /// A step is appended directly behind the topology that it was planned on and never retried, so it is applied to
+    /// that topology or not at all.
+    /// </summary>
+    private void PlaceKeys(List<ControlEffect> effects)
+    {
+        var (topology, wallMs) = (_machine.Topology, _config.StartedAtMs + (long)_now.TotalMilliseconds);
+        if (IsLeader && _offer is null && _raft!.LastIndex == topology.Version && topology.IsManaged()
+            && !(topology.IsUnopened() && LacksVoters())
+            && _placement.Tick(_now, wallMs, topology, ConditionOf) is { } step && !WaitsForVoterChange(step.Command))
+        {
+            Note(ControlEvent.Placement, step.Description, effects);
+            var command = step.Command with { Request = NextRequest() };
+            AppendAsLeader(command, TopologyCommandCodec.Encode(command));
+        }
+    }
+
+    private bool LacksVoters() => _raft!.Configuration is { IsJoint: true } or { Incoming.Count: 1 }
+        && _machine.Topology.Nodes.Count(node => ConditionOf(node.Id) != NodeCondition.Lost) >= 3;
+
+    private NodeCondition ConditionOf(NodeId node) => AwaySince(node) is not { } since
+        ? IsAlive(node) ? NodeCondition.Up : NodeCondition.Down
+        : (_now - since).TotalSeconds < PlacementSettings.ReplaceAfter.In(_machine.Topology) ? NodeCondition.Down
+        : NodeCondition.Lost;
+
     private void MigrateReplicas(List<ControlEffect> effects)
     {
-        if (!IsLeader)
+        if (!IsLeader || _machine.Topology.IsManaged())
         {
             _orphanSince.Clear();
             return;

@@ -1,4 +1,6 @@
 using Trefoil.Consensus;
+using Trefoil.ControlPlane.Placement;
+using Trefoil.Sharding;
 
 namespace Trefoil.ControlPlane;
 
@@ -30,7 +32,9 @@ public sealed partial class ControlNode
             return;
         }
 
-        var wanted = VoterController.Decide(Candidates(), configuration.Incoming, raft.Id);
+        var wanted = _machine.Topology.IsManaged()
+            ? VoterPlacement.Decide(_machine.Topology, Candidates(), configuration.Incoming, raft.Id)
+            : VoterController.Decide(Candidates(), configuration.Incoming, raft.Id);
         if (NextChange(wanted, configuration) is { } change
             && raft.ProposeConfiguration(change).IsAccepted)
         {

@@ -106,6 +106,9 @@ public sealed partial class ControlNode
             case ControlInput.Meet meet:
                 StartMeeting(meet, effects);
                 break;
+            case ControlInput.Found elected when _offer is null && IsLone:
+                FoundFirst(elected.Seeds, effects);
+                break;
             case ControlInput.Reset reset:
                 StartReset(reset, effects);
                 break;
@@ -139,7 +142,7 @@ public sealed partial class ControlNode
         _now = now;
         if (_identity.Cluster.IsNone && _offer is null && _config.Bootstrap)
         {
-            Found(ClusterId.Draw(_random), effects);
+            FoundFirst(seeds: 1, effects);
         }
 
         if (!_started)
@@ -265,6 +268,7 @@ public sealed partial class ControlNode
         ControlVoters(effects);
         ReplaceSilentPrimaries(effects);
         FollowShard(effects);
+        PlaceKeys(effects);
         MigrateReplicas(effects);
         ProposeSettings(effects);
         AnnounceOwnEndpoints(effects);

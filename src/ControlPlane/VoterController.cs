@@ -27,10 +27,13 @@ public static class VoterController
     /// <param name="voters">The present voters.</param>
     /// <param name="leader">The deciding leader: it stays unless it is leaving.</param>
     public static IReadOnlyList<ulong> Decide(
-        IReadOnlyList<VoterCandidate> members, IReadOnlyList<ulong> voters, ulong leader)
+        IReadOnlyList<VoterCandidate> members, IReadOnlyList<ulong> voters, ulong leader) =>
+        Decide(members, voters, leader, TargetCount(members.Count(member => !member.Leaving)));
+
+    internal static IReadOnlyList<ulong> Decide(
+        IReadOnlyList<VoterCandidate> members, IReadOnlyList<ulong> voters, ulong leader, int target)
     {
         var staying = members.Where(member => !member.Leaving).OrderBy(member => member.MemberId).ToList();
-        var target = TargetCount(staying.Count);
         var chosen = staying
             .Where(member => voters.Contains(member.MemberId) && !member.GoneForGood)
             .OrderBy(member => member.MemberId == leader ? 0 : 1)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Seeds;
 using Trefoil.Drivers;
 using Trefoil.Drivers.Control;
 using Trefoil.Drivers.Peers;
@@ -49,6 +50,11 @@ public sealed class NodeHost : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(config);
         ArgumentNullException.ThrowIfNull(logs);
+        if (config.PlacementProblem is { } problem)
+        {
+            return (null, StartFailure.Configuration(problem));
+        }
+
         var stops = new Stack<Func<ValueTask>>();
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var log = logs.CreateLogger("trefoil");
@@ -83,8 +89,19 @@ public sealed class NodeHost : IAsyncDisposable
             return (null, failure);
         }
 
-        NodeLog.Ready(log, At(config, config.RespPort), At(config, config.RpcPort), At(config, config.SwimPort));
+        if (host.Cluster is ConsensusClusterSource member)
+        {
+            StartupNotices.Watch(config, member, log, Ready);
+        }
+        else
+        {
+            Ready();
+        }
+
         return (host, null);
+
+        void Ready() =>
+            NodeLog.Ready(log, At(config, config.RespPort), At(config, config.RpcPort), At(config, config.SwimPort));
     }
 
     /// <summary>Stops listening, says goodbye to the members, closes the log, gives the directory back.</summary>
@@ -127,8 +144,7 @@ public sealed class NodeHost : IAsyncDisposable
 
         // The control plane's core, and the source through which the key-value leaf sees it.
         var endpoints = EndpointsOf(config);
-        var core = new ControlNode(
-            new ControlConfig { Bootstrap = config.Bootstrap, Settings = SettingsOf(config) }, restore, endpoints, config.Zone, random.Fork(), TimeSpan.Zero);
+        var core = new ControlNode(ControlOf(config, time), restore, endpoints, config.Zone, random.Fork(), TimeSpan.Zero);
         var agreed = config.AppendOnly ? core.Topology : ControlRecovery.TopologyOf(restore); // the log may be newer than the copy that the core starts from
         if (config.ProblemWith(agreed.SettingOf("replication_ack")) is { } problem)
         {
@@ -138,13 +154,10 @@ public sealed class NodeHost : IAsyncDisposable
         NodeLog.Starting(log, Version, restore.Identity.Node.ToString(), config.ClusterName, config.DataDir);
         NodeLog.Recovered(log, core.Topology.Version, restore.Log?.Entries.Count ?? 0, restore.Log?.TornBytes ?? 0);
         var keys = new Keyspace();
-        var source = new ConsensusClusterSource(restore.Identity.Node, core.Topology, endpoints, keys, time);
-        var links = new OwnerLinks(() => source.Password(), time);
-        stops.Push(links.DisposeAsync);
-        source.TakeThrough(new SlotTaking(source, links, log, time));
-        if (core.IsOffered)
+        if (SourceOf(config, core, keys, directory.Disk, log, time, stops) is not { } source)
         {
-            source.Fence(true);
+            return (null, StartFailure.Failed($"The file '{FoundingVote.FileName}' in '{config.DataDir}' is damaged. "
+                + "Make sure that all other seeds are up, delete the file and start again."));
         }
 
         // The gate is shut until the shard's core opens it, and a lease holds.
@@ -156,6 +169,7 @@ public sealed class NodeHost : IAsyncDisposable
         failure ??= StartControl(config, bind, log, time, random, core, store, source, gate, stops, out control, out transport);
         if (failure is null)
         {
+            await source.ShowsAsync(config.IsManaged && !config.MustJoin ? 1UL : 0, cancellation); // founded, with slots
             failure = await KeyHosting.ServeAsync(
                 config, bind, log, directory.Disk, keys, source, gate, time, random, stops, stopRequested,
                 server => StartShard(
@@ -166,6 +180,28 @@ public sealed class NodeHost : IAsyncDisposable
         return failure is not null
             ? (null, failure)
             : await MeetOthersAsync(config, log, time, random, directory.Disk, assertions, source, control!, transport!, stops, cancellation);
+    }
+
+    /// <summary>The cluster as the data models see it; null if the stored founding vote is damaged.</summary>
+    private static ConsensusClusterSource? SourceOf(
+        NodeConfig config, ControlNode core, Keyspace keys, IDisk disk, ILogger log, TimeProvider time,
+        Stack<Func<ValueTask>> stops)
+    {
+        var source = new ConsensusClusterSource(core.Identity.Node, core.Topology, EndpointsOf(config), keys, time)
+        {
+            ClusterName = config.ClusterName,
+            MustJoin = config.MustJoin,
+            FoundingVote = config.HasOtherSeeds ? FoundingVote.Load(disk) : null,
+        };
+        var links = new OwnerLinks(() => source.Password(), time);
+        stops.Push(links.DisposeAsync);
+        source.TakeThrough(new SlotTaking(source, links, log, time));
+        if (core.IsOffered)
+        {
+            source.Fence(true);
+        }
+
+        return config.HasOtherSeeds && source.FoundingVote is null ? null : source;
     }
 
     /// <summary>Recovers the assertions, answers calls of other nodes, and goes to meet those that this one was told of.</summary>
@@ -181,9 +217,11 @@ public sealed class NodeHost : IAsyncDisposable
 
         // Only who can serve its assertions is given ranges.
         control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, assertions is not null));
-        if (config.Seeds.Count > 0)
+        if (config.HasOtherSeeds)
         {
-            stops.Push(new SeedMeeting(config.Seeds, source, log, time).DisposeAsync);
+            var meeting = new SeedMeeting(config, source, control, disk, log, time);
+            stops.Push(meeting.DisposeAsync);
+            meeting.Start(random.Fork());
         }
 
         return (new ClusterPlace(source, calls) { KeepTimeSeries = KeepTimeSeries }, null);
@@ -271,6 +309,15 @@ public sealed class NodeHost : IAsyncDisposable
         Note = (what, detail) => NodeLog.Control(log, what.ToString(), detail),
         Late = late => NodeLog.Late(log, late.TotalMilliseconds),
         Fatal = error => StopAtOnce(log, error),
+    };
+
+    private static ControlConfig ControlOf(NodeConfig config, TimeProvider time) => new()
+    {
+        Bootstrap = config.Bootstrap && !config.MustJoin,
+        Settings = SettingsOf(config),
+        IsManaged = config.IsManaged,
+        IsSharded = config.Sharded,
+        StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
     };
 
     private static Setting[] SettingsOf(NodeConfig config) =>

@@ -123,4 +123,10 @@ internal static partial class NodeLog
 
     [LoggerMessage(30, LogLevel.Warning, "seed {Address}: {Problem}")]
     public static partial void SeedFailed(ILogger log, string address, string problem);
+
+    [LoggerMessage(31, LogLevel.Information, "waiting for a cluster: {Reason}")]
+    public static partial void WaitingForCluster(ILogger log, string reason);
+
+    [LoggerMessage(32, LogLevel.Warning, "placement: {Advice}")]
+    public static partial void PlacementAdvice(ILogger log, string advice);
 }

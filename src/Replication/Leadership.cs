@@ -70,6 +70,8 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn)
 
     public HandOver? HandOver { get; set; }
 
+    public TimeSpan StepDownAfter { get; set; }
+
     public List<SnapshotTransfer> Transfers { get; } = [];
 
     public TimeSpan SnapshotAfter { get; set; }

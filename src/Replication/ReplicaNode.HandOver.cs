@@ -50,6 +50,21 @@ public sealed partial class ReplicaNode
         StartHandOver(lead, new HandOver(request.Token, from, isRemote: true, _now), effects);
     }
 
+    /// <summary>A primary that is marked as a standby hands over to an in-sync replica by itself.</summary>
+    private void StepDownAsStandby(Leadership lead, List<ReplicaEffect> effects)
+    {
+        if (_view!.Standbys.Contains(Self) && _now >= lead.StepDownAfter
+            && lead.Followers.Find(IsSuccessor) is { } successor)
+        {
+            // A hand-over pauses clients, so one that fails is not retried at once. No caller waits for token 0.
+            lead.StepDownAfter = _now + (3 * _config.HandOverTimeout);
+            StartHandOver(lead, new HandOver(token: 0, successor.Id, isRemote: false, _now), effects);
+        }
+
+        bool IsSuccessor(Follower each) =>
+            !_view.Standbys.Contains(each.Id) && MayEnter(each) && RefusalOf(lead, each.Id) is null;
+    }
+
     private string? RefusalOf(Leadership lead, NodeId to) =>
         !lead.Serving ? "the primary does not serve now"
         : lead.HandOver is not null ? "a hand-over is on its way already"

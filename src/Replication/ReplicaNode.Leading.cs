@@ -207,6 +207,7 @@ public sealed partial class ReplicaNode
         if (due && _lead is not null)
         {
             TendSet(lead, effects);
+            StepDownAsStandby(lead, effects);
         }
     }
 

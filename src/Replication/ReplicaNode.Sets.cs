@@ -19,7 +19,7 @@ public sealed partial class ReplicaNode
             return; // The successor has what was acknowledged; whatever follows it may not have.
         }
 
-        var held = Held(_view!.ReplicaSet, _view.Mode);
+        var held = Acknowledgeable(_view!.ReplicaSet, _view.Mode);
         foreach (var proposal in lead.Proposals)
         {
             held = Math.Min(held, Held(proposal.Set, proposal.Mode));
@@ -58,7 +58,7 @@ public sealed partial class ReplicaNode
     /// <summary>As <see cref="Held"/>, of the set and of every proposed one, and never of nobody.</summary>
     private ulong HeldFor(Leadership lead)
     {
-        var held = Held(_view!.ReplicaSet, Strict(_view.Mode));
+        var held = Acknowledgeable(_view!.ReplicaSet, Strict(_view.Mode));
         foreach (var proposal in lead.Proposals)
         {
             held = Math.Min(held, Held(proposal.Set, Strict(proposal.Mode)));
@@ -66,6 +66,14 @@ public sealed partial class ReplicaNode
 
         return held;
     }
+
+    /// <summary>What the committed set holds; nothing while it is below the minimum of copies.</summary>
+    private ulong Acknowledgeable(IReadOnlyList<NodeId> set, ReplicationMode mode) =>
+        set.Count < _view!.MinCopies ? 0 : Held(set, mode);
+
+    /// <summary>True if too few members of the committed set respond for a write to be acknowledged.</summary>
+    private bool LacksCopies(Leadership lead) => _view!.MinCopies > 1
+        && 1 + lead.Followers.Count(each => _view.ReplicaSet.Contains(each.Id) && MayStay(each)) < _view.MinCopies;
 
     private static ReplicationMode Strict(ReplicationMode mode) => mode == ReplicationMode.Quorum ? mode : ReplicationMode.Synchronous;
 
@@ -154,12 +162,20 @@ public sealed partial class ReplicaNode
     private List<NodeId> WantedSet(Leadership lead, ShardView view)
     {
         var set = new List<NodeId> { Self };
-        foreach (var follower in lead.Followers)
+        foreach (var follower in lead.Followers.OrderBy(each => view.Standbys.Contains(each.Id)))
         {
-            if (view.ReplicaSet.Contains(follower.Id) ? MayStay(follower) : MayEnter(follower))
+            if ((set.Count < view.MinCopies || !view.Standbys.Contains(follower.Id))
+                && (view.ReplicaSet.Contains(follower.Id) ? MayStay(follower) : MayEnter(follower)))
             {
                 set.Add(follower.Id);
             }
+        }
+
+        // A set below the minimum allows no more writes, and leaves no successor. Only a snapshot requires it.
+        if (set.Count < view.MinCopies && !lead.Followers.Exists(each =>
+            each.State == FollowerState.WaitSnapshot && view.ReplicaSet.Contains(each.Id)))
+        {
+            return [.. view.ReplicaSet];
         }
 
         set.Sort();

@@ -122,4 +122,7 @@ public sealed record ReplicaStatus
 
     /// <summary>Primary: everyone else in the shard, sorted.</summary>
     public IReadOnlyList<FollowerStatus> Followers { get; init; } = [];
+
+    /// <summary>Primary of a managed cluster: no in-sync replica responds, so new writes must wait.</summary>
+    internal bool LacksCopies { get; init; }
 }

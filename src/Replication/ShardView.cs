@@ -24,4 +24,41 @@ public sealed record ShardView(
 {
     /// <summary>The shard has no slot and no other member (<see cref="Topology.IsVacant"/>) when this is shown: not told again when that alone changes.</summary>
     public bool IsVacant { get; init; }
+
+    /// <summary>Nothing is acknowledged while the replica set is smaller than this.</summary>
+    internal int MinCopies { get; init; } = 1;
+
+    /// <summary>Members that are in the replica set only if it would be too small without them.</summary>
+    internal IReadOnlyList<NodeId> Standbys { get; init; } = [];
+
+    internal static ShardView? Of(Topology topology, NodeId self)
+    {
+        if (topology.ShardOf(self) is not { } shard)
+        {
+            return null;
+        }
+
+        NodeId[] members = [.. topology.MembersOf(shard).Select(member => member.Id)];
+        return new ShardView(
+            shard.Id, shard.Primary, shard.Epoch, shard.IsElecting, shard.ConfigVersion, shard.ReplicaSet, shard.Mode,
+            members)
+        {
+            IsVacant = topology.IsVacant(shard),
+            MinCopies = topology.MinCopies(shard),
+            Standbys = [.. members.Where(topology.IsStandby)],
+        };
+    }
+
+    /// <summary>Compares contents, except <see cref="IsVacant"/>.</summary>
+    internal static bool Same(ShardView? one, ShardView? other) => one is null || other is null
+        ? ReferenceEquals(one, other)
+        : one.ReplicaSet.SequenceEqual(other.ReplicaSet) && one.Members.SequenceEqual(other.Members)
+            && one.Standbys.SequenceEqual(other.Standbys)
+            && other == one with
+            {
+                ReplicaSet = other.ReplicaSet,
+                Members = other.Members,
+                Standbys = other.Standbys,
+                IsVacant = other.IsVacant,
+            };
 }

@@ -33,6 +33,7 @@ public sealed class ClusterMap
         (Self, Topology, Ranges, Peers, _hasCaughtUp) = (self, topology, ranges, peers, answersAlone);
         _peers = Peers.ToDictionary(peer => peer.Id);
         IsAlone = Ranges.Ranges.All(range => range.Owners.All(owner => owner.Node == self));
+        MinCopies = topology.MinCopies(RangeKind.Assertions);
         AnswersAlone = answersAlone || IsAlone;
         ServesAll = Ranges.Ranges.All(Answers);
         foreach (var range in Ranges.Ranges)
@@ -64,6 +65,9 @@ public sealed class ClusterMap
 
     /// <summary>This node answers for every subject there is.</summary>
     public bool ServesAll { get; }
+
+    /// <summary>The fewest copies on which a write is acknowledged, whatever level it asks for.</summary>
+    internal int MinCopies { get; }
 
     /// <summary>This map with ranges that another member knows to have changed.</summary>
     /// <param name="news">All that changed since <see cref="RangesVersion"/>, as that member knows them.</param>

@@ -24,10 +24,14 @@ public sealed class CopyCount(AckLevel level, IReadOnlyList<NodeId> serving)
     public bool IsEnough => Missing == 0;
 
     /// <summary>How many more are needed.</summary>
-    public int Missing => Math.Max(0, Needed - (level == AckLevel.All ? _ownersWithCopy : _copies.Count));
+    public int Missing => Math.Max(
+        Math.Max(0, MinCopies - _copies.Count), Needed - (level == AckLevel.All ? _ownersWithCopy : _copies.Count));
+
+    /// <summary>The cluster's minimum of copies, which holds at every level.</summary>
+    internal int MinCopies { get; init; } = 1;
 
     /// <summary>True if a copy for an owner that is away would count.</summary>
-    public bool TakesHints => level != AckLevel.All;
+    public bool TakesHints => level != AckLevel.All || serving.Count < MinCopies;
 
     /// <summary>A node has it on its disk; whether as an owner or for one, it knows from the range.</summary>
     public void Add(NodeId node)

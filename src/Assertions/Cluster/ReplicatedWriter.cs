@@ -22,6 +22,11 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
     {
         ArgumentNullException.ThrowIfNull(map);
         ArgumentNullException.ThrowIfNull(write);
+        if (map.MinCopies > 1 && !map.Peers.Any(peer => peer is { IsAlive: true, KeepsAssertions: true }))
+        {
+            return false;
+        }
+
         if (write.Range is not { Owners.Count: > 0 } range)
         {
             return level != AckLevel.One;
@@ -86,7 +91,10 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
             foreach (var write in writes)
             {
                 write.Counted = new CopyCount(
-                    level, write.Range is { Owners.Count: > 0 } range ? [.. range.Owners.Where(owner => owner.IsServing).Select(owner => owner.Node)] : [map.Self]);
+                    level, write.Range is { Owners.Count: > 0 } range ? [.. range.Owners.Where(owner => owner.IsServing).Select(owner => owner.Node)] : [map.Self])
+                {
+                    MinCopies = map.MinCopies,
+                };
             }
 
             // Whoever is thought dead is not asked: what it misses it gets when it is back.

@@ -24,6 +24,10 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         {
             await route.Handle(exchange);
         }
+        else if (cluster.NotJoined() is { } reason)
+        {
+            await exchange.RefuseAsync(new Invalid(ProblemCodes.Starting, "", reason));
+        }
         else if (exchange.Context.Request.Headers[Passage.Header] is [{ } passed])
         {
             await AnswerPassedAsync(exchange, route, passed);

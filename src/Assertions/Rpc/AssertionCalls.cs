@@ -44,7 +44,13 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             return await PassOnAsync(map!.OwnersOf(range), request, ended);
         }
 
-        if (Contains(id))
+        if (cluster?.NotJoined() is { } reason)
+        {
+            return new GrpcStatus(GrpcCode.Unavailable, reason);
+        }
+
+        // A retry may find the only copy here, so a cluster with a minimum of copies writes it again.
+        if (map is not { MinCopies: > 1 } && Contains(id))
         {
             return new GossipResponse { Accepted = true };
         }

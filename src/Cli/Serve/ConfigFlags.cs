@@ -8,15 +8,16 @@ namespace Trefoil.Cli.Serve;
 internal sealed class ConfigFlags
 {
     private readonly IReadOnlyList<ConfigKey> _keys;
+    private readonly NodeConfig _defaults;
     private readonly List<Option<string?>> _flags;
     private readonly Option<string?> _file;
 
     /// <summary>Adds the flags to <paramref name="command"/>.</summary>
-    public ConfigFlags(Command command, string whose, IReadOnlyList<ConfigKey> keys)
+    public ConfigFlags(Command command, string whose, IReadOnlyList<ConfigKey> keys, NodeConfig? defaults = null)
     {
-        _keys = keys;
+        (_keys, _defaults) = (keys, defaults ?? new NodeConfig());
         _file = new Option<string?>("--config") { Description = $"{whose} TOML file. TREFOIL_<KEY> in the environment outranks it, flags outrank both.", HelpName = "FILE" };
-        _flags = [.. keys.Select(key => new Option<string?>(key.Flag) { Description = $"{key.Summary} [default: {key.Default}]", HelpName = key.Form })];
+        _flags = [.. keys.Select(FlagOf)];
         command.Options.Add(_file);
         _flags.ForEach(command.Options.Add);
     }
@@ -26,11 +27,23 @@ internal sealed class ConfigFlags
     {
         var given = _keys.Zip(_flags)
             .Where(pair => parsed.GetResult(pair.Second) is not null)
-            .Select(pair => KeyValuePair.Create(pair.First.Name, parsed.GetValue(pair.Second) ?? ""))
+            .Select(pair => KeyValuePair.Create(pair.First.Name, parsed.GetValue(pair.Second) ?? "true"))
             .ToList();
-        var config = ConfigLoader.Load(parsed.GetValue(_file), Environments(), given, out var problems, _keys);
+        var config = ConfigLoader.LoadOver(_defaults, parsed.GetValue(_file), Environments(), given, out var problems, _keys);
         failure = config is null ? CliFailure.Usage(string.Join("\ntrefoil: ", problems)) : null;
         return config;
+    }
+
+    /// <summary>A boolean flag without a value means true.</summary>
+    private Option<string?> FlagOf(ConfigKey key)
+    {
+        var byDefault = key is ConfigKey.Text text ? $"\"{text.Get(_defaults)}\"" : key.Default;
+        return new Option<string?>(key.Flag)
+        {
+            Description = $"{key.Summary} [default: {byDefault}]",
+            HelpName = key.Form,
+            Arity = key is ConfigKey.Flagged ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
+        };
     }
 
     private static Dictionary<string, string> Environments() => Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()

@@ -3,14 +3,23 @@ using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Serve;
 
-/// <summary><c>trefoil serve</c>: one node in this process. Its flags are the table of configuration keys.</summary>
+/// <summary><c>trefoil start</c> and <c>serve</c>: one node in this process. They differ only in defaults.</summary>
 internal static class ServeCommand
 {
-    public static Command Build(TimeProvider time)
+    public static Command Start(TimeProvider time) => Build(
+        new Command("start", "Run a managed node in the foreground: it joins its seeds and replicates by itself."),
+        new NodeConfig { Placement = "auto" },
+        time);
+
+    public static Command Serve(TimeProvider time) => Build(
+        new Command("serve", "Run a node in the foreground whose slots and replicas you assign yourself."),
+        new NodeConfig(),
+        time);
+
+    private static Command Build(Command command, NodeConfig defaults, TimeProvider time)
     {
         var stopWithStdin = new Option<bool>("--stop-with-stdin") { Description = "Stop when stdin closes.", Hidden = true };
-        var command = new Command("serve", "Run one node in the foreground until SIGTERM or Ctrl-C.");
-        var flags = new ConfigFlags(command, "The node's", ConfigKeys.All);
+        var flags = new ConfigFlags(command, "The node's", ConfigKeys.All, defaults);
         command.Options.Add(stopWithStdin);
         command.Does((parsed, cancellation) => flags.Load(parsed, out var failure) is { } config
             ? ServeRun.RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation)

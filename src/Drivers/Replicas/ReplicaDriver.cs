@@ -197,15 +197,9 @@ public sealed class ReplicaDriver : IDisposable
             _view = null;
         }
 
-        var shard = topology.ShardOf(self);
-        var view = shard is null ? null : new ShardView(
-            shard.Id, shard.Primary, shard.Epoch, shard.IsElecting, shard.ConfigVersion, shard.ReplicaSet, shard.Mode,
-            [.. topology.MembersOf(shard).Select(member => member.Id)])
-        {
-            IsVacant = topology.IsVacant(shard),
-        };
+        var view = ShardView.Of(topology, self);
         var changed = new ReplicaInput.ShardChanged(topology.ClusterId, view, topology.WantedMode, topology.Version);
-        if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && Same(before.Shard, view))
+        if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && ShardView.Same(before.Shard, view))
         {
             return;
         }
@@ -217,11 +211,6 @@ public sealed class ReplicaDriver : IDisposable
         _node.Handle(Now, changed, _effects);
         Perform();
     }
-
-    private static bool Same(ShardView? one, ShardView? other) => one is null || other is null
-        ? ReferenceEquals(one, other)
-        : one with { ReplicaSet = other.ReplicaSet, Members = other.Members, IsVacant = other.IsVacant } == other
-            && one.ReplicaSet.SequenceEqual(other.ReplicaSet) && one.Members.SequenceEqual(other.Members);
 
     /// <summary>Fenced: tells the control plane where the log ends, again while the election lasts, since what an install is doing changes it.</summary>
     private void TellPosition()

@@ -37,7 +37,7 @@ internal sealed class ClusterView
 
     /// <summary>
     /// <c>cluster_state:ok</c>: with full coverage required, every slot has an owner that is not dead, or one about to be replaced by a living
-    /// member of its replica set; a majority of the shards is in reach.
+    /// member of its replica set; a majority of the shards is in reach (in a managed cluster, any shard).
     /// </summary>
     /// <remarks>A shard that changes its primary must not stop the others: whether anybody serves is decided by leases, not here.</remarks>
     public bool IsUp { get; private init; }
@@ -110,7 +110,7 @@ internal sealed class ClusterView
             SlotsSuspect = suspect,
             SlotsFailed = failed,
             Size = size,
-            IsUp = covered && reachable >= (size / 2) + 1,
+            IsUp = covered && reachable >= (topology.IsManaged() ? 1 : (size / 2) + 1),
         };
     }
 

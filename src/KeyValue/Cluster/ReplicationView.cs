@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Trefoil.KeyValue.Blocking;
+using Trefoil.KeyValue.Connections;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
@@ -13,6 +14,7 @@ public sealed class ReplicationView(TimeProvider time)
     private const int MaxSilenceSeconds = 60;
 
     private readonly ConcurrentDictionary<BlockedWait, bool> _waiting = new();
+    private readonly ParkedCommands _writes = new();
     private volatile Published? _published;
 
     /// <summary>As it was published last; null: nobody replicates here.</summary>
@@ -25,6 +27,7 @@ public sealed class ReplicationView(TimeProvider time)
     public void Publish(ReplicaStatus status, TimeSpan now)
     {
         _published = new Published(status, now, time.GetTimestamp());
+        _writes.Tick(status.LacksCopies ? _published.Timestamp : long.MaxValue);
         foreach (var (wait, _) in _waiting)
         {
             wait.Look();
@@ -79,6 +82,9 @@ public sealed class ReplicationView(TimeProvider time)
 
         return null;
     }
+
+    /// <summary>Parks a write until a second copy is in sync; null once it has waited long enough.</summary>
+    internal Task? AwaitCopies(Connection client) => _writes.Park(client, time);
 
     internal void Add(BlockedWait wait) => _waiting[wait] = true;
 

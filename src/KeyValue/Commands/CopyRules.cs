@@ -7,17 +7,23 @@ namespace Trefoil.KeyValue.Commands;
 /// <remarks>Redis' checks, in its order, before a command runs or is queued; a slot that another node serves was redirected before.</remarks>
 internal sealed class CopyRules(KeyValueServer server)
 {
-    /// <summary>True with the error written.</summary>
+    /// <summary>True with the error written, or the command parked.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec, ClusterView view)
     {
         if (!view.IsReplica)
         {
-            if (IsCovered(server.Settings) || !Writes(context, spec, view))
+            var lacksCopies = server.Replication.Status is { LacksCopies: true };
+            if ((!lacksCopies && IsCovered(server.Settings)) || !Writes(context, spec, view))
             {
                 return false;
             }
 
-            context.Reply.Error("NOREPLICAS Not enough good replicas to write."u8);
+            context.Parked = lacksCopies ? server.Replication.AwaitCopies(context.Client) : null;
+            if (context.Parked is null)
+            {
+                context.Reply.Error("NOREPLICAS Not enough good replicas to write."u8);
+            }
+
             return true;
         }
 

@@ -50,7 +50,7 @@ public sealed class KeyValueServer : IDisposable
         Pause = new ClientPause(time);
         Publishes = new PublishLinks(this);
         SlowLimitsChanged();
-        _view = ClusterView.Of(cluster, settings.RequireFullCoverage);
+        _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
         Store.Hidden = _view.Hidden;
         HoldsCopy = _view.IsReplica;
         FullMap = _view.Topology;
@@ -282,7 +282,7 @@ public sealed class KeyValueServer : IDisposable
     {
         lock (_viewLock)
         {
-            var view = ClusterView.Of(Cluster, Settings.RequireFullCoverage);
+            var view = ClusterView.Of(Cluster, Settings.RequiresFullCoverageIn(Cluster.Topology));
             // Another cluster's map is no map of this one: a node that was reset or absorbed starts over.
             if (view.Topology.AssignedSlots == HashSlot.Count || FullMap.AssignedSlots < HashSlot.Count || view.Topology.ClusterId != FullMap.ClusterId)
             {

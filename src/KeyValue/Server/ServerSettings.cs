@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Store;
+using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Server;
@@ -6,6 +7,8 @@ namespace Trefoil.KeyValue.Server;
 /// <summary>What CONFIG SET can change and code acts on. Single values, each read where it is used; written by the I/O thread.</summary>
 public sealed class ServerSettings
 {
+    private bool? _fullCoverage;
+
     /// <summary>Clients at a time (1..1 000 000); one more is told so and closed.</summary>
     public int MaxClients { get; set; } = 10_000;
 
@@ -40,7 +43,10 @@ public sealed class ServerSettings
     public long ReplicationBacklogBytes { get; set; } = 64L << 20;
 
     /// <summary>Any unassigned or failed slot stops the whole node (cluster-require-full-coverage).</summary>
-    public bool RequireFullCoverage { get; set; } = true;
+    public bool RequireFullCoverage { get => _fullCoverage ?? true; set => _fullCoverage = value; }
+
+    /// <summary>Unless it was set, full coverage is required in manual clusters only.</summary>
+    internal bool RequiresFullCoverageIn(Topology topology) => _fullCoverage ?? !topology.IsManaged();
 
     /// <summary>Reads of own slots go on while the cluster is down (cluster-allow-reads-when-down).</summary>
     public bool AllowReadsWhenDown { get; set; }

@@ -6,6 +6,7 @@ using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Store;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Hints;
 using Trefoil.Primitives;
@@ -123,7 +124,10 @@ internal sealed class AssertionHosting : IAsyncDisposable
         _clock = clock;
         _calls = new RpcClient(new CallProof(_config.Secret), time);
         _records = new SyncClient(_calls);
-        _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time);
+        _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
+        {
+            NotJoined = () => (source as ConsensusClusterSource)?.NotJoined,
+        };
         source.TopologyChanged += _cluster.Changed;
         var opened = HintStore.Open(disk, Hints, new HintLimits(), random.Fork());
         if (opened is not HintOpenResult.Opened { Store: var hints })
@@ -133,7 +137,7 @@ internal sealed class AssertionHosting : IAsyncDisposable
 
         _hints = new HintKeeper(hints, node => _cluster.Map.Find(node) is { IsAlive: true }, DeliverAsync, time, diskFailed);
         _api.Open(_service, _cluster);
-        ServePeers(calls, time, random.Fork(), stops);
+        ServePeers(calls, source, time, random.Fork(), stops);
         NodeLog.AssertionsReady(
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
             (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
@@ -141,17 +145,29 @@ internal sealed class AssertionHosting : IAsyncDisposable
     }
 
     /// <summary>Answers other nodes, and compares with them. Calls end before the store that they read is closed.</summary>
-    private void ServePeers(RpcServer calls, TimeProvider time, Prng random, Stack<Func<ValueTask>> stops)
+    private void ServePeers(
+        RpcServer calls, IClusterSource source, TimeProvider time, Prng random, Stack<Func<ValueTask>> stops)
     {
         var turns = new SyncTurns(_service!.Self, time);
         calls.Add(SyncService.Handlers(_service, _cluster, _clock!.Observe, KeepAsync, turns));
         stops.Push(calls.DisposeAsync);
         var syncer = new RangeSyncer(
-            _cluster!, _service!.Ranges, new SyncSides(turns, _service.AnswerAsync, (peer, request, ended) => _records!.AskAsync(peer, request, SyncTimeout, ended)),
+            _cluster!, _service!.Ranges, new SyncSides(turns, _service.AnswerAsync, AskAsync),
             random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(syncer.DisposeAsync);
         var clocks = new ClockWatch(_cluster!, (peer, ended) => _records!.ReadClockAsync(peer, time, ClockTimeout, ended), time, problem => NodeLog.ClockJudged(_log, problem ?? "its clock agrees with the others' again"));
         stops.Push(clocks.DisposeAsync);
+        source.OnPeerLost(() =>
+        {
+            foreach (var node in source.Topology.Nodes.Where(node => source.IsUp(node.Id)))
+            {
+                _cluster!.Missed!(node.Id);
+            }
+        });
+
+        async Task<SyncAnswer> AskAsync(HostPort peer, SyncRequest request, CancellationToken ended) =>
+            await source.UnlessDeadAsync(peer, _records!.AskAsync(peer, request, SyncTimeout, ended), time)
+            ?? new SyncAnswer.Refused($"{peer} is down");
     }
 
     /// <summary>Keeps records for a member that is away. They are in no range here, and nobody reads them.</summary>

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Assertions;
 
@@ -21,7 +22,7 @@ internal static class ClusterViews
         var topology = source.Topology;
         IReadOnlyList<string> notReady = !source.AcceptsWrites ? [source.RefusalReason ?? "writes are not accepted"]
             : topology.Find(source.Self) is null ? ["this node is no member of a cluster yet"]
-            : hasSeeds && topology.Nodes.Count == 1 ? ["no seed has been met yet"]
+            : hasSeeds && topology.Nodes.Count == 1 && !topology.IsManaged() ? ["no seed has been met yet"]
             : [];
         return new ClusterView(
             topology.ClusterName, topology.ClusterId.ToString(), topology.Version,

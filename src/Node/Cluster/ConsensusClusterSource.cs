@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Seeds;
 using Trefoil.Drivers.Control;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Store;
@@ -52,10 +53,31 @@ public sealed class ConsensusClusterSource : IClusterSource
     public Topology Topology => _topology;
 
     /// <inheritdoc/>
-    public bool AcceptsWrites => !_offered;
+    public bool AcceptsWrites => RefusalReason is null;
 
     /// <inheritdoc/>
-    public string? RefusalReason => _offered ? Joining : null;
+    public string? RefusalReason => _offered ? Joining : NotJoined is { } reason ? $"CLUSTERDOWN {reason}" : null;
+
+    /// <summary>Raised on the SWIM thread when a member is suspected, and again when it is declared dead.</summary>
+    internal event Action? PeerLost;
+
+    /// <summary>The configured name, which the topology lacks until the node is in a cluster.</summary>
+    internal string? ClusterName { get; init; }
+
+    /// <summary>Whether this node must not serve as a cluster of its own.</summary>
+    internal bool MustJoin { get; init; }
+
+    /// <summary>This node's stored vote; null if it has no seeds.</summary>
+    internal FoundingVote? FoundingVote { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Why a managed node serves no data model yet; null once it has joined.</summary>
+    internal string? NotJoined => _topology switch
+    {
+        { AssignedSlots: 0, Nodes.Count: <= 1 } when MustJoin =>
+            "This node has not joined a cluster yet. Start a majority of its seeds",
+        var topology when topology.IsUnopened() => "The cluster is forming. Try again in a moment",
+        _ => null,
+    };
 
     /// <inheritdoc/>
     public ClusterStatistics Statistics => _swim is { } swim ? StatisticsOf(swim()) : ClusterStatistics.None;
@@ -140,7 +162,7 @@ public sealed class ConsensusClusterSource : IClusterSource
         var (peer, problem) = await PeerQuery.AskAsync(new HostPort(host, port), _time, cancellation);
         return peer is null
             ? new CommandResult.Refused($"ERR {problem}")
-            : await _control!.Ask(token => new ControlInput.Meet(token, peer), cancellation);
+            : await _control!.Ask(token => new ControlInput.Meet(token, peer.Peer), cancellation);
     }
 
     /// <inheritdoc/>
@@ -174,15 +196,16 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <inheritdoc/>
     public PeerDescription Describe()
     {
-        var topology = _topology;
+        var (_, self, vote) = AsSeed();
+        KeyValuePair<string, string>[] founding = vote is null ? [] : [new("founding-vote", vote.ToString())];
         return new PeerDescription(
         [
             new("id", Self.ToString()),
-            new("cluster-id", topology.ClusterId.ToString()),
-            new("cluster-name", topology.ClusterName),
-            new("members", Invariant(topology.Nodes.Count)),
-            new("slots", Invariant(topology.SlotCountOf(Self))),
-            new("keys", Invariant(_store.Count)),
+            new("cluster-id", self.Cluster.ToString()),
+            new("cluster-name", self.ClusterName),
+            new("members", Invariant(self.Members)),
+            new("slots", Invariant(_topology.SlotCountOf(Self))),
+            new("keys", Invariant(self.Keys)),
             new("host", _endpoints.Host),
             new("resp-port", Invariant(_endpoints.RespPort)),
             new("api-port", Invariant(_endpoints.ApiPort)),
@@ -190,7 +213,20 @@ public sealed class ConsensusClusterSource : IClusterSource
             new("rpc-port", Invariant(_endpoints.RpcPort)),
             new("swim-port", Invariant(_endpoints.SwimPort)),
             new("line-port", Invariant(_endpoints.LineProtocolPort)),
+            .. founding,
         ]);
+    }
+
+    /// <summary>What this node answers when it is polled as a seed.</summary>
+    internal SeedAnswer AsSeed()
+    {
+        // The vote is read first: it is cleared only after the topology shows the cluster.
+        var (vote, topology, keys) = (FoundingVote, _topology, _store.Count);
+        var (name, rpc) = (ClusterName ?? topology.ClusterName, new HostPort(_endpoints.Host, _endpoints.RpcPort));
+        return new SeedAnswer(
+            new HostPort(_endpoints.Host, _endpoints.RespPort),
+            new MeetPeer(Self, topology.ClusterId, name, topology.Nodes.Count, keys, rpc),
+            SeedDiscovery.Published(vote, topology, keys));
     }
 
     /// <summary>Connects the source to what runs it; called once, before anything asks.</summary>
@@ -241,6 +277,10 @@ public sealed class ConsensusClusterSource : IClusterSource
     {
         _health[id] = state;
         TopologyChanged?.Invoke();
+        if (state is NodeLiveness.Suspect or NodeLiveness.Dead)
+        {
+            PeerLost?.Invoke();
+        }
     }
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Trefoil.Client;
 using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Seeds;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -12,7 +13,7 @@ internal static class PeerQuery
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The peer, or why it could not be asked.</summary>
-    public static async Task<(MeetPeer? Peer, string Problem)> AskAsync(
+    public static async Task<(SeedAnswer? Answer, string Problem)> AskAsync(
         HostPort address, TimeProvider time, CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(Timeout, time);
@@ -28,7 +29,7 @@ internal static class PeerQuery
             await using (connection)
             {
                 var reply = await connection.SendAsync(new RespCommand("TREFOIL.PEER"), either.Token);
-                return Read(reply) is { } peer
+                return Read(address, reply) is { } peer
                     ? (peer, "")
                     : (null, $"{address} does not answer as a Trefoil node does");
             }
@@ -39,7 +40,7 @@ internal static class PeerQuery
         }
     }
 
-    private static MeetPeer? Read(RespReply reply)
+    private static SeedAnswer? Read(HostPort address, RespReply reply)
     {
         var fields = new SortedDictionary<string, string>(StringComparer.Ordinal);
         for (var i = 0; reply.Items is { } items && i + 1 < items.Count; i += 2)
@@ -54,7 +55,12 @@ internal static class PeerQuery
             && fields.TryGetValue("keys", out var keys) && long.TryParse(keys, CultureInfo.InvariantCulture, out var keyCount)
             && fields.TryGetValue("host", out var host)
             && fields.TryGetValue("rpc-port", out var port) && int.TryParse(port, CultureInfo.InvariantCulture, out var rpc)
-            ? new MeetPeer(node, new ClusterId(clusterId.High, clusterId.Low), name, count, keyCount, new HostPort(host, rpc))
+            && fields.GetValueOrDefault("founding-vote") is var vote
+            && (vote is null || FoundingVote.Parse(vote) is not null)
+            ? new SeedAnswer(
+                address,
+                new MeetPeer(node, new(clusterId.High, clusterId.Low), name, count, keyCount, new HostPort(host, rpc)),
+                vote is null ? null : FoundingVote.Parse(vote))
             : null;
     }
 }

@@ -1,19 +1,31 @@
 using Microsoft.Extensions.Logging;
+using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Seeds;
+using Trefoil.Drivers.Control;
+using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Node.Cluster;
 
-/// <summary>While this node is alone, meets one seed after the other: the same as CLUSTER MEET, until one has worked.</summary>
-internal sealed class SeedMeeting : IAsyncDisposable
+/// <summary>Drives <see cref="SeedDiscovery"/>: polls the seeds, stores the vote, and founds or joins.</summary>
+internal sealed class SeedMeeting(
+    NodeConfig config, ConsensusClusterSource source, ControlDriver control, IDisk disk, ILogger log, TimeProvider time)
+    : IAsyncDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>A member polls only to report seeds that are in another cluster.</summary>
+    private static readonly TimeSpan PauseAsMember = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly Task _running;
+    private readonly Dictionary<HostPort, string> _reported = [];
+    private string? _waiting;
+    private Task _running = Task.CompletedTask;
 
-    public SeedMeeting(IReadOnlyList<HostPort> seeds, ConsensusClusterSource source, ILogger log, TimeProvider time) =>
-        _running = RunAsync(seeds, source, log, time, _stop.Token);
+    public void Start(Prng random) => _running = RunAsync(
+        new SeedDiscovery([.. config.OtherSeeds], config.Bootstrap, source.FoundingVote!, random));
 
     public async ValueTask DisposeAsync()
     {
@@ -22,28 +34,93 @@ internal sealed class SeedMeeting : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private static async Task RunAsync(
-        IReadOnlyList<HostPort> seeds, ConsensusClusterSource source, ILogger log, TimeProvider time, CancellationToken stop)
+    private async Task RunAsync(SeedDiscovery discovery)
     {
-        var said = new Dictionary<HostPort, string>();
         try
         {
-            for (var turn = 0; source.Topology.Nodes.Count <= 1; turn++)
+            for (var wasMember = false; ;)
             {
-                var seed = seeds[turn % seeds.Count];
-                var result = await source.MeetAsync(seed.Host, seed.Port, stop);
-                if (result is CommandResult.Refused refused && said.GetValueOrDefault(seed) != refused.Error)
+                var answers = await PollAsync(discovery.Targets);
+                var self = source.AsSeed();
+                if (wasMember && self.Peer.Members <= 1)
                 {
-                    said[seed] = refused.Error;
-                    NodeLog.SeedFailed(log, seed.ToString(), refused.Error);
+                    return; // Removed or reset by an operator: rejoining would undo that.
                 }
 
-                await Task.Delay(Pause, time, stop);
+                var decision = discovery.Decide(self, answers);
+                await PerformAsync(decision);
+                if (decision.IsDone)
+                {
+                    return;
+                }
+
+                wasMember = source.Topology.Nodes.Count > 1;
+                await Task.Delay(self.Peer.Members > 1 ? PauseAsMember : Pause, time, _stop.Token);
             }
         }
         catch (OperationCanceledException)
         {
             // The node is stopping.
+        }
+    }
+
+    private async Task<List<SeedAnswer>> PollAsync(IReadOnlyList<HostPort> targets)
+    {
+        var replies = await Task.WhenAll(targets.Select(seed => PeerQuery.AskAsync(seed, time, _stop.Token)));
+        foreach (var (seed, reply) in targets.Zip(replies).Where(pair => pair.Second.Answer is null))
+        {
+            Report(seed, reply.Problem);
+        }
+
+        return [.. replies.Select(reply => reply.Answer).OfType<SeedAnswer>()];
+    }
+
+    private async Task PerformAsync(SeedDecision decision)
+    {
+        if (decision.Vote != source.FoundingVote)
+        {
+            try
+            {
+                decision.Vote.Save(disk);
+            }
+            catch (IOException error)
+            {
+                NodeHost.StopAtOnce(log, error);
+            }
+
+            source.FoundingVote = decision.Vote;
+        }
+
+        foreach (var (seed, peer, _) in decision.Foreign)
+        {
+            Report(seed, $"belongs to another cluster, '{peer.ClusterName}' ({peer.Cluster}). "
+                + "Clusters cannot be merged: check seeds and cluster_name on both nodes");
+        }
+
+        if (decision.Waiting is { } waiting && waiting != _waiting)
+        {
+            NodeLog.WaitingForCluster(log, _waiting = waiting);
+        }
+
+        if (decision.Founds)
+        {
+            control.Post(new ControlInput.Found(decision.Vote.WonAmong));
+        }
+
+        if (decision.Join is { } member
+            && await control.Ask(token => new ControlInput.Meet(token, member.Peer), _stop.Token)
+                is CommandResult.Refused refused)
+        {
+            Report(member.Address, refused.Error);
+        }
+    }
+
+    private void Report(HostPort seed, string problem)
+    {
+        if (_reported.GetValueOrDefault(seed) != problem)
+        {
+            _reported[seed] = problem;
+            NodeLog.SeedFailed(log, seed.ToString(), problem.ReplaceLineEndings(" "));
         }
     }
 }

@@ -27,11 +27,16 @@ public static class ConfigKeys
         Port("swim_port", "node to node: membership, UDP and TCP", c => c.SwimPort, (c, v) => c with { SwimPort = v }),
         Port("line_protocol_port", "clients of InfluxDB 1.x, if time series are on",
             c => c.LineProtocolPort, (c, v) => c with { LineProtocolPort = v }),
-        new ConfigKey.Addresses("seeds", "RESP addresses of nodes to join; a lone, empty node is taken in by the first that answers",
+        new ConfigKey.Addresses("seeds", "RESP addresses of nodes whose cluster to join; founding one needs a majority of them",
             (c, v) => c with { Seeds = v }),
         new ConfigKey.Flagged("bootstrap", "found a cluster of one on an empty data directory; false: wait to be taken in",
             c => c.Bootstrap, (c, v) => c with { Bootstrap = v }),
-        new ConfigKey.Text("zone", "failure domain: voters are spread over zones",
+        new ConfigKey.Text("placement", "who assigns slots and replicas in a new cluster: the cluster or an operator",
+            c => c.Placement, (c, v) => c with { Placement = v }, PlacementSettings.Auto, PlacementSettings.Manual),
+        new ConfigKey.Flagged("sharded", "a new managed cluster has one shard of keys per three nodes, not one in all",
+            c => c.Sharded, (c, v) => c with { Sharded = v }),
+        ClusterNumber(PlacementSettings.ReplaceAfter),
+        new ConfigKey.Text("zone", "failure domain: copies and voters are spread over zones",
             c => c.Zone, (c, v) => c with { Zone = v }),
         new ConfigKey.Text("secret", "authenticates every packet between nodes (HMAC-SHA256); the same on all; empty: none",
             c => c.Secret, (c, v) => c with { Secret = v }),
@@ -108,9 +113,11 @@ public static class ConfigKeys
     };
 
     /// <summary>What a cluster that this node founds is told of ranges.</summary>
-    private static IEnumerable<ConfigKey> Ranges(string prefix) => RangeSettings.All.Where(setting => setting.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(setting =>
-        new ConfigKey.Number(
-            setting.Key, setting.Summary + "; as replication_mode", setting.Min, setting.Max, c => c.RangeSetting(setting), (c, v) => c.With(setting, v)));
+    private static IEnumerable<ConfigKey> Ranges(string prefix) => RangeSettings.All.Where(setting => setting.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(ClusterNumber);
+
+    private static ConfigKey.Number ClusterNumber(RangeSetting setting) =>
+        new(
+            setting.Key, setting.Summary + "; as replication_mode", setting.Min, setting.Max, c => c.RangeSetting(setting), (c, v) => c.With(setting, v));
 
     private static ConfigKey.Number Port(
         string name, string summary, Func<NodeConfig, int> get, Func<NodeConfig, int, NodeConfig> with) =>

@@ -17,13 +17,21 @@ public static class ConfigLoader
         IReadOnlyDictionary<string, string> environment,
         IReadOnlyList<KeyValuePair<string, string>> flags,
         out IReadOnlyList<string> problems,
-        IReadOnlyList<ConfigKey>? keys = null)
+        IReadOnlyList<ConfigKey>? keys = null) =>
+        LoadOver(new NodeConfig(), path, environment, flags, out problems, keys ?? ConfigKeys.All);
+
+    /// <summary>As <see cref="Load"/>, starting from other defaults.</summary>
+    internal static NodeConfig? LoadOver(
+        NodeConfig config,
+        string? path,
+        IReadOnlyDictionary<string, string> environment,
+        IReadOnlyList<KeyValuePair<string, string>> flags,
+        out IReadOnlyList<string> problems,
+        IReadOnlyList<ConfigKey> keys)
     {
-        keys ??= ConfigKeys.All;
         ArgumentNullException.ThrowIfNull(environment);
         ArgumentNullException.ThrowIfNull(flags);
         var found = new List<string>();
-        var config = new NodeConfig();
         if (path is not null)
         {
             config = ReadFile(config, path, found, keys);

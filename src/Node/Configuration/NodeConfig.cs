@@ -33,10 +33,19 @@ public sealed record NodeConfig
 
     public int LineProtocolPort { get; init; } = 8086;
 
-    /// <summary>RESP addresses of nodes to meet at start, until one has taken this node in.</summary>
+    /// <summary>RESP addresses of nodes whose cluster this node joins, or founds with a majority of them.</summary>
     public IReadOnlyList<HostPort> Seeds { get; init; } = [];
 
     public bool Bootstrap { get; init; } = true;
+
+    /// <summary>
+    /// <c>auto</c>: a cluster that this node founds assigns slots and replicas itself, as under <c>trefoil start</c>.
+    /// <c>manual</c>: an operator does.
+    /// </summary>
+    public string Placement { get; init; } = PlacementSettings.Manual;
+
+    /// <summary>With automatic placement: one shard of keys per three nodes, instead of a single shard.</summary>
+    public bool Sharded { get; init; }
 
     public string Zone { get; init; } = "";
 
@@ -68,7 +77,8 @@ public sealed record NodeConfig
     public string Save { get; init; } = "3600 1 300 100 60 10000";
 
     /// <summary>How many of a shard's replica set acknowledge a write before its client hears back: asynchronous, quorum or synchronous. For a cluster that this node founds.</summary>
-    public string ReplicationMode { get; init; } = "asynchronous";
+    /// <remarks>The default is quorum with automatic placement, otherwise asynchronous.</remarks>
+    public string ReplicationMode { get => field ?? (IsManaged ? "quorum" : "asynchronous"); init; }
 
     /// <summary>When a copy counts: received or durable. For a cluster that this node founds.</summary>
     public string ReplicationAck { get; init; } = "received";
@@ -94,7 +104,25 @@ public sealed record NodeConfig
     public string LogLevel { get; init; } = "info";
 
     /// <summary>True if a seed is another node: a cluster's nodes may all be given the same list, which then names each of them too.</summary>
-    public bool HasOtherSeeds => Seeds.Any(seed => seed.Port != RespPort || (seed.Host != Announced && seed.Host != Bind && seed.Host != AnnounceHostname));
+    public bool HasOtherSeeds => OtherSeeds.Any();
+
+    internal IEnumerable<HostPort> OtherSeeds => Seeds.Where(seed =>
+        seed.Port != RespPort || (seed.Host != Announced && seed.Host != Bind && seed.Host != AnnounceHostname));
+
+    internal bool IsManaged => Placement == PlacementSettings.Auto;
+
+    /// <summary>True if the node serves nothing until it has joined or founded a cluster with other nodes.</summary>
+    internal bool MustJoin => IsManaged && (HasOtherSeeds || !Bootstrap);
+
+    /// <summary>Why the placement settings cannot work; null if they can.</summary>
+    internal string? PlacementProblem =>
+        !IsManaged && Placement != PlacementSettings.Manual ? $"placement must be auto or manual, not '{Placement}'"
+        : Sharded && !IsManaged ? "sharded = true needs placement = auto. Use 'trefoil start --sharded'"
+        : IsManaged && ClusterFile.Length > 0
+            ? "cluster_file is a static map, so placement cannot be auto. Use 'trefoil serve' or --placement manual"
+        : MustJoin && Announced is "0.0.0.0" or "::"
+            ? $"other nodes cannot reach this one at {Announced}. Set announce_host to this machine's address"
+        : null;
 
     /// <summary>What this node was told of one setting about ranges, or its default.</summary>
     public int RangeSetting(RangeSetting setting)

@@ -95,7 +95,8 @@ internal sealed class ShardReplication : IDisposable
             // A slot that moves wakes nobody here: redis-cli moves thousands, one after another.
             var (seen, topology) = (_seen, _source.Topology);
             if (seen is not null && seen.ClusterId == topology.ClusterId && ReferenceEquals(seen.Shards, topology.Shards)
-                && ReferenceEquals(seen.Nodes, topology.Nodes) && ReferenceEquals(seen.Settings, topology.Settings))
+                && ReferenceEquals(seen.Nodes, topology.Nodes) && ReferenceEquals(seen.Settings, topology.Settings)
+                && !topology.IsManaged()) // There, the minimum of copies depends on the slots.
             {
                 return;
             }

@@ -58,6 +58,8 @@ internal sealed class AgreedShards
     /// <summary>The newest map. A node that has always been alone keeps everything; between two clusters nobody keeps anything.</summary>
     public ShardRouter Current => _current;
 
+    public bool IsAlone => _cluster.Topology.Nodes.Count <= 1;
+
     /// <summary>Has shards defined if there are none: this node has points.</summary>
     public void Join() => Announce(keeps: true);
 

@@ -52,11 +52,16 @@ internal sealed class ShardSyncing(ILogger log, TimeSeriesService service)
         stops.Push(NodeHost.Stop(calls.Dispose));
         var client = new ShardClient(calls, place.Cluster.Self, placement);
         var syncer = new ShardSyncer(
-            new SyncSurroundings(map, clock, answers.AnswerAsync, client.AskAsync, (outcome, ended) => ActAsync(place, outcome, ended), Tell, () => service.Store.Rules),
+            new SyncSurroundings(map, clock, answers.AnswerAsync, AskAsync, (outcome, ended) => ActAsync(place, outcome, ended), Tell, () => service.Store.Rules),
             new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8))), time, after);
         stops.Push(syncer.DisposeAsync);
         place.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, placement).Handlers);
+        place.Cluster.OnPeerLost(syncer.Repair);
         return syncer;
+
+        async Task<ShardAnswer> AskAsync(HostPort peer, ShardRequest request, CancellationToken ended) =>
+            await place.Cluster.UnlessDeadAsync(peer, client.AskAsync(peer, request, ended), time)
+            ?? new ShardAnswer.Refused($"{peer} is down");
     }
 
     private async Task ActAsync(ClusterPlace place, ShardOutcome outcome, CancellationToken ended)

@@ -73,6 +73,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         }
 
         stops.Push(leaf.DisposeAsync);
+        leaf._api.NotJoined = () => (place.Cluster as ConsensusClusterSource)?.NotJoined;
         failure = leaf.Recover(place, new FileDisk(config.DataDir), time, diskFailed); // the lock on the directory is the node's already
         await leaf._ready;
         return failure;
@@ -276,14 +277,15 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
 
     private async Task ServeAloneAsync(AgreedShards shards, TimeProvider time)
     {
-        if (!shards.Needed.IsCompleted)
+        for (var isOpen = false; !shards.Needed.IsCompleted && !_stopping.IsCancellationRequested;)
         {
-            _api.Open(_service!);
-            _served.TrySetResult();
-        }
+            if (!isOpen && _api.NotJoined() is null && shards.IsAlone)
+            {
+                isOpen = true;
+                _api.Open(_service!);
+            }
 
-        while (!shards.Needed.IsCompleted && !_stopping.IsCancellationRequested)
-        {
+            _served.TrySetResult();
             if (_service!.Store.SeriesCount > 0)
             {
                 shards.Join();
@@ -318,6 +320,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         var syncing = new ShardSyncing(_log, service);
         _looked = syncing.StartSchema(_peers!, place, shards, clock.Observe, time, _stops).Looked;
         _syncer = syncing.Start(_config, place, shards, clock.Read, clock.Observe, time, _looked, _stops);
+        _replication.Coordinator.IsUp = place.Cluster.IsUp;
         return _replication.Coordinator;
     }
 }

@@ -21,6 +21,8 @@ public sealed class QuorumWrite
     private readonly TimeSpan _began;
     private readonly List<WriteAck> _acks;
     private int _copies;
+    private int _holders; // owners and joining nodes that have it; hints do not count
+    private int _answers;
     private int _underWay; // answers and hints that could still make a copy
     private bool _isDecided;
 
@@ -41,6 +43,14 @@ public sealed class QuorumWrite
 
     /// <summary>When to <see cref="Tick"/> if it is not decided before.</summary>
     public TimeSpan Deadline { get; }
+
+    /// <summary>Above 1: this many owners or joining nodes must have the write, in addition to its level.</summary>
+    internal int MinCopies { get; init; } = 1;
+
+    /// <summary>Owners whose answers are awaited until the deadline, even if the level is met without them.</summary>
+    internal IReadOnlyList<NodeId> Awaited { get; init; } = [];
+
+    private bool IsBelowMinimum => MinCopies > 1 && _holders < MinCopies;
 
     /// <summary>Sends it to everybody.</summary>
     public void Begin(List<WriteEffect> effects)
@@ -68,8 +78,11 @@ public sealed class QuorumWrite
             effects.Add(new WriteEffect.Keep(node));
         }
 
+        _answers++;
+        _holders += error is null ? 1 : 0;
         if (!_owners.Contains(node))
         {
+            DecideIfClear(effects);
             return;
         }
 
@@ -105,7 +118,9 @@ public sealed class QuorumWrite
 
     private void DecideIfClear(List<WriteEffect> effects)
     {
-        if (_copies >= _needed || _underWay == 0)
+        var waits = (IsBelowMinimum && _answers < _owners.Count + _joining.Count)
+            || Awaited.Any(node => !_acks.Exists(ack => ack.Node == node));
+        if (!waits && (_copies >= _needed || _underWay == 0))
         {
             Decide(effects);
         }
@@ -116,7 +131,8 @@ public sealed class QuorumWrite
         if (!_isDecided)
         {
             _isDecided = true;
-            effects.Add(new WriteEffect.Decide(new ReplicationResult(_needed, _owners.Count, _acks, _copies)));
+            var (needed, copies) = IsBelowMinimum ? (Math.Max(_needed, MinCopies), _holders) : (_needed, _copies);
+            effects.Add(new WriteEffect.Decide(new ReplicationResult(needed, _owners.Count, _acks, copies)));
         }
     }
 }

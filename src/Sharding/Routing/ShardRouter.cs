@@ -39,6 +39,9 @@ public sealed class ShardRouter
     /// <summary>How writes are acknowledged unless one asks for something else.</summary>
     public ReplicationMode Mode { get; }
 
+    /// <summary>The fewest nodes on which a write is acknowledged, whatever level it asks for.</summary>
+    internal int MinCopies { get; init; } = 1;
+
     /// <summary>All shards, by number.</summary>
     public IReadOnlyList<Shard> Shards => _shards;
 
@@ -88,7 +91,10 @@ public sealed class ShardRouter
             topology.Nodes
                 .Where(node => node.KeepsTimeSeries || node.Id == self || topology.TimeSeries.Ranges.Any(shard => shard.IsOwnedBy(node.Id)))
                 .Select(node => new ShardNode(node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.RespPort).ToString(), node.Endpoints)),
-            topology.TimeSeries.Ranges.Select(shard => ShardOf(topology, shard)));
+            topology.TimeSeries.Ranges.Select(shard => ShardOf(topology, shard)))
+        {
+            MinCopies = topology.MinCopies(RangeKind.TimeSeries),
+        };
     }
 
     /// <summary>A node by itself: one shard, which it keeps.</summary>

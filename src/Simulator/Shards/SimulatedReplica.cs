@@ -70,15 +70,9 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
             Post(new ReplicaInput.Settings(durable ? AckKind.Durable : AckKind.Received));
         }
 
-        var shard = Shard;
-        var view = shard is null ? null : new ShardView(
-            shard.Id, shard.Primary, shard.Epoch, shard.IsElecting, shard.ConfigVersion, shard.ReplicaSet, shard.Mode,
-            [.. topology.MembersOf(shard).Select(member => member.Id)])
-        {
-            IsVacant = topology.IsVacant(shard),
-        };
+        var view = ShardView.Of(topology, self);
         var changed = new ReplicaInput.ShardChanged(topology.ClusterId, view, topology.WantedMode, topology.Version);
-        if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && Same(before.Shard, view))
+        if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && ShardView.Same(before.Shard, view))
         {
             return;
         }
@@ -129,11 +123,6 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         var log = world.Sabotage.Log(node, world.Oracles.Shards.Watch(node, node.Keys.Replica));
         return new ReplicaNode(node.Identity.Node, world.Plan.Replication with { Incarnation = node.Identity.BootEpoch }, log, node.Clock.Now);
     }
-
-    private static bool Same(ShardView? one, ShardView? other) => one is null || other is null
-        ? ReferenceEquals(one, other)
-        : one with { ReplicaSet = other.ReplicaSet, Members = other.Members, IsVacant = other.IsVacant } == other
-            && one.ReplicaSet.SequenceEqual(other.ReplicaSet) && one.Members.SequenceEqual(other.Members);
 
     private void Wake(TimeSpan delay)
     {

@@ -45,6 +45,34 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
         return [.. told.Where(call => call.Newer.IsCompletedSuccessfully).SelectMany(call => call.Newer.Result)];
     }
 
+    /// <summary>True once a second node has stored the records, or if the cluster requires no second copy.</summary>
+    internal async Task<bool> ConfirmAsync(IReadOnlyList<SchemaRecord> said)
+    {
+        var map = router();
+        if (map.MinCopies == 1)
+        {
+            return true;
+        }
+
+        await foreach (var stored in Task.WhenEach(map.Nodes.Where(node => node.Id != map.Self).Select(StoreAsync)))
+        {
+            if (await stored)
+            {
+                return true;
+            }
+        }
+
+        return false;
+
+        async Task<bool> StoreAsync(ShardNode peer)
+        {
+            // A repeated statement changes nothing, but must still fail while no peer can be reached.
+            var calls = SchemaMessages.Write(said).DefaultIfEmpty(new MergeSchemaRequest())
+                .Select(request => CallAsync(peer, PointMethods.MergeSchema, request, CancellationToken.None));
+            return Array.TrueForAll(await Task.WhenAll(calls), answer => answer.IsOk);
+        }
+    }
+
     /// <summary>Asks a node what a <see cref="SyncSession"/> wants to know of it.</summary>
     /// <param name="peer">The node.</param>
     /// <param name="request">The question.</param>

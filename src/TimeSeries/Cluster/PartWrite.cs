@@ -28,10 +28,10 @@ internal sealed class PartWrite
     private WriteResult.Stored? _stored; // under _gate: of those who have it the one that refused most
     private int _underWay = 1;
 
-    public PartWrite(WritePaths paths, NodeId self, BatchPart part, PointWrite message, Consistency level, TimeSpan within)
+    public PartWrite(WritePaths paths, NodeId self, BatchPart part, PointWrite message, QuorumWrite write)
     {
         (_paths, _self, Part, _message, _began) = (paths, self, part, message, paths.Time.GetTimestamp());
-        _write = new QuorumWrite(self, part.Owners.Owners, part.Owners.Joining, level, TimeSpan.Zero, within);
+        _write = write;
     }
 
     public BatchPart Part { get; }

@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Quorums;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Model;
@@ -33,6 +34,9 @@ public sealed class WriteCoordinator
 
     /// <summary>Bytes that are kept here for nodes that are away.</summary>
     public required Func<long> HintBytes { get; init; }
+
+    /// <summary>What the failure detector says of a node.</summary>
+    internal Func<NodeId, bool> IsUp { get; set; } = static _ => true;
 
     /// <summary>Writes that fewer nodes had than were asked for.</summary>
     public long TooFew => Interlocked.Read(ref _tooFew);
@@ -69,9 +73,25 @@ public sealed class WriteCoordinator
 
         var version = _clock().Packed;
         var writes = parts.Select(part => new PartWrite(
-            _paths, router.Self, part, PointMessages.Write(database, policy, version, part.Batch), level ?? Consistencies.Of(router.Mode), within)).ToArray();
+            _paths, router.Self, part, PointMessages.Write(database, policy, version, part.Batch),
+            QuorumOf(router, part.Owners, level, within))).ToArray();
         Array.ForEach(writes, write => write.Begin());
         return new PendingWrite(DecideAsync(writes, splitter.Refusals, within), Task.WhenAll(writes.Select(write => write.Settled)));
+    }
+
+    /// <summary>
+    /// The influx shell asks for <c>all</c> by default. So that it outlives a node, a managed cluster in quorum mode
+    /// reads that as every live owner, and at least a quorum.
+    /// </summary>
+    private QuorumWrite QuorumOf(ShardRouter router, OwnerGroup group, Consistency? asked, TimeSpan within)
+    {
+        var allLive = asked == Consistency.All && router is { MinCopies: > 1, Mode: ReplicationMode.Quorum };
+        var level = allLive ? Consistency.Quorum : asked ?? Consistencies.Of(router.Mode);
+        return new QuorumWrite(router.Self, group.Owners, group.Joining, level, TimeSpan.Zero, within)
+        {
+            MinCopies = router.MinCopies,
+            Awaited = allLive ? [.. group.Owners.Where(IsUp)] : [],
+        };
     }
 
     private async Task<WriteResult> DecideAsync(PartWrite[] writes, List<PointRefusal> refusals, TimeSpan within)

@@ -27,6 +27,9 @@ public sealed class TimeSeriesApi : IDisposable
     /// <param name="failed">Told of an exception that a request ended in.</param>
     public TimeSeriesApi(Action<Exception> failed) => _failed = failed;
 
+    /// <summary>Why this node serves no points until it has joined its cluster; null if it does.</summary>
+    internal Func<string?> NotJoined { get; set; } = static () => null;
+
     /// <summary>From now on everything is refused for this reason.</summary>
     public void Close(string reason)
     {
@@ -128,7 +131,7 @@ public sealed class TimeSeriesApi : IDisposable
                 return null;
         }
 
-        if (_held is { Task.IsCompleted: false } held)
+        if (_held is { Task.IsCompleted: false } held && NotJoined() is null)
         {
             await held.Task.WaitAsync(Patience, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -162,7 +165,7 @@ public sealed class TimeSeriesApi : IDisposable
 
     /// <summary>Why nothing is served now; null if it is.</summary>
     private string? Obstacle =>
-        _closed is not null ? _closed
+        (_closed ?? NotJoined()) is { } reason ? reason
         : _held is { Task.IsCompleted: false } ? "the nodes are agreeing on who keeps which points: try again"
         : _opened is null ? "starting: points are read back from the disk"
         : null;

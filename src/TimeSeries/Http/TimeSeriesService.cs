@@ -55,7 +55,11 @@ public sealed class TimeSeriesService : IDisposable
             await Pump.AgreeAsync(newer);
         }
 
-        return result;
+        // New fields come with a write, which counts its own copies.
+        return _peers is not null && change is not StoreChange.KeepFields && result is ChangeResult.Done done
+            && !await _peers.ConfirmAsync(done.Said)
+            ? new ChangeResult.Refused("applied on this node only, since no other can be reached: repeat it later")
+            : result;
     }
 
     /// <summary>Commits what waits and closes the store.</summary>

@@ -161,7 +161,7 @@ public sealed class ShardComparisons(Prng random)
         && (pair.Set == Taking ? shared.Takes.SetEquals(known.Takes) : shared.Gives.SetEquals(known.Gives));
 
     /// <summary>Now, for what there is; and once more when everything has settled that was under way meanwhile.</summary>
-    private void CompareAll(TimeSpan now)
+    internal void CompareAll(TimeSpan now)
     {
         _plan.Hurry(NodeId.None, now);
         _again = now + (2 * Settling);

@@ -69,6 +69,15 @@ public sealed class ShardSyncer : IAsyncDisposable
         }
     }
 
+    /// <summary>Starts anti-entropy repair with every peer now.</summary>
+    internal void Repair()
+    {
+        lock (_gate)
+        {
+            _comparisons.CompareAll(Now);
+        }
+    }
+
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
     public async ValueTask DisposeAsync()
     {

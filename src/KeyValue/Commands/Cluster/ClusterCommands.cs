@@ -28,6 +28,7 @@ internal static class ClusterCommands
         new("cluster|count-failure-reports", CountFailureReports),
         new("cluster|saveconfig", context => context.Reply.Ok()),
         new("cluster|help", context => HelpText.Write(context, ClusterHelp.Lines)),
+        new("trefoil.drain", PlacementCommands.Drain),
         new("trefoil.peer", Peer),
         new("trefoil.topology", TopologySince),
     ];

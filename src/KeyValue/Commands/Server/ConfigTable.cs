@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.KeyValue.Commands.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using static Trefoil.KeyValue.Commands.Server.ConfigParameter;
@@ -12,7 +13,11 @@ internal static class ConfigTable
 
     static ConfigTable()
     {
-        All = [.. Acting(), .. MemoryParameters.All, .. DiagnosticParameters.All, .. ReplicationSettings.All, .. MigrationSettings.All, .. RangeParameters.All, .. Inert()];
+        All =
+        [
+            .. Acting(), .. MemoryParameters.All, .. DiagnosticParameters.All, .. ReplicationSettings.All,
+            .. MigrationSettings.All, .. RangeParameters.All, .. PlacementCommands.Parameters, .. Inert(),
+        ];
         ByName = All.ToDictionary(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
     }
 
@@ -32,7 +37,10 @@ internal static class ConfigTable
         {
             server.Settings.RequireFullCoverage = value;
             server.Refresh();
-        }),
+        }) with
+        {
+            Get = server => server.Settings.RequiresFullCoverageIn(server.Cluster.Topology) ? "yes" : "no",
+        },
         YesNo("cluster-allow-reads-when-down", s => s.AllowReadsWhenDown, (server, value) => server.Settings.AllowReadsWhenDown = value),
         new(
             "save",

@@ -12,6 +12,7 @@ internal static class RangeParameters
     public static IEnumerable<ConfigParameter> All =>
     [
         .. RangeSettings.All.Select(Number),
+        Number(PlacementSettings.ReplaceAfter),
         ReplicationSettings.ForAll(
             "timeseries-replication-mode", PointSettings.ModeKey, topology => ReplicationSettings.NameOf(PointSettings.ModeOf(topology)), "asynchronous", "quorum", "synchronous"),
         ConfigParameter.Text("timeseries-strategy", _ => "", (_, _) => { }) with

@@ -1,0 +1,81 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.ControlPlane.Placement;
+
+/// <summary>A dry run: the controller's steps and their result, assuming that every copy and move succeeds.</summary>
+internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topology Result)
+{
+    private const int MaxCommands = 100_000;
+
+    /// <summary>Runs the controller to its end, after applying <paramref name="changes"/>.</summary>
+    public static PlacementPreview Of(Topology topology, Func<NodeId, bool> isUp, params Setting[] changes)
+    {
+        foreach (var (key, value) in changes)
+        {
+            Apply(new TopologyCommand.SetSetting(default, key, value));
+        }
+
+        var (controller, steps) = (new PlacementController(), new List<PlacementStep>());
+        for (var i = 0; i < MaxCommands && topology.IsManaged(); i++)
+        {
+            if (Reactions(topology, isUp).Any(Apply))
+            {
+                continue;
+            }
+
+            if (controller.Tick(TimeSpan.FromMinutes(i), 0, topology, Condition) is not { } step)
+            {
+                break;
+            }
+
+            steps.Add(step);
+            Apply(step.Command);
+        }
+
+        return new PlacementPreview(steps, topology);
+
+        NodeCondition Condition(NodeId node) => isUp(node) ? NodeCondition.Up : NodeCondition.Lost;
+
+        bool Apply(TopologyCommand command)
+        {
+            var version = topology.Version + 1;
+            var (next, result) = TopologyRules.Decide(topology, command with { Request = new(NodeId.None, version) });
+            topology = next with { Version = version };
+            return result is CommandResult.Done;
+        }
+    }
+
+    /// <summary>What primaries and elections would commit by themselves.</summary>
+    private static IEnumerable<TopologyCommand> Reactions(Topology topology, Func<NodeId, bool> isUp)
+    {
+        foreach (var shard in topology.Shards.Where(shard => shard.ReplicaSet.Any(isUp)))
+        {
+            var live = topology.MembersOf(shard).Select(node => node.Id).Where(isUp)
+                .OrderBy(topology.IsStandby).ThenBy(node => node != shard.Primary).ToList();
+            var size = Math.Max(topology.MinCopies(shard), live.Count(node => !topology.IsStandby(node)));
+            NodeId[] set = [.. live.Take(size).Order()];
+            if (shard.IsElecting)
+            {
+                yield return new TopologyCommand.Promote(default, shard.Id, shard.Epoch, live[0], set);
+            }
+            else if (shard.Primary != live[0])
+            {
+                yield return new TopologyCommand.BeginElection(default, shard.Id, shard.Epoch, live[0], false);
+            }
+            else if (!set.SequenceEqual(shard.ReplicaSet) || shard.Mode != topology.WantedMode)
+            {
+                yield return new TopologyCommand.ChangeReplicaSet(
+                    default, shard.Id, shard.ConfigVersion, set, topology.WantedMode);
+            }
+        }
+
+        foreach (var move in topology.Migrations.Where(move => !move.IsClean))
+        {
+            yield return move.State != MigrationState.Running
+                ? new TopologyCommand.CleanMigration(default, move.Id, topology.FindShard(move.Cleaner)!.Epoch)
+                : topology.IsCurrent(move) ? new TopologyCommand.CompleteMigration(default, move.Id, move.Attempt, 0)
+                : new TopologyCommand.RestartMigration(default, move.Id, move.Attempt, "", 0);
+        }
+    }
+}

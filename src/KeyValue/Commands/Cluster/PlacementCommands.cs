@@ -1,0 +1,52 @@
+using Trefoil.KeyValue.Commands.Server;
+using Trefoil.Sharding;
+using static Trefoil.Sharding.PlacementSettings;
+
+namespace Trefoil.KeyValue.Commands.Cluster;
+
+/// <summary>The operator's inputs to automatic placement: its CONFIG parameters and TREFOIL.DRAIN.</summary>
+internal static class PlacementCommands
+{
+    public static IEnumerable<ConfigParameter> Parameters =>
+    [
+        Translated(
+            ReplicationSettings.ForAll(Key, Key, topology => topology.IsManaged() ? Auto : Manual, Auto, Manual),
+            (topology, value) => value != Auto ? Manual : topology.IsManaged() ? topology.SettingOf(Key)! : Converting),
+        Translated(
+            ReplicationSettings.ForAll(
+                ShardedKey, ShardedKey, topology => topology.SettingOf(ShardedKey) is null ? "no" : "yes", "yes", "no"),
+            (_, value) => value == "yes" ? "true" : ""),
+    ];
+
+    /// <summary>TREFOIL.DRAIN node-id [CANCEL].</summary>
+    public static void Drain(CommandContext context)
+    {
+        var (topology, cancels) = (context.Cluster.Topology, context.Count == 3 && context.Is(2, "CANCEL"u8));
+        if (context.Count > 2 && !cancels)
+        {
+            context.SyntaxError();
+        }
+        else if (!topology.IsManaged())
+        {
+            context.Reply.Error("ERR This cluster is placed manually. Use 'trefoil cluster drain'"u8);
+        }
+        else if (ClusterCommands.Member(context, 1) is { } node)
+        {
+            if (!cancels && topology.Nodes.All(other => other.Id == node.Id || topology.IsDraining(other.Id)))
+            {
+                context.Reply.Error("ERR No other node could take the keys. Add a node first"u8);
+                return;
+            }
+
+            var value = cancels ? "" : "true";
+            ClusterChanges.Propose(context, id => new TopologyCommand.SetSetting(id, DrainPrefix + node.Id, value));
+        }
+    }
+
+    /// <summary>A parameter whose stored value differs from the word that CONFIG SET takes.</summary>
+    private static ConfigParameter Translated(ConfigParameter plain, Func<Topology, string, string> stored) =>
+        plain with
+        {
+            Commit = (server, word) => plain.Commit!(server, stored(server.Cluster.Topology, word.ToLowerInvariant())),
+        };
+}

@@ -1,0 +1,49 @@
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Primitives;
+
+namespace Trefoil.Node.Cluster;
+
+/// <summary>How anti-entropy repair reacts to the failure detector.</summary>
+/// <remarks>
+/// A write that a failed node acknowledged may have reached only one of the survivors, so they repair at once.
+/// </remarks>
+internal static class PeerFailures
+{
+    private static readonly TimeSpan Check = TimeSpan.FromMilliseconds(200);
+
+    public static bool IsUp(this IClusterSource cluster, NodeId node) =>
+        cluster.HealthOf(node).State is not (NodeLiveness.Suspect or NodeLiveness.Dead);
+
+    /// <summary>Runs an action whenever a member is suspected or declared dead. Static maps report neither.</summary>
+    public static void OnPeerLost(this IClusterSource cluster, Action repair)
+    {
+        if (cluster is ConsensusClusterSource member)
+        {
+            member.PeerLost += repair;
+        }
+    }
+
+    /// <summary>
+    /// Abandons a call once its peer is declared dead, and returns null. A machine without power refuses nothing,
+    /// and waiting for the timeout would hold up repair with the live peers.
+    /// </summary>
+    public static async Task<T?> UnlessDeadAsync<T>(
+        this IClusterSource cluster, HostPort rpc, Task<T> call, TimeProvider time)
+        where T : class
+    {
+        while (true)
+        {
+            await ((Task)call).WaitAsync(Check, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (call.IsCompleted)
+            {
+                return await call;
+            }
+
+            if (cluster.Topology.Nodes.Where(node => new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort) == rpc)
+                .MaxBy(node => node.MemberId) is { } peer && cluster.HealthOf(peer.Id).State == NodeLiveness.Dead)
+            {
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
+
+namespace Trefoil.Sharding;
+
+/// <summary>The state of automatic placement. It is stored in cluster settings, which every release can read.</summary>
+internal static class PlacementSettings
+{
+    public const string Key = "placement";
+    public const string ShardedKey = "sharded";
+
+    /// <summary>Followed by a node id: the operator wants the node's keys moved away.</summary>
+    public const string DrainPrefix = "drain:";
+
+    /// <summary>
+    /// Followed by a node id: the controller wants the node out of its in-sync replica set. The value is the node's
+    /// shard id, then the id of the shard it moves to, if any. The mark is void once the node is in another shard.
+    /// </summary>
+    public const string StandbyPrefix = "standby:";
+
+    public const string Manual = "manual";
+    public const string Auto = "auto";
+
+    /// <summary>Managed, and founded by three or more seeds: writes need two copies before the third joins.</summary>
+    public const string Forming = "forming";
+
+    /// <summary>Managed, but formerly manual: one copy is enough until every shard has a replica.</summary>
+    public const string Converting = "converting";
+
+    /// <summary>Nodes per shard: a primary and two replicas.</summary>
+    public const int Copies = 3;
+
+    public static RangeSetting ReplaceAfter { get; } = new(
+        "key_replace_after", 1, 1_000_000, 15, "managed clusters: seconds until a spare replaces a dead key replica");
+
+    public static bool IsManaged(this Topology topology) => topology.SettingOf(Key) is Auto or Forming or Converting;
+
+    /// <summary>A new cluster serves no data model until it is replicated. Assigning the slots opens it.</summary>
+    public static bool IsUnopened(this Topology topology) =>
+        topology.AssignedSlots == 0 && topology.SettingOf(Key) == Forming;
+
+    public static bool IsSharded(this Topology topology) =>
+        topology.IsManaged() && topology.SettingOf(ShardedKey) == "true";
+
+    public static bool IsDraining(this Topology topology, NodeId node) =>
+        topology.IsManaged() && topology.SettingOf(DrainPrefix + node) is not null;
+
+    /// <summary>True once no shard depends on a draining node for its keys.</summary>
+    public static bool IsDrained(this Topology topology, NodeId node)
+    {
+        if (!topology.IsDraining(node) || topology.ShardOf(node) is not { } shard)
+        {
+            return false;
+        }
+
+        // When only one node stays, a draining node remains the second copy until it is removed.
+        var isLastSpare = topology.Nodes.Count(other => !topology.IsDraining(other.Id)) < 2;
+        return !topology.HoldsKeys(shard)
+            || (topology.IsStandby(node) && !shard.IsElecting && !topology.IsDraining(shard.Primary)
+                && (isLastSpare || !shard.ReplicaSet.Contains(node)));
+    }
+
+    public static bool IsStandby(this Topology topology, NodeId node) =>
+        topology.IsManaged() && topology.SettingOf(StandbyPrefix + node) is { } mark
+        && topology.Find(node) is { } member && mark.StartsWith(member.ShardId.ToString(), StringComparison.Ordinal);
+
+    /// <summary>True if the shard owns slots or is receiving some.</summary>
+    public static bool HoldsKeys(this Topology topology, ShardRecord shard) =>
+        topology.SlotCountOf(shard.Primary) > 0
+        || topology.Migrations.Any(move => move.State == MigrationState.Running && move.Target == shard.Id)
+        || topology.Marks.Any(mark => mark.Holder == shard.Primary);
+
+    /// <summary>The fewest nodes that must hold a write before it is acknowledged.</summary>
+    public static int MinCopies(this Topology topology) => topology.SettingOf(Key) switch
+    {
+        Forming => 2,
+        Auto when topology.Nodes.Count >= Copies => 2,
+        _ => 1,
+    };
+
+    /// <summary>The minimum for keys of one shard. Asynchronous replication opts out.</summary>
+    public static int MinCopies(this Topology topology, ShardRecord shard) =>
+        topology.MinCopies() is > 1 and var copies
+        && topology.WantedMode != ReplicationMode.Asynchronous && topology.HoldsKeys(shard) ? copies : 1;
+
+    /// <summary>The minimum for claims or points. One replica, or asynchronous replication, opts out.</summary>
+    public static int MinCopies(this Topology topology, RangeKind kind) =>
+        topology.MinCopies() is > 1 and var copies && RangeSettings.Of(topology, kind).Replicas != 1
+        && (kind == RangeKind.Assertions || PointSettings.ModeOf(topology) != ReplicationMode.Asynchronous)
+            ? copies
+            : 1;
+}
