@@ -6,6 +6,7 @@ using Trefoil.Sharding.Ranges;
 using Trefoil.Simulator.Claims;
 using Trefoil.Simulator.Clients;
 using Trefoil.Simulator.Keys;
+using Trefoil.Simulator.Lifecycles;
 using Trefoil.Simulator.Points;
 using Trefoil.Simulator.Ranges;
 using Trefoil.Simulator.Shards;
@@ -62,6 +63,11 @@ internal sealed partial class SimulatedNode
     public string Host { get; }
 
     public HostPort ControlAddress => new(Host, ControlPort);
+
+    public HostPort RespAddress => new(Host, _endpoints.RespPort);
+
+    /// <summary>Its seed discovery; null unless the run has a lifecycle.</summary>
+    public SimulatedSeeds? Discovery { get; private set; }
 
     /// <summary>What time it is here.</summary>
     public SimulatedClock Clock { get; }
@@ -144,7 +150,10 @@ internal sealed partial class SimulatedNode
         restore = _world.Sabotage.Restored(this, restore);
         Identity = restore.Identity;
         var address = new HostPort(Host, SwimPort);
-        _control = new ControlNode(_world.Plan.Control, restore, _endpoints, _zone, _random.Fork(), Clock.Now);
+        var lifecycle = _world.Lifecycle;
+        var config = lifecycle?.ConfigOf(this) ?? _world.Plan.Control;
+        Discovery = lifecycle is null ? null : new SimulatedSeeds(this, _disk, lifecycle.SeedsOf(this), _random.Fork());
+        _control = new ControlNode(config, restore, _endpoints, _zone, _random.Fork(), Clock.Now);
         _swim = new Swim(
             SwimConfig.Local, Identity.Node, address, Simulation.ClusterName, Identity.Cluster, Identity.BootEpoch, _random.Fork());
         _swim.Join(Seeds(_control.Topology));

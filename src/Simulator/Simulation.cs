@@ -2,6 +2,7 @@ using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Simulator.Claims;
 using Trefoil.Simulator.Clients;
+using Trefoil.Simulator.Lifecycles;
 using Trefoil.Simulator.Planting;
 using Trefoil.Simulator.Points;
 using Trefoil.Simulator.Ranges;
@@ -53,6 +54,7 @@ public sealed class Simulation
         Claims = new ClaimTraffic(this, new Prng(options.Seed + (1UL << 41)));
         TimeSeries = new ShardOperators(this, new Prng(options.Seed + (1UL << 42)));
         Points = new PointTraffic(this, new Prng(options.Seed + (1UL << 44)));
+        Lifecycle = options.Scenario?.Lifecycle is { } kind ? new ClusterLifecycle(this, kind) : null;
     }
 
     internal SimulationOptions Options { get; }
@@ -89,6 +91,9 @@ public sealed class Simulation
     internal ShardOperators TimeSeries { get; }
 
     internal PointTraffic Points { get; }
+
+    /// <summary>Replaces the operators who meet nodes and place slots by hand; null in most scenarios.</summary>
+    internal ClusterLifecycle? Lifecycle { get; }
 
     /// <summary>Members come and go in this run.</summary>
     internal bool Churns => !Options.Shards || Options.Churn;
@@ -164,7 +169,11 @@ public sealed class Simulation
 
     private void Run()
     {
-        Workload.Start();
+        if (Lifecycle is null)
+        {
+            Workload.Start();
+        }
+
         if (Options.Shards)
         {
             Traffic.Start();
@@ -187,7 +196,8 @@ public sealed class Simulation
         }
 
         Faults.Start();
-        RunUntil(Options.FaultPhase);
+        Lifecycle?.Run();
+        RunUntil(Now > Options.FaultPhase ? Now : Options.FaultPhase);
         Note("heal", -1, -1, 0, "faults end");
         Workload.Stop();
         Traffic.Stop();

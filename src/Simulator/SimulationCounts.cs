@@ -163,6 +163,7 @@ public sealed class SimulationCounts
         public const string HintsDelivered = "assertions: kept writes brought to their members";
         public const string ClaimDisksRefused = "assertions: damaged disks refused";
         public const string Undecided = "clients: histories with too many lost answers to judge (excused)";
+        public const string Placed = "placement: layouts reached";
         public const string Converged = "clusters converged after healing";
         public const string Excused = "clusters without a majority left (excused from converging)";
         public const string Stranded = "nodes offered to a cluster that cannot answer (excused from converging)";

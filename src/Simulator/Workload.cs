@@ -304,7 +304,7 @@ internal sealed class Workload(Simulation world, Prng random)
     public void Propose(SimulatedNode node, string what, Func<RequestId, TopologyCommand> build) =>
         Ask(node, what, token => new ControlInput.Propose(token, build));
 
-    private void Ask(SimulatedNode node, string what, Func<ulong, ControlInput> build, string? key = null, string? value = null)
+    public void Ask(SimulatedNode node, string what, Func<ulong, ControlInput> build, string? key = null, string? value = null)
     {
         var token = ++_lastToken;
         var input = build(token);

@@ -25,6 +25,11 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
 
     public void Start()
     {
+        if (world.Lifecycle is not null)
+        {
+            return;
+        }
+
         if (world.Options.CrashStep is not null)
         {
             world.Queue.At(TimeSpan.FromSeconds(2), Prepare);

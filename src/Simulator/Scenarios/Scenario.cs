@@ -57,6 +57,9 @@ public sealed record Scenario
     /// <summary>Seeds that once failed under this scenario.</summary>
     public IReadOnlyList<Regression> Regressions { get; init; } = [];
 
+    /// <summary>founding or scaling; null if operators build the cluster by hand.</summary>
+    internal string? Lifecycle { get; init; }
+
     internal IReadOnlyList<PlanSetting> Faults { get; init; } = [];
 
     /// <summary>The options of one seed of this scenario.</summary>

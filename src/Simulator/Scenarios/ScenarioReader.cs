@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Simulator.Lifecycles;
 
 namespace Trefoil.Simulator.Scenarios;
 
@@ -19,7 +20,7 @@ public abstract record ScenarioResult
 /// <summary>Reads one scenario file. Strict: a key that nobody knows would be a fault that never happens.</summary>
 public sealed class ScenarioReader
 {
-    private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "unnamed_faults", "faults", "regression"];
+    private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "lifecycle", "unnamed_faults", "faults", "regression"];
     private static readonly string[] RegressionKeys = ["seed", "nodes", "what"];
     private static readonly string[] Modes = ["asynchronous", "quorum", "synchronous"];
     private static readonly string[] Acks = ["received", "durable"];
@@ -69,6 +70,7 @@ public sealed class ScenarioReader
             Ranges = root.Boolean("ranges", _errors),
             TimeSeries = root.Boolean("timeseries", _errors),
             Points = root.Boolean("points", _errors),
+            Lifecycle = Word(root, "lifecycle", [ClusterLifecycle.Founding, ClusterLifecycle.Scaling]),
             Mode = Word(root, "mode", Modes),
             Ack = Word(root, "ack", Acks),
             IsCalm = Word(root, "unnamed_faults", Unnamed) == "none",

@@ -23,8 +23,8 @@ internal sealed class ShardOracle(Simulation world)
         {
             // What an epoch acknowledges first may be older than itself: the record counts by the epoch that wrote it.
             epoch = EpochAt(node.Keys.Replica.History, lsn);
-            RequireCopies(shard, epoch, lsn);
             var key = (node.Replica.Cluster, shard.Id);
+            RequireCopies(node, shard, epoch, lsn);
             if (!_acknowledged.TryGetValue(key, out var known) || (epoch, lsn).CompareTo((known.Epoch, known.Lsn)) > 0)
             {
                 _acknowledged[key] = (epoch, lsn, node.Index);
@@ -34,10 +34,10 @@ internal sealed class ShardOracle(Simulation world)
 
     /// <summary>A target wants to own slots whose keys are in its log up to here: to their clients that is an acknowledgement (correctness.md, 7).</summary>
     public void Completes(SimulatedNode node, ShardRecord shard, ulong lsn) =>
-        RequireCopies(shard, EpochAt(node.Keys.Replica.History, lsn), lsn);
+        RequireCopies(node, shard, EpochAt(node.Keys.Replica.History, lsn), lsn);
 
     /// <summary>Acknowledged is what the mode's count of the committed set holds at that moment (correctness.md, 1), whoever is alive.</summary>
-    private void RequireCopies(ShardRecord shard, ulong epoch, ulong lsn)
+    private void RequireCopies(SimulatedNode node, ShardRecord shard, ulong epoch, ulong lsn)
     {
         if (world.Churns || lsn == 0)
         {
@@ -46,6 +46,12 @@ internal sealed class ShardOracle(Simulation world)
 
         var holders = shard.ReplicaSet.Count(member => Holds(member, epoch, lsn));
         var required = RequiredAcks.Of(shard.Mode, shard.ReplicaSet.Count);
+        if (world.Lifecycle is not null && node.Replica.Topology is { Nodes.Count: >= 3 } topology
+            && topology.SlotCountOf(shard.Primary) > 0)
+        {
+            required = Math.Max(required, 2); // The promise of a managed cluster.
+        }
+
         world.Counts.Add(SimulationCounts.Progress.AcknowledgementsJudged);
         if (holders < required)
         {
