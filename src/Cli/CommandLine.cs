@@ -21,7 +21,12 @@ internal static class CommandLine
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(30);
 
     /// <summary>Runs one command line and returns the exit code.</summary>
-    public static async Task<int> RunAsync(IReadOnlyList<string> arguments, TextWriter output, TextWriter error)
+    public static Task<int> RunAsync(IReadOnlyList<string> arguments, TextWriter output, TextWriter error) =>
+        RunUntilAsync(arguments, output, error, CancellationToken.None);
+
+    /// <summary>As <see cref="RunAsync"/>; <paramref name="stop"/> has the effect of SIGTERM.</summary>
+    public static async Task<int> RunUntilAsync(
+        IReadOnlyList<string> arguments, TextWriter output, TextWriter error, CancellationToken stop)
     {
         var root = Root();
         var parsed = root.Parse(arguments, new ParserConfiguration { EnablePosixBundling = false });
@@ -37,7 +42,7 @@ internal static class CommandLine
             Error = error,
             EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = StopPatience,
-        });
+        }, stop);
     }
 
     /// <summary>The tree.</summary>

@@ -19,7 +19,7 @@ internal static class SampleClaims
         var (answer, failure) = await client.SendAsync("/v1/assertions:batch", Claims(), "application/x-ndjson", cancellation);
         if (failure is { ExitCode: ExitCodes.Unreachable })
         {
-            await output.WriteLineAsync("assertions are off, for want of RocksDB: the nodes' logs say what to install");
+            await output.WriteLineAsync("assertions are off: the nodes' logs say why");
             return null;
         }
 

@@ -24,7 +24,7 @@ internal static class SamplePoints
         var (_, failure) = await client.QueryAsync($"CREATE DATABASE {Database}", "", cancellation);
         if (failure is { ExitCode: ExitCodes.Unreachable })
         {
-            await output.WriteLineAsync("time series are off, for want of RocksDB: the nodes' logs say what to install");
+            await output.WriteLineAsync("time series are off: the nodes' logs say why");
             return null;
         }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Trefoil.Cli.Processes;
+using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Local;
@@ -26,12 +27,7 @@ internal sealed class NodeDirectory(string root, int index, int basePort)
     public string Data => System.IO.Path.Combine(Root, "data");
 
     /// <summary>The pid of the running server; null if it does not run.</summary>
-    public int? RunningPid =>
-        File.Exists(PidFile)
-        && int.TryParse(File.ReadAllText(PidFile).Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var pid)
-        && ServerProcess.IsRunning(pid, Configuration)
-            ? pid
-            : null;
+    public int? RunningPid => PidLock.RunningPid(PidFile, ConfiguredData);
 
     /// <summary>Writes node.toml: ports, data directory, and what <c>--set</c> asked for, which wins.</summary>
     public void Write(IReadOnlyList<(string Key, string Value)> settings)
@@ -57,14 +53,7 @@ internal sealed class NodeDirectory(string root, int index, int basePort)
     }
 
     /// <summary>Starts the server and records its pid.</summary>
-    public Process Start(bool attached)
-    {
-        var process = ServerProcess.Start(Configuration, Log, attached);
-        // Written aside and renamed: whoever reads the file sees a whole number.
-        File.WriteAllText(PidFile + ".new", string.Create(CultureInfo.InvariantCulture, $"{process.Id}\n"));
-        File.Move(PidFile + ".new", PidFile, overwrite: true);
-        return process;
-    }
+    public Process Start(bool attached) => ServerProcess.Start(Configuration, PidFile, Log, attached);
 
     /// <summary>The last lines of the log, indented, for an error message.</summary>
     public string LogTail()
@@ -80,4 +69,7 @@ internal sealed class NodeDirectory(string root, int index, int basePort)
         var lines = reader.ReadToEnd().TrimEnd().Split('\n');
         return string.Join('\n', lines.TakeLast(LogTailLines).Select(l => "    " + l));
     }
+
+    private string ConfiguredData() => System.IO.Path.Combine(
+        Root, ConfigLoader.Load(Configuration, new Dictionary<string, string>(), [], out _)?.DataDir ?? Data);
 }

@@ -2,30 +2,30 @@ using System.Diagnostics;
 
 namespace Trefoil.Cli.Processes;
 
-/// <summary>Starts <c>trefoil serve</c> as a process of its own and recognises it again later by its pid.</summary>
+/// <summary>Starts <c>trefoil serve</c> as a process of its own.</summary>
 internal static class ServerProcess
 {
-    // sh redirects and then becomes the server (exec), so the pid is the server's own. $0 is the log, $@ the server.
-    // With a session of its own no terminal's hang-up and no Ctrl-C meant for the caller reaches it.
-    private const string Detached =
-        "exec </dev/null >>\"$0\" 2>&1; if command -v setsid >/dev/null; then exec setsid \"$@\"; else exec \"$@\"; fi";
-
-    // The server watches its stdin and stops when it closes, however the parent ends.
-    private const string Attached =
-        "exec >>\"$0\" 2>&1; if command -v setsid >/dev/null; then exec setsid \"$@\" --stop-with-stdin; else exec \"$@\" --stop-with-stdin; fi";
+    private const int PollMilliseconds = 5;
+    private const int MaxPolls = 60_000 / PollMilliseconds;
 
     /// <summary>Starts a server with this configuration file; its output is appended to <paramref name="log"/>.</summary>
     /// <remarks>An <paramref name="attached"/> server stops when the caller ends; otherwise it outlives the caller.</remarks>
-    public static Process Start(string configuration, string log, bool attached)
+    /// <returns>The process, once it has written <paramref name="pidFile"/> or ended.</returns>
+    public static Process Start(string configuration, string pidFile, string log, bool attached)
     {
-        var start = new ProcessStartInfo("/bin/sh")
+        string[] command = [.. Self(), ChildNode.Flag, pidFile, log, "serve", "--config", configuration];
+        var start = new ProcessStartInfo(command[0], command[1..])
         {
-            RedirectStandardInput = attached,
+            // The node must not keep the caller's terminal or pipes open.
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            CreateNoWindow = true,
             WorkingDirectory = Path.GetDirectoryName(configuration)!,
         };
-        foreach (var argument in (string[])["-c", attached ? Attached : Detached, log, .. Self(), "serve", "--config", configuration])
+        if (attached)
         {
-            start.ArgumentList.Add(argument);
+            start.ArgumentList.Add("--stop-with-stdin"); // The pipe closes however the parent ends.
         }
 
         // The environment outranks the file, and what was set for one node (a port) must not reach all of them.
@@ -34,21 +34,34 @@ internal static class ServerProcess
             start.Environment.Remove(name);
         }
 
-        return Process.Start(start)!;
+        if (OperatingSystem.IsWindows())
+        {
+            WindowsProcess.KeepStreamsPrivate();
+        }
+
+        File.Delete(pidFile);
+        File.AppendAllText(log, "");
+        var process = Process.Start(start)!;
+        WaitForPidFile(process, pidFile, log);
+        return process;
     }
 
-    /// <summary>True if <paramref name="pid"/> is alive and is the server of this configuration file, not a later owner of the number.</summary>
-    public static bool IsRunning(int pid, string configuration)
+    // A node cannot be found or stopped before it has written its pid, which is the first thing it does.
+    private static void WaitForPidFile(Process process, string pidFile, string log)
     {
-        try
+        for (var polls = 0; !File.Exists(pidFile); polls++)
         {
-            // A zombie has an empty command line: it is dead, only nobody has fetched its exit code yet.
-            var arguments = File.ReadAllText($"/proc/{pid}/cmdline").Split('\0');
-            return arguments.Contains("serve") && arguments.Contains(configuration);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
+            if (polls == MaxPolls)
+            {
+                process.Kill();
+            }
+
+            if (process.WaitForExit(PollMilliseconds))
+            {
+                // A runtime that fails to start reports it before the node can redirect its output.
+                File.AppendAllText(log, process.StandardError.ReadToEnd());
+                return;
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -32,6 +33,55 @@ public sealed class LocalCommandTests
 
         (await cluster.LocalAsync("down")).Ok();
         Assert.All(cluster.Indexes, n => Assert.False(cluster.IsRunning(n)));
+    }
+
+    [Fact]
+    public async Task A_node_has_its_own_session_and_writes_both_streams_to_its_log()
+    {
+        await using var cluster = await LocalCluster.UpAsync(1, "--alone");
+        var (pid, log) = (cluster.Pid(1), Path.Combine(cluster.NodeDirectory(1), "log"));
+        using var node = Process.GetProcessById(pid);
+        Assert.Equal(pid, node.SessionId);
+        Assert.All([1, 2], stream => Assert.Equal(log, new FileInfo($"/proc/{pid}/fd/{stream}").LinkTarget));
+
+        Assert.Equal("all nodes are down\n", (await cluster.LocalAsync("down")).Ok().Output);
+        var firstRun = File.ReadAllText(log);
+        Assert.NotEmpty(firstRun);
+        await cluster.RestartAsync(1);
+        Assert.StartsWith(firstRun, File.ReadAllText(log), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_recycled_pid_is_not_signalled()
+    {
+        await using var cluster = await LocalCluster.UpAsync(1, "--alone");
+        await cluster.KillAsync(1);
+        using var other = Tool.Start("cat");
+        using var input = other.StandardInput;
+        File.WriteAllText(Path.Combine(cluster.NodeDirectory(1), "pid"), $"{other.Id}\n");
+        File.WriteAllText(Path.Combine(cluster.NodeDirectory(1), "data", "LOCK"), $"{other.Id}\n");
+
+        Assert.Equal("node 1 was not running\n", (await cluster.LocalAsync("kill", "1")).Ok().Output);
+        (await cluster.LocalAsync("down")).Ok();
+
+        Assert.False(other.HasExited);
+    }
+
+    [Fact]
+    public async Task A_node_without_a_pid_lock_is_identified_by_the_lock_of_its_data_directory()
+    {
+        await using var cluster = await LocalCluster.UpAsync(1, "--alone", "--set", "data_dir=elsewhere");
+        var (pid, pidFile) = (cluster.Pid(1), Path.Combine(cluster.NodeDirectory(1), "pid"));
+        File.Delete(pidFile + ".lock");
+        using var other = Tool.Start("cat");
+        using var input = other.StandardInput;
+
+        File.WriteAllText(pidFile, $"{other.Id}\n");
+        var wrongPid = await cluster.LocalAsync("kill", "1");
+        File.WriteAllText(pidFile, $"{pid}\n");
+
+        Assert.Equal("node 1 was not running\n", wrongPid.Output);
+        Assert.Equal("node 1 was killed\n", (await cluster.LocalAsync("kill", "1")).Ok().Output);
     }
 
     [Fact]
