@@ -55,12 +55,29 @@ public sealed partial class DirectoryLock : IDisposable
         }
 
         const int readWrite = 2;
-        const int ownerWritesAllRead = 0x1A4; // 0644
-        var createAndCloseOnExec = OperatingSystem.IsMacOS() ? 0x200 | 0x1000000 : 0x40 | 0x80000;
-        var handle = OpenPath(path, readWrite | createAndCloseOnExec, ownerWritesAllRead);
+        var closeOnExec = OperatingSystem.IsMacOS() ? 0x1000000 : 0x80000;
+        CreateIfMissing(path);
+        var handle = OpenPath(path, readWrite | closeOnExec);
         return handle >= 0
             ? new SafeFileHandle(handle, ownsHandle: true)
             : throw new IOException($"Cannot open '{path}': {Marshal.GetLastPInvokeErrorMessage()}.");
+    }
+
+    /// <summary>O_CREAT needs the variadic mode of open, which P/Invoke cannot pass on Apple's arm64.</summary>
+    private static void CreateIfMissing(string path)
+    {
+        try
+        {
+            File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write, FileShare.ReadWrite).Dispose();
+        }
+        catch (IOException) when (File.Exists(path))
+        {
+            // From an earlier run, or another process was first.
+        }
+        catch (UnauthorizedAccessException error)
+        {
+            throw new IOException($"Cannot open '{path}': Permission denied.", error);
+        }
     }
 
     private static string Holder(SafeFileHandle handle)
@@ -80,5 +97,5 @@ public sealed partial class DirectoryLock : IDisposable
     private static partial int Flock(SafeFileHandle handle, int operation);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int OpenPath(string path, int flags, int mode);
+    private static partial int OpenPath(string path, int flags);
 }

@@ -41,7 +41,7 @@ internal static partial class FileSync
     private static SafeFileHandle OpenDirectory(string path)
     {
         const int readOnly = 0;
-        var descriptor = OpenPath(path, readOnly, 0);
+        var descriptor = OpenPath(path, readOnly);
         return descriptor >= 0
             ? new SafeFileHandle(descriptor, ownsHandle: true)
             : throw new IOException($"Cannot open the directory '{path}': {Marshal.GetLastPInvokeErrorMessage()}.");
@@ -76,5 +76,5 @@ internal static partial class FileSync
     private static partial int FSync(SafeFileHandle handle);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int OpenPath(string path, int flags, int mode);
+    private static partial int OpenPath(string path, int flags);
 }
