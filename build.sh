@@ -5,8 +5,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
-readonly unit_packages=(librocksdb7.8)
-readonly cluster_packages=(librocksdb7.8 redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables prometheus) # what the Cluster tests drive
+readonly cluster_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables prometheus) # what the Cluster tests drive
 readonly test_limit=45m               # a project that hangs is killed after this long and counts as failed
 
 help() {
@@ -54,7 +53,6 @@ missing_packages() {
             npm) command -v npm ;;
             iproute2) PATH=$PATH:/usr/sbin command -v ip ;;
             nftables) PATH=$PATH:/usr/sbin command -v nft ;;
-            librocksdb7.8) PATH=$PATH:/usr/sbin:/sbin ldconfig -p | grep -F librocksdb.so.7.8 ;;
             python3-redis) /usr/bin/python3 -c 'import redis.cluster' ;;
             python3-grpcio) /usr/bin/python3 -c 'import grpc' ;;
             python3-grpc-tools) /usr/bin/python3 -c 'import grpc_tools.protoc' ;;
@@ -166,7 +164,6 @@ run_test_projects() {
         fi
     done
     need_sdk
-    if [[ " ${projects[*]} " == *" Unit "* ]]; then need_packages "${unit_packages[@]}"; fi
     if [[ " ${projects[*]} " == *" Cluster "* ]]; then need_packages "${cluster_packages[@]}"; fi
     mkdir -p artifacts/tests
     if build; then
@@ -216,7 +213,7 @@ bench() {
         exit 2
     fi
     need_sdk
-    need_packages python3 redis-server redis-tools influxdb librocksdb7.8 iproute2
+    need_packages python3 redis-server redis-tools influxdb iproute2
     shift
     "bench/$name.sh" "$@"
 }

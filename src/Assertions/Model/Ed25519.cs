@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using Rfc8032 = Org.BouncyCastle.Math.EC.Rfc8032.Ed25519;
 
 namespace Trefoil.Assertions.Model;
 
@@ -10,15 +10,12 @@ public enum SignatureCheck
     /// <summary>Not a signature of this key over this message; also for a key that is no point of the curve.</summary>
     Wrong,
 
-    /// <summary>OpenSSL's libcrypto is not installed here: nothing is known of the signature.</summary>
+    /// <summary>Never returned; kept for compatibility.</summary>
     Unavailable,
 }
 
-/// <summary>Ed25519 (RFC 8032), pure, by OpenSSL's libcrypto: signatures of agents over ids.</summary>
-/// <remarks>
-/// The runtime has no Ed25519 of its own. The library is looked for when the first signature is met: a server without
-/// it serves everything that is not signed. Safe from every thread.
-/// </remarks>
+/// <summary>Ed25519 (RFC 8032), pure, by BouncyCastle: signatures of agents over ids.</summary>
+/// <remarks>Thread-safe. Signatures of small-order keys, which anyone can forge, are never valid.</remarks>
 public static class Ed25519
 {
     /// <summary>Length of a signature, in bytes.</summary>
@@ -27,11 +24,23 @@ public static class Ed25519
     /// <summary>Length of a private key (the seed of RFC 8032), in bytes.</summary>
     public const int SeedSize = 32;
 
-    /// <summary>What to tell an operator who lacks the library.</summary>
-    public const string Missing = "signatures need OpenSSL 3: libcrypto.so.3, in Debian's package libssl3";
+    /// <summary>Never reported; kept for compatibility.</summary>
+    public const string Missing = "this server cannot check signatures";
 
-    /// <summary>True if signatures can be made and checked here.</summary>
-    public static bool IsAvailable { get; } = NativeLibrary.TryLoad(LibCrypto.Name, out _);
+    // The y coordinates of the eight points of small order: 0, 1, p - 1, two of order 8, and 0 and 1 as p and p + 1.
+    private static readonly AgentKey[] SmallOrder =
+    [
+        AgentKey.Parse("0000000000000000000000000000000000000000000000000000000000000000"),
+        AgentKey.Parse("0100000000000000000000000000000000000000000000000000000000000000"),
+        AgentKey.Parse("ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"),
+        AgentKey.Parse("26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05"),
+        AgentKey.Parse("c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a"),
+        AgentKey.Parse("edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"),
+        AgentKey.Parse("eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"),
+    ];
+
+    /// <summary>Always true; kept for compatibility.</summary>
+    public static bool IsAvailable => true;
 
     /// <summary>Checks an agent's signature over an id.</summary>
     public static SignatureCheck Verify(AgentKey agent, ReadOnlySpan<byte> signature, AssertionId id)
@@ -45,26 +54,21 @@ public static class Ed25519
     public static Invalid? Check(AgentKey agent, ReadOnlySpan<byte> signature, AssertionId id) => Verify(agent, signature, id) switch
     {
         SignatureCheck.Valid => null,
-        SignatureCheck.Wrong => new Invalid(InvalidCodes.SignatureWrong, "/signature", $"it is not a signature of agent {agent} over id {id}"),
-        _ => new Invalid(InvalidCodes.SignatureUncheckable, "/signature", Missing),
+        _ when IsSmallOrder(agent) => new Invalid(InvalidCodes.SignatureWrong, "/agent",
+            $"{agent} is a small-order Ed25519 key, whose signatures anyone can forge; generate a new key pair"),
+        _ => new Invalid(InvalidCodes.SignatureWrong, "/signature", $"it is not a signature of agent {agent} over id {id}"),
     };
 
     /// <summary>Checks a signature over any message.</summary>
     public static SignatureCheck Verify(AgentKey agent, ReadOnlySpan<byte> signature, ReadOnlySpan<byte> message)
     {
-        if (!IsAvailable)
-        {
-            return SignatureCheck.Unavailable;
-        }
-
-        Span<byte> key = stackalloc byte[AgentKey.Size];
-        agent.Write(key);
-        return signature.Length == SignatureSize && !agent.IsAnonymous && LibCrypto.Verify(key, signature, message)
+        return signature.Length == SignatureSize
+            && Rfc8032.Verify(signature.ToArray(), 0, agent.ToArray(), 0, message.ToArray(), 0, message.Length)
             ? SignatureCheck.Valid
             : SignatureCheck.Wrong;
     }
 
-    /// <summary>Signs an id, as tools do; throws <see cref="PlatformNotSupportedException"/> without the library.</summary>
+    /// <summary>Signs an id, as tools do.</summary>
     /// <param name="seed">The private key: <see cref="SeedSize"/> random bytes.</param>
     /// <param name="id">What is signed.</param>
     public static byte[] Sign(ReadOnlySpan<byte> seed, AssertionId id)
@@ -74,28 +78,30 @@ public static class Ed25519
         return Sign(seed, message);
     }
 
-    /// <summary>Signs any message; throws <see cref="PlatformNotSupportedException"/> without the library.</summary>
+    /// <summary>Signs any message.</summary>
     public static byte[] Sign(ReadOnlySpan<byte> seed, ReadOnlySpan<byte> message)
     {
-        Require(seed);
+        ArgumentOutOfRangeException.ThrowIfNotEqual(seed.Length, SeedSize, nameof(seed));
         var signature = new byte[SignatureSize];
-        return LibCrypto.Sign(seed, message, signature) ? signature : throw new InvalidOperationException("OpenSSL refused to sign");
+        Rfc8032.Sign(seed.ToArray(), 0, message.ToArray(), 0, message.Length, signature, 0);
+        return signature;
     }
 
-    /// <summary>The public key of a private one; throws <see cref="PlatformNotSupportedException"/> without the library.</summary>
+    /// <summary>The public key of a private one.</summary>
     public static AgentKey PublicKeyOf(ReadOnlySpan<byte> seed)
     {
-        Require(seed);
+        ArgumentOutOfRangeException.ThrowIfNotEqual(seed.Length, SeedSize, nameof(seed));
         Span<byte> key = stackalloc byte[AgentKey.Size];
-        return LibCrypto.PublicKey(seed, key) ? AgentKey.Read(key) : throw new InvalidOperationException("OpenSSL refused the key");
+        Rfc8032.GeneratePublicKey(seed, key);
+        return AgentKey.Read(key);
     }
 
-    private static void Require(ReadOnlySpan<byte> seed)
+    /// <summary>True for every encoding of a small-order point except <see cref="AgentKey.Anonymous"/>.</summary>
+    internal static bool IsSmallOrder(AgentKey agent)
     {
-        ArgumentOutOfRangeException.ThrowIfNotEqual(seed.Length, SeedSize, nameof(seed));
-        if (!IsAvailable)
-        {
-            throw new PlatformNotSupportedException(Missing);
-        }
+        Span<byte> y = stackalloc byte[AgentKey.Size];
+        agent.Write(y);
+        y[^1] &= 0x7F; // The top bit is the sign of x.
+        return !agent.IsAnonymous && SmallOrder.Contains(AgentKey.Read(y));
     }
 }

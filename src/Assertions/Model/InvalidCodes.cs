@@ -67,7 +67,7 @@ public static class InvalidCodes
         (ReservedAgent, "The agent is the key by which servers mark an administrator's acts."),
         (SignatureWithoutAgent, "A signature without the agent it is of."),
         (SignatureWrong, "The signature is not one of this agent over this id."),
-        (SignatureUncheckable, "This server cannot check signatures: it lacks OpenSSL's libcrypto."),
+        (SignatureUncheckable, "This server cannot check signatures."),
         (EncodingVersion, "Canonical bytes of a version that this server does not know."),
         (EncodingMalformed, "Bytes that are not a canonical encoding."),
         (BadTime, "A text that is not a time in any of the forms a query can have."),

@@ -10,6 +10,9 @@ public static class RecordRules
     {
         Record.Claim { Body.IsEmpty: true } => null, // redacted: the redaction is a record of its own
         Record.Claim claim => CheckBody(claim.Id, claim.Body),
+
+        // Version 0.1.0 stored these, so repair must copy them. Anyone can forge one: verifying would prove nothing.
+        Record.Signature { Bytes.Length: Ed25519.SignatureSize } weak when Ed25519.IsSmallOrder(weak.Agent) => null,
         Record.Signature signature => Ed25519.Check(signature.Agent, signature.Bytes.Span, signature.Id),
         _ => null,
     };

@@ -157,5 +157,5 @@ internal sealed class AssertClient : IDisposable
     private string Shown => Node.GetLeftPart(UriPartial.Authority);
 
     private CliFailure Unreachable(Exception error) => CliFailure.Unreachable(
-        $"no node answers at {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Is one running there, with assertions on (its log says so; they need RocksDB)? --url names another.");
+        $"no node answers at {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Is one running there, with assertions on (its log says so)? --url names another.");
 }

@@ -73,7 +73,7 @@ internal sealed class TsClient : IDisposable
         catch (Exception error) when (error is HttpRequestException or IOException || (error is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             return (default, [], CliFailure.Unreachable(
-                $"no node answers at {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Is one running there, with time series on (its log says so; they need RocksDB)? --url names another."));
+                $"no node answers at {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Is one running there, with time series on (its log says so)? --url names another."));
         }
     }
 

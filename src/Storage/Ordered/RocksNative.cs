@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Trefoil.Storage.Ordered;
 
-/// <summary>The part of RocksDB's C interface (rocksdb/c.h of 7.8) that is used.</summary>
+/// <summary>The part of RocksDB's C interface (rocksdb/c.h) that is used.</summary>
 /// <remarks>
 /// size_t is nuint, unsigned char is byte. Errors are strings of the library's, freed with rocksdb_free. The transition to the runtime is left
 /// out only on calls that read a pointer. Call nothing before <see cref="RocksLibrary.Load"/>.

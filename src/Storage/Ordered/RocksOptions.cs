@@ -34,7 +34,7 @@ public sealed record RocksOptions
     /// <summary>4 KiB is the default and the page of the disk; larger blocks compress better and make a point lookup read more of what it does not want.</summary>
     private const int BlockBytes = 8 << 10;
 
-    /// <summary>Text and repeated paths shrink to about half at hardly any cost (Debian's build has it); ids do not shrink, and are stored as they are.</summary>
+    /// <summary>Text and repeated paths shrink to about half at hardly any cost; ids do not shrink, and are stored as they are.</summary>
     private const int Lz4 = 4;
 
     /// <summary>Files fresh from a write buffer are compacted soon: to compress them too costs more than their room.</summary>
@@ -59,6 +59,9 @@ public sealed record RocksOptions
     /// A write buffer remembers, for each first byte of a key, where it inserted last, and searches from there: batches come sorted, so that is near.
     /// </summary>
     private const string InsertHints = "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1";
+
+    /// <summary>The newest table format that Trefoil 0.1.0 reads, so that an upgrade can be rolled back.</summary>
+    private const int FormatVersion = 5;
 
     private const int TwoLevelIndex = 2;
     private const int WarningLevel = 2;
@@ -120,6 +123,7 @@ public sealed record RocksOptions
     {
         var tables = Native.CreateTables();
         var cache = CreateCache();
+        Native.SetFormatVersion(tables, FormatVersion);
         Native.SetBlockCache(tables, cache);
         Native.SetBlockSize(tables, BlockBytes);
         Native.SetFilter(tables, Native.CreateBloom(FilterBitsPerKey)); // the tables own the filter

@@ -74,6 +74,9 @@ internal static partial class RocksOptionsNative
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_destroy")]
     public static partial void DestroyTables(nint tables);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_format_version")]
+    public static partial void SetFormatVersion(nint tables, int version);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_block_size")]
     public static partial void SetBlockSize(nint tables, nuint bytes);
 

@@ -13,7 +13,7 @@ public abstract record OrderedOpenResult
     /// <summary>Ready; <see cref="IOrderedStore.FlushedLsn"/> says where to replay from.</summary>
     public sealed record Opened(IOrderedStore Store) : OrderedOpenResult;
 
-    /// <summary>RocksDB is not installed, or in another version: exit code 2. The text names the package.</summary>
+    /// <summary>The bundled RocksDB cannot be loaded: exit code 2. The text names the supported platforms.</summary>
     public sealed record LibraryMissing(string Refusal) : OrderedOpenResult;
 
     /// <summary>The files cannot be used: in use, damaged, or not readable. The text names the directory and says what to do.</summary>

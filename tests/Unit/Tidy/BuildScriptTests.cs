@@ -16,7 +16,6 @@ public sealed class BuildScriptTests : IDisposable
     {
         File.Copy(Repository.PathOf("build.sh"), Path.Combine(_root, "build.sh"));
         Script("bin/dotnet", "exit 0");
-        Script("bin/ldconfig", "echo librocksdb.so.7.8");
         Script("bin/redis-server", "exit 0");
         Script("bin/redis-cli", "exit 0");
         Script("bin/redis-benchmark", "exit 0");

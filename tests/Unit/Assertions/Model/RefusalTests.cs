@@ -124,7 +124,7 @@ public sealed class RefusalTests
     public void The_codes_are_those_published() =>
         Golden.Check("Assertions", "codes", string.Join('\n', InvalidCodes.All.Select(entry => $"{entry.Code,-24}{entry.Meaning}")));
 
-    /// <summary>A code that nothing is refused with would be a promise to nobody; two come from canonical bytes, one from votes, three from queries, one from a machine without OpenSSL.</summary>
+    /// <summary>A code that nothing is refused with would be a promise to nobody; two come from canonical bytes, one from votes, three from queries, one from older nodes.</summary>
     [Fact]
     public void Each_code_is_met()
     {

@@ -2,7 +2,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Unit.Storage.Ordered;
 
-/// <summary>A temporary directory that RocksDB lives in. RocksDB is needed: without it these tests fail, and say which package to install.</summary>
+/// <summary>A temporary directory that RocksDB lives in.</summary>
 internal sealed class RocksDirectory : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("trefoil-ordered-").FullName;

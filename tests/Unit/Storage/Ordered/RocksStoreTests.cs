@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Trefoil.Primitives;
 using Trefoil.Storage.Ordered;
 using Xunit;
@@ -8,14 +10,35 @@ namespace Trefoil.Unit.Storage.Ordered;
 public class RocksStoreTests
 {
     [Fact]
-    public void A_missing_library_is_a_value_that_names_the_package_and_what_is_there_instead()
+    public void A_missing_library_is_a_value_that_names_the_platform_and_the_remedy()
     {
-        var refusal = RocksLibrary.Load("librocksdb.so.99.1");
+        var refusal = RocksLibrary.Load("rocksdb-absent");
 
-        Assert.NotNull(refusal);
-        Assert.Contains("'librocksdb.so.99.1' cannot be loaded", refusal, StringComparison.Ordinal);
-        Assert.Matches(@"there is .*/librocksdb\.so\.7\.8.*, which is another version", refusal);
-        Assert.Contains("apt-get install librocksdb7.8", refusal, StringComparison.Ordinal);
+        var platform = RuntimeInformation.RuntimeIdentifier;
+        Assert.Contains($"'rocksdb-absent' cannot be loaded on {platform}", refusal, StringComparison.Ordinal);
+        Assert.Contains("reinstall Trefoil", refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_output_has_the_bundled_library_without_its_variants()
+    {
+        var files = Directory.GetFiles(AppContext.BaseDirectory, "*rocksdb*", SearchOption.AllDirectories);
+
+        Assert.Equal(
+            ["librocksdb.dylib", "librocksdb.so", "rocksdb.dll"], files.Select(Path.GetFileName).Distinct().Order());
+    }
+
+    [Fact]
+    public void Tables_are_written_in_format_version_5_which_older_nodes_read()
+    {
+        using var directory = new RocksDirectory();
+        using var store = directory.Open();
+        store.Write(Batch(1));
+        store.Flush();
+
+        // A table ends with its format version (4 bytes) and a magic number (8 bytes).
+        var table = File.ReadAllBytes(Assert.Single(Directory.GetFiles(directory.Path, "*.sst")));
+        Assert.Equal(5, BinaryPrimitives.ReadInt32LittleEndian(table.AsSpan(^12)));
     }
 
     [Fact]
