@@ -55,8 +55,27 @@ public sealed class LauncherTests : IDisposable
     }
 
     [Fact]
-    public async Task Runs_that_come_at_once_share_one_build()
+    public async Task An_old_build_stays_while_a_process_runs_from_it()
     {
+        (await RunAsync()).Ok();
+        var old = Assert.Single(Directory.GetDirectories(Path.Combine(_directory, "artifacts", "launcher"), "build-*"));
+        using var node = Tool.Start(File.CreateSymbolicLink(Path.Combine(old, "cat"), "/bin/cat").FullName);
+        using var input = node.StandardInput;
+        File.WriteAllText(Path.Combine(_directory, "src", "y.cs"), "");
+
+        (await RunAsync()).Ok();
+
+        Assert.Equal(2, Builds);
+        Assert.True(Directory.Exists(old));
+    }
+
+    [Theory]
+    [InlineData("perl")]
+    [InlineData("flock")]
+    public async Task Runs_that_come_at_once_share_one_build(string missingTool)
+    {
+        File.Delete(Path.Combine(CoreTools(), missingTool));
+
         var runs = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => RunAsync("--version")));
 
         Assert.All(runs, run => Assert.Equal("ran --version\n", run.Ok().Output));
@@ -97,7 +116,7 @@ public sealed class LauncherTests : IDisposable
         if (!Directory.Exists(tools))
         {
             Directory.CreateDirectory(tools);
-            foreach (var tool in (string[])["bash", "sh", "readlink", "dirname", "basename", "find", "mkdir", "touch", "date", "grep", "sed", "sort", "head", "tail", "rm", "ln", "mv", "flock", "chmod"])
+            foreach (var tool in (string[])["bash", "sh", "readlink", "dirname", "basename", "find", "mkdir", "touch", "date", "grep", "sed", "sort", "head", "tail", "rm", "ln", "mv", "flock", "chmod", "ps", "perl"])
             {
                 var real = ((string[])["/usr/bin", "/bin"]).Select(d => Path.Combine(d, tool)).First(File.Exists);
                 File.CreateSymbolicLink(Path.Combine(tools, tool), real);
