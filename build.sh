@@ -6,6 +6,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
 readonly cluster_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables prometheus) # what the Cluster tests drive
+readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=45m               # a project that hangs is killed after this long and counts as failed
 
 help() {
@@ -18,6 +19,9 @@ usage: ./build.sh COMMAND
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
   bench [NAME] [ARG]... a benchmark of bench/ ('kv', ...); without NAME, lists them
   soak [MINUTES]        the repeating tests in full, then fresh simulator seeds for so long (60); stops at the first that fails
+  pack                  the .NET tool and the libraries as NuGet packages, in artifacts/packages
+  dist [PLATFORM]...    self-contained archives in artifacts/dist (linux-x64, linux-arm64, osx-arm64, win-x64)
+  check-install         runs the packed tool and a clone of HEAD outside the checkout, without root; part of 'soak'
   help                  this text
 
 'test' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
@@ -194,6 +198,7 @@ simulate() { ./trefoil sim "$@"; }
 soak() {
     local project
     need_packages "${cluster_packages[@]}"
+    check_install
     build
     for project in "${test_projects[@]}"; do
         TREFOIL_SOAK=1 "artifacts/bin/$project/debug/Trefoil.$project" -noLogo -noColor -trait Soak=yes -trait Soak=only
@@ -218,6 +223,72 @@ bench() {
     "bench/$name.sh" "$@"
 }
 
+# ContinuousIntegrationBuild keeps this machine's paths out of assemblies and symbols.
+release() {
+    dotnet "$@" --configuration Release --verbosity quiet --artifacts-path "$PWD/artifacts/release" \
+        -p:RunAnalyzers=false -p:ContinuousIntegrationBuild=true
+}
+
+pack() {
+    rm -rf artifacts/packages artifacts/release/publish
+    release pack Trefoil.slnx --output artifacts/packages
+    say "wrote artifacts/packages"
+}
+
+dist() {
+    local platform version name
+    if (($# == 0)); then set -- "${platforms[@]}"; fi
+    for platform in "$@"; do
+        if [[ " ${platforms[*]} " != *" $platform "* ]]; then
+            say "no platform $platform; there are: ${platforms[*]}"
+            exit 2
+        elif [[ $platform == win-* ]] && ! command -v zip >/dev/null; then
+            say "the archive for $platform needs the program zip."
+            exit 2
+        fi
+    done
+    version=$(dotnet msbuild src/Cli -getProperty:Version)
+    for platform in "$@"; do
+        name=trefoil-$version-$platform
+        say "building artifacts/dist/$name ..."
+        rm -rf "artifacts/dist/$name"{,.zip,.tar.gz}
+        release publish src/Cli --runtime "$platform" --self-contained --output "artifacts/dist/$name" \
+            -p:PublishReadyToRun=true -p:PublishDocumentationFiles=false
+        cp LICENSE build/THIRD-PARTY-NOTICES.txt "artifacts/dist/$name"
+        case $platform in
+            win-*) (cd artifacts/dist && zip -qr "$name.zip" "$name") ;;
+            *) tar -czf "artifacts/dist/$name.tar.gz" -C artifacts/dist "$name" ;;
+        esac
+        rm -r "artifacts/dist/$name"
+    done
+}
+
+# What a new user does, in an empty home directory: no cached package can stand in for the one just built.
+check_install() (
+    pack
+    home=$(mktemp -d)
+    trap 'rm -rf "$home"' EXIT
+    cp -R artifacts/packages "$home/packages"
+    git clone --quiet "file://$PWD" "$home/clone"
+    cd "$home"
+    as_user=(env -u NUGET_PACKAGES -u DOTNET_CLI_HOME "HOME=$home" UseSharedCompilation=false)
+    as_user+=("DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}")
+    if ((EUID == 0)); then
+        chown -R nobody "$home"
+        as_user=(setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups "${as_user[@]}")
+    fi
+    "${as_user[@]}" dotnet tool install Trefoil.Tool --tool-path tool --source "$home/packages"
+    for program in tool/trefoil clone/trefoil; do
+        say "$program demo --check, as $("${as_user[@]}" id -un) ..."
+        "${as_user[@]}" "$program" demo --check | tee output
+        if grep -q ' are off' output; then
+            say "$program runs without some of its data models."
+            exit 1
+        fi
+    done
+    say "check-install passed."
+)
+
 command=${1:-help}
 if (($# > 0)); then shift; fi
 case $command in
@@ -226,6 +297,9 @@ case $command in
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && simulate "$@" ;;
     soak) need_sdk && soak "$@" ;;
+    pack) need_sdk && pack ;;
+    dist) need_sdk && dist "$@" ;;
+    check-install) need_sdk && check_install ;;
     bench) bench "$@" ;;
     help | -h | --help) help ;;
     *)

@@ -94,6 +94,7 @@ public sealed class BuildScriptTests : IDisposable
     [Theory]
     [InlineData("nonsense")]
     [InlineData("test", "NoSuchProject")]
+    [InlineData("dist", "no-such-platform")]
     [InlineData("bench", "no-such-benchmark")]
     public async Task What_it_does_not_know_is_a_usage_error(params string[] arguments) =>
         Assert.Equal(2, (await Run(arguments)).ExitCode);
