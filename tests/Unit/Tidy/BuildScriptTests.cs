@@ -16,7 +16,6 @@ public sealed class BuildScriptTests : IDisposable
     {
         File.Copy(Repository.PathOf("build.sh"), Path.Combine(_root, "build.sh"));
         Script("bin/dotnet", "exit 0");
-        Script("bin/ldconfig", "echo librocksdb.so.7.8");
         Script("bin/redis-server", "exit 0");
         Script("bin/redis-cli", "exit 0");
         Script("bin/redis-benchmark", "exit 0");
@@ -95,6 +94,7 @@ public sealed class BuildScriptTests : IDisposable
     [Theory]
     [InlineData("nonsense")]
     [InlineData("test", "NoSuchProject")]
+    [InlineData("dist", "no-such-platform")]
     [InlineData("bench", "no-such-benchmark")]
     public async Task What_it_does_not_know_is_a_usage_error(params string[] arguments) =>
         Assert.Equal(2, (await Run(arguments)).ExitCode);
