@@ -73,7 +73,7 @@ internal sealed record PlanSetting
             : type == typeof(TimeSpan) ? (chosen ? TimeSpan.FromSeconds(number) : TimeSpan.Zero)
             : type == typeof(double) ? (chosen ? number : 0.0)
             : type == typeof(int) ? (chosen ? (int)Math.Round(number) : 0)
-            : chosen ? (long)Math.Round(number) : 0L;
+            : (object)(chosen ? (long)Math.Round(number) : 0L); // Without the cast, all three numbers are doubles.
         var copy = plan with { };
         _property.SetValue(copy, value);
         return copy;

@@ -63,6 +63,14 @@ public sealed class ScenarioTests
     }
 
     [Fact]
+    public void Whole_number_faults_can_be_set()
+    {
+        var plan = Read("[faults]\ncopy_rate = 400\nclock_drift_ppm = 7\n").Over(Draw(1), 1);
+
+        Assert.Equal((400, 7), (plan.CopyRate, plan.ClockDriftPpm));
+    }
+
+    [Fact]
     public void Faults_that_are_not_named_can_be_left_out()
     {
         var scenario = Read("unnamed_faults = \"none\"\n[faults]\nresets = 3\n");
