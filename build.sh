@@ -280,11 +280,7 @@ check_install() (
     "${as_user[@]}" dotnet tool install Trefoil.Tool --tool-path tool --source "$home/packages"
     for program in tool/trefoil clone/trefoil; do
         say "$program demo --check, as $("${as_user[@]}" id -un) ..."
-        "${as_user[@]}" "$program" demo --check | tee output
-        if grep -q ' are off' output; then
-            say "$program runs without some of its data models."
-            exit 1
-        fi
+        "${as_user[@]}" "$program" demo --check
     done
     say "check-install passed."
 )

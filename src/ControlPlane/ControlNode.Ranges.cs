@@ -102,7 +102,8 @@ public sealed partial class ControlNode
         .. topology.Nodes.Where(node => node.Keeps(kind)).Select(node =>
         {
             var isGone = AwaySince(node.Id) is { } since && _now - since >= replaceAfter;
-            return new RangeCandidate(node.Id, node.Zone, !isGone && IsAlive(node.Id) && !_leaving.ContainsKey(node.Id), isGone);
+            var isAlive = !isGone && IsAlive(node.Id) && !_leaving.ContainsKey(node.Id);
+            return new RangeCandidate(node.Id, node.Zone, isAlive, isGone || topology.IsDraining(node.Id));
         }),
     ];
 

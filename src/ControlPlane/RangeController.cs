@@ -7,7 +7,7 @@ namespace Trefoil.ControlPlane;
 /// <param name="Node">Node id.</param>
 /// <param name="Zone">Failure domain label; empty when not set.</param>
 /// <param name="IsAlive">Alive to SWIM: may be given ranges now.</param>
-/// <param name="IsGone">Dead for so long that others take its place.</param>
+/// <param name="IsGone">Draining, or dead for so long that others take its place.</param>
 public sealed record RangeCandidate(NodeId Node, string Zone, bool IsAlive, bool IsGone = false);
 
 /// <summary>Decides who keeps the ranges of assertions: a pure function of the map and the members' health.</summary>

@@ -43,7 +43,7 @@ internal sealed class RangeLoads
         (int Shared, int Load, NodeId Node)? best = null;
         foreach (var (node, member) in _members)
         {
-            if (member.IsAlive && !beside.Contains(node))
+            if (member is { IsAlive: true, IsGone: false } && !beside.Contains(node))
             {
                 var candidate = (Neighbours(member, beside), _loads[node], node);
                 best = best is null || candidate.CompareTo(best.Value) < 0 ? candidate : best;

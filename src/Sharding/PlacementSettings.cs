@@ -10,7 +10,7 @@ internal static class PlacementSettings
     public const string Key = "placement";
     public const string ShardedKey = "sharded";
 
-    /// <summary>Followed by a node id: the operator wants the node's keys moved away.</summary>
+    /// <summary>Followed by a node id: the operator wants the node's data moved away.</summary>
     public const string DrainPrefix = "drain:";
 
     /// <summary>
@@ -46,10 +46,10 @@ internal static class PlacementSettings
     public static bool IsDraining(this Topology topology, NodeId node) =>
         topology.IsManaged() && topology.SettingOf(DrainPrefix + node) is not null;
 
-    /// <summary>True once no shard depends on a draining node for its keys.</summary>
+    /// <summary>True once no data model depends on a draining node.</summary>
     public static bool IsDrained(this Topology topology, NodeId node)
     {
-        if (!topology.IsDraining(node) || topology.ShardOf(node) is not { } shard)
+        if (!topology.IsDraining(node) || topology.ShardOf(node) is not { } shard || topology.RangesNeeding(node) > 0)
         {
             return false;
         }
@@ -60,6 +60,15 @@ internal static class PlacementSettings
             || (topology.IsStandby(node) && !shard.IsElecting && !topology.IsDraining(shard.Primary)
                 && (isLastSpare || !shard.ReplicaSet.Contains(node)));
     }
+
+    /// <summary>How many of a draining node's claim and point ranges still lack copies on the nodes that stay.</summary>
+    public static int RangesNeeding(this Topology topology, NodeId node) => Enum.GetValues<RangeKind>().Sum(kind =>
+    {
+        var staying = topology.Nodes.Count(other => other.Keeps(kind) && !topology.IsDraining(other.Id));
+        var wanted = Math.Clamp(staying, 1, RangeSettings.Of(topology, kind).Replicas ?? RangeSettings.UsualReplicas);
+        return topology.MapOf(kind).Ranges.Count(range => range.IsOwnedBy(node)
+            && range.Owners.Count(owner => owner.IsServing && !topology.IsDraining(owner.Node)) < wanted);
+    });
 
     public static bool IsStandby(this Topology topology, NodeId node) =>
         topology.IsManaged() && topology.SettingOf(StandbyPrefix + node) is { } mark

@@ -17,6 +17,7 @@ internal static class ClusterCommand
             common.Looking("slots", "Show who owns which slots.", LookVerbs.SlotsAsync),
             common.Looking("check", "Look for what is wrong, or will be when a node dies. Exits 1 if there is an error; warnings alone are success.", LookVerbs.CheckAsync),
             Create(common),
+            Manage(common),
             Add(common),
             Remove(common),
             MoveCommands.Reshard(common),
@@ -35,6 +36,17 @@ internal static class ClusterCommand
         var replicas = new Option<int>("--replicas") { Description = "Replicas per primary: of N nodes N/(R+1) own slots, the rest are their replicas, in other zones if possible.", HelpName = "R", DefaultValueFactory = _ => 0 };
         return common.Changing("create", "Make one cluster of lone, empty nodes. Returns when all slots are owned and every replica can take over.", [nodes, replicas],
             (parsed, session, cancellation) => CreateVerb.RunAsync(session, parsed.GetRequiredValue(nodes), parsed.GetValue(replicas), cancellation), hasSeed: false);
+    }
+
+    private static Command Manage(ClusterOptions common)
+    {
+        var sharded = new Option<bool?>("--sharded")
+        {
+            Description = "One shard per three nodes. Without it a manual cluster merges all keys into one shard.",
+        };
+        return common.Changing(
+            "manage", "Let the cluster place slots and replicas by itself, as under 'trefoil start'.", [sharded],
+            (parsed, session, cancellation) => ManagedVerbs.ManageAsync(session, parsed.GetValue(sharded), cancellation));
     }
 
     private static Command Add(ClusterOptions common)

@@ -85,7 +85,7 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
         return (await Terminal.Input.ReadLineAsync())?.Trim() == word ? null : CliFailure.Failed("not confirmed. Nothing was changed.");
     }
 
-    /// <summary>Sends a change and says what came of it.</summary>
+    /// <summary>Sends a change that is safe to repeat and says what came of it.</summary>
     public async Task<CliFailure?> TellAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
-        NodeCalls.FailureOf(await Calls.ChangeAsync(node, cancellation, command), node, command.Take(3));
+        NodeCalls.FailureOf(await Calls.InsistAsync(node, command, cancellation), node, command.Take(3));
 }

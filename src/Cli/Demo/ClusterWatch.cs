@@ -14,7 +14,8 @@ internal static class ClusterWatch
         ClusterPicture? before = null;
         while (true)
         {
-            var answers = await Task.WhenAll(cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), time, cancellation)));
+            var answers = await Task.WhenAll(
+                cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), Patience.Glance, time, cancellation)));
             var now = ClusterPicture.From([.. answers.Select(a => a.View)], before);
             if (before is not null)
             {

@@ -10,8 +10,8 @@ internal static class DemoCommand
     public static Command Build(TimeProvider time)
     {
         var nodes = new Option<int>("--nodes") { Description = "How many nodes (1 to 99).", HelpName = "N", DefaultValueFactory = _ => DefaultNodes };
-        var check = new Option<bool>("--check") { Description = "Run a self-test through a client connection, then stop. Exits 0 if all of it passed." };
-        var command = new Command("demo", "Start a cluster with sample data, say where it is, and follow what happens until Ctrl-C.") { nodes, check };
+        var check = new Option<bool>("--check") { Description = "Test all three data models, before and after a kill -9 of the primary, then stop. Exits 0 if all passed." };
+        var command = new Command("demo", "Start a managed cluster with sample data, on the default ports if free, and follow it until Ctrl-C.") { nodes, check };
         command.Does((parsed, cancellation) => DemoRun.RunAsync(
             parsed.GetValue(nodes), parsed.GetValue(check), parsed.InvocationConfiguration.Output, time, cancellation));
         return command;

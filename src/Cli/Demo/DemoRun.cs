@@ -15,7 +15,7 @@ internal static class DemoRun
         }
 
         var path = System.IO.Directory.CreateTempSubdirectory("trefoil-demo-").FullName;
-        var (directory, failure) = LocalDirectory.Create(path, new ShardPlan(nodes, Replicas: 0), null, alone: false, [], time);
+        var (directory, failure) = DemoCluster.Create(path, nodes, time);
         if (directory is null)
         {
             return failure;
@@ -47,50 +47,53 @@ internal static class DemoRun
 
     private static async Task<CliFailure?> StartAsync(LocalCluster cluster, LocalDirectory directory, TextWriter output, CancellationToken cancellation)
     {
-        await output.WriteLineAsync($"starting {cluster.Nodes.Count} nodes in {directory.Path}, base port {directory.BasePort}");
-        return await cluster.StartAsync(cluster.Nodes, cancellation) ?? await Formation.FormAsync(cluster, cancellation);
+        var ports = directory.BasePort == NodePorts.Defaults
+            ? "on the default ports"
+            : "on other ports, since a default port is in use";
+        await output.WriteLineAsync($"starting {cluster.Nodes.Count} nodes in {directory.Path}, {ports}");
+        return await cluster.StartAsync(cluster.Nodes, cancellation)
+            ?? await cluster.ReadyAsync(DemoCluster.Missing, cancellation);
     }
 
     private static async Task<CliFailure?> ShowAsync(LocalCluster cluster, bool check, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
+        var (ports, now) = (cluster.Nodes[0].Ports, time.GetUtcNow());
         var seeds = cluster.Nodes.Select(LocalCluster.RespOf).ToList();
-        await using var client = new ClusterClient(seeds, new ClusterClientOptions(), time);
-        var (keys, refused) = await SampleData.LoadAsync(client, cancellation);
-        if (refused is not null)
+        await using var client = new ClusterClient(seeds, LocalCluster.ClientOptions, time);
+        if (await RetryAsync(() => SampleData.LoadAsync(client, cancellation)) is { } refused)
         {
-            return CliFailure.Failed($"the sample data could not be loaded: {refused}");
+            return refused;
         }
 
-        await output.WriteLineAsync($"loaded {keys} sample keys");
-        if (await SampleClaims.ShowAsync(cluster.Nodes[0].Ports.Api, output, time, cancellation) is { } unasked)
+        await output.WriteLineAsync($"loaded {SampleData.Keys.Count()} sample keys");
+        var failure = await RetryAsync(() => SampleClaims.ShowAsync(ports.Api, output, time, cancellation))
+            ?? await RetryAsync(() => SamplePoints.ShowAsync(ports.LineProtocol, now, output, time, cancellation));
+        if (failure is not null)
         {
-            return unasked;
-        }
-
-        if (await SamplePoints.ShowAsync(cluster.Nodes[0].Ports.LineProtocol, output, time, cancellation) is { } unwritten)
-        {
-            return unwritten;
+            return failure;
         }
 
         await PrintEndpointsAsync(cluster, output);
         if (check)
         {
-            return await SelfTest.RunAsync(client, seeds, keys, output, time, cancellation);
+            return await new SelfTest(cluster, client, output, time, cancellation).RunAsync();
         }
 
-        await PrintCommandsAsync(cluster.Nodes[0].Ports, output);
+        await PrintCommandsAsync(ports, output);
         await ClusterWatch.FollowAsync(cluster, output, time, cancellation);
         return null;
+
+        Task<CliFailure?> RetryAsync(Func<Task<CliFailure?>> load) => Patience.RetryAsync(load, time, cancellation);
     }
 
     private static async Task PrintEndpointsAsync(LocalCluster cluster, TextWriter output)
     {
         var rows = cluster.Nodes.Select(n => new[]
         {
-            Text(n.Index), Text(n.RunningPid ?? 0), LocalCluster.RespOf(n).ToString(), Text(n.Ports.Rpc), Text(n.Ports.Swim), n.Log,
+            Text(n.Index), Text(n.RunningPid ?? 0), LocalCluster.RespOf(n).ToString(), Text(n.Ports.Api), Text(n.Ports.LineProtocol), n.Log,
         });
         await output.WriteLineAsync();
-        await output.WriteAsync(TextTable.Format(["NODE", "PID", "RESP", "RPC", "SWIM", "LOG"], [.. rows]));
+        await output.WriteAsync(TextTable.Format(["NODE", "PID", "RESP", "HTTP", "INFLUX", "LOG"], [.. rows]));
     }
 
     private static async Task PrintCommandsAsync(NodePorts ports, TextWriter output)
@@ -99,12 +102,12 @@ internal static class DemoRun
         await output.WriteLineAsync();
         await output.WriteLineAsync("try, in another terminal:");
         await output.WriteLineAsync($"  redis-cli -c -p {port} hgetall user:1");
-        await output.WriteLineAsync($"  redis-cli --cluster check 127.0.0.1:{port}");
-        await output.WriteLineAsync($"  redis-benchmark --cluster -p {port} -t set,get -n 100000 -q");
+        await output.WriteLineAsync($"  redis-benchmark -p {port} -t set,get -n 100000 -q");
+        await output.WriteLineAsync($"  ./trefoil cluster status --node 127.0.0.1:{port}");
         await output.WriteLineAsync($"  ./trefoil assert explain --subject drug/aspirin --lens authority --url http://127.0.0.1:{ports.Api}");
         await output.WriteLineAsync($"  ./trefoil ts query \"SELECT max(humidity) FROM greenhouse GROUP BY house\" --db {SamplePoints.Database} --url http://127.0.0.1:{ports.LineProtocol}");
         await output.WriteLineAsync();
-        await output.WriteLineAsync("following the cluster; kill a node to see something. Ctrl-C stops everything.");
+        await output.WriteLineAsync("following the cluster; kill a node by its pid to see a failover. Ctrl-C stops everything.");
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

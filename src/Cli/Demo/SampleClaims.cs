@@ -6,23 +6,22 @@ namespace Trefoil.Cli.Demo;
 /// <summary>Two dozen claims by sources of every class that contradict each other, and one question answered through several lenses.</summary>
 internal static class SampleClaims
 {
+    /// <summary>A prefix under which no claim has expired, so that a query counts them all.</summary>
+    public const string Topic = "drug/";
+
     /// <summary>What the demo asks about.</summary>
     private const string Subject = "drug/aspirin";
     private const string Predicate = "prevents-first-heart-attack";
 
     private static readonly string[] Lenses = ["recency", "confidence", "consensus", "authority"];
 
-    /// <summary>Posts the claims to a node and prints what each lens makes of them; says so in a line where assertions are off.</summary>
+    public static int CountOnTopic => Encoding.UTF8.GetString(Claims()).AsSpan().Count($"\"subject\":\"{Topic}");
+
+    /// <summary>Posts the claims to a node and prints what each lens makes of them.</summary>
     public static async Task<CliFailure?> ShowAsync(int apiPort, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
         using var client = new AssertClient(new Uri($"http://127.0.0.1:{apiPort}"), time);
         var (answer, failure) = await client.SendAsync("/v1/assertions:batch", Claims(), "application/x-ndjson", cancellation);
-        if (failure is { ExitCode: ExitCodes.Unreachable })
-        {
-            await output.WriteLineAsync("assertions are off: the nodes' logs say why");
-            return null;
-        }
-
         var results = Encoding.UTF8.GetString(answer).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         if (results.Select(result => Problem.Read(Encoding.UTF8.GetBytes(result))).FirstOrDefault(problem => problem is not null) is { } refused)
         {

@@ -11,16 +11,19 @@ internal static class SampleData
     private const int Sessions = 50;
     private static readonly string[] Cities = ["Bern", "Lima", "Oslo", "Quito", "Riga", "Suva"];
 
-    /// <summary>Loads the data; returns how many keys, or the first error.</summary>
-    public static async Task<(int Keys, string? Failure)> LoadAsync(ClusterClient client, CancellationToken cancellation)
+    public static IEnumerable<string> Keys => Commands().Select(command => command[1]);
+
+    /// <summary>Loads the data; returns the first error.</summary>
+    public static async Task<CliFailure?> LoadAsync(ClusterClient client, CancellationToken cancellation)
     {
-        var commands = Commands().ToList();
-        var replies = await Task.WhenAll(commands.Select(c =>
+        var replies = await Task.WhenAll(Commands().Select(c =>
         {
             var command = new RespCommand(c);
             return client.SendAsync(HashSlot.Of(command.Arguments[1].Span), command, cancellation);
         }));
-        return (commands.Count, replies.FirstOrDefault(r => r.IsError)?.Text);
+        return replies.FirstOrDefault(r => r.IsError) is { } refused
+            ? CliFailure.Failed($"the sample keys could not be loaded: {refused.Text}")
+            : null;
     }
 
     private static IEnumerable<string[]> Commands()

@@ -17,23 +17,20 @@ internal static class SamplePoints
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
     private static readonly string[] Houses = ["fern", "orchid", "tomato"];
 
-    /// <summary>Writes the readings to a node and prints what it makes of them; says so in a line where time series are off.</summary>
-    public static async Task<CliFailure?> ShowAsync(int port, TextWriter output, TimeProvider time, CancellationToken cancellation)
+    public static int Count => Points * Houses.Length;
+
+    /// <summary>Writes the readings of the hour before <paramref name="end"/> and prints their course.</summary>
+    public static async Task<CliFailure?> ShowAsync(
+        int port, DateTimeOffset end, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
         using var client = new TsClient(new Uri($"http://127.0.0.1:{port}"), time);
         var (_, failure) = await client.QueryAsync($"CREATE DATABASE {Database}", "", cancellation);
-        if (failure is { ExitCode: ExitCodes.Unreachable })
-        {
-            await output.WriteLineAsync("time series are off: the nodes' logs say why");
-            return null;
-        }
-
         if (failure is not null)
         {
             return failure;
         }
 
-        var (refused, unwritten) = await client.WriteAsync($"/write?db={Database}&precision=s", Readings(time.GetUtcNow().ToUnixTimeSeconds()), cancellation);
+        var (refused, unwritten) = await client.WriteAsync($"/write?db={Database}&precision=s", Readings(end.ToUnixTimeSeconds()), cancellation);
         if (refused is not null || unwritten is not null)
         {
             return unwritten ?? CliFailure.Failed($"sample points were refused: {refused}");
@@ -46,7 +43,7 @@ internal static class SamplePoints
         }
 
         await output.WriteLineAsync();
-        await output.WriteLineAsync($"loaded {Points * Houses.Length} points through node 1; the last hour's temperatures, of two minutes each:");
+        await output.WriteLineAsync($"loaded {Count} points through node 1; the last hour's temperatures, of two minutes each:");
         await output.WriteLineAsync();
         await output.WriteAsync(TextTable.Format(["HOUSE", "LEAST", "MOST", "COURSE"], [.. QueryVerb.SeriesOf(answer).Select(Row)]));
         return null;

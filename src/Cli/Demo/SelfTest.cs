@@ -1,89 +1,87 @@
-using System.Globalization;
+using Trefoil.Cli.Local;
 using Trefoil.Client;
-using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary>What <c>demo --check</c> proves through real client connections, step by step.</summary>
-internal sealed class SelfTest(ClusterClient client, IReadOnlyList<HostPort> nodes, int sampleKeys, TimeProvider time, CancellationToken cancellation)
+/// <summary><c>demo --check</c>: all three data models through every node, before and after losing the primary.</summary>
+internal sealed class SelfTest(
+    LocalCluster cluster, ClusterClient client, TextWriter output, TimeProvider time, CancellationToken cancellation)
 {
-    private static readonly TimeSpan ExpiryDeadline = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ExpiryPoll = TimeSpan.FromMilliseconds(20);
-    private const int MostKeysTried = 100_000;
+    private readonly List<NodeDirectory> _live = [.. cluster.Nodes];
+    private readonly List<string> _acknowledged = [];
 
-    private IEnumerable<(string Name, Func<Task<string?>> Step)> Steps =>
-    [
-        ("every node says the cluster is ok", EveryNodeIsOkAsync),
-        ("the sample data is all there", SampleDataIsThereAsync),
-        ("SET and GET work on every node", SetAndGetOnEveryNodeAsync),
-        ("a MOVED is followed", MovedIsFollowedAsync),
-        ("keys of two slots in one command are refused", CrossSlotIsRefusedAsync),
-        ("INCR counts", IncrementCountsAsync),
-        ("a hash keeps its fields", HashKeepsFieldsAsync),
-        ("a key expires", KeyExpiresAsync),
-    ];
-
-    /// <summary>Runs every step, prints one line each, and returns the failures if there are any.</summary>
-    public static async Task<CliFailure?> RunAsync(
-        ClusterClient client, IReadOnlyList<HostPort> nodes, int sampleKeys, TextWriter output, TimeProvider time, CancellationToken cancellation)
+    /// <summary>Prints one line per step and stops at the first that fails.</summary>
+    public async Task<CliFailure?> RunAsync()
     {
-        var failed = new List<string>();
         await output.WriteLineAsync();
-        foreach (var (name, step) in new SelfTest(client, nodes, sampleKeys, time, cancellation).Steps)
+        foreach (var (name, step) in Steps())
         {
-            var problem = await step();
+            // On a slow machine a reply can be lost to an election, so a step fails only if it keeps failing.
+            var problem = await Patience.RetryAsync(step, time, cancellation);
             await output.WriteLineAsync(problem is null ? $"ok    {name}" : $"FAIL  {name}: {problem}");
             if (problem is not null)
             {
-                failed.Add($"{name}: {problem}");
+                return CliFailure.Failed($"the self-test failed: {name}: {problem}");
             }
         }
 
-        return failed.Count == 0 ? null : CliFailure.Failed("the self-test failed: " + string.Join("; ", failed));
-    }
-
-    private async Task<string?> EveryNodeIsOkAsync()
-    {
-        foreach (var node in nodes)
+        if (cluster.Nodes.Count < PlacementSettings.Copies)
         {
-            var reply = await client.SendToAsync(node, new RespCommand("CLUSTER", "INFO"), cancellation);
-            foreach (var line in (string[])["cluster_state:ok", "cluster_slots_assigned:16384", $"cluster_known_nodes:{nodes.Count}"])
-            {
-                if (reply.Text?.Contains(line + "\r\n", StringComparison.Ordinal) != true)
-                {
-                    return $"CLUSTER INFO of {node} lacks {line}";
-                }
-            }
+            await output.WriteLineAsync("skip  kill -9 of the primary: surviving it takes three nodes");
         }
 
         return null;
     }
 
-    private async Task<string?> SampleDataIsThereAsync()
+    private IEnumerable<(string Name, Func<Task<string?>> Step)> Steps()
     {
-        long sum = 0;
-        foreach (var node in nodes)
+        yield return ("every node has the sample keys, claims and points", () => EachAsync(ReadAllAsync));
+        foreach (var step in new KeyChecks(client, [.. _live.Select(LocalCluster.RespOf)], cancellation).Steps)
         {
-            sum += (await client.SendToAsync(node, new RespCommand("DBSIZE"), cancellation)).Integer;
+            yield return step;
         }
 
-        return sum == sampleKeys ? null : $"{sum} keys, expected {sampleKeys}";
+        yield return ("every node takes a key, a claim and a point", () => WriteAsync("before"));
+        if (_live.Count >= PlacementSettings.Copies)
+        {
+            yield return ("the primary is killed (kill -9) and its data deleted", DestroyPrimaryAsync);
+            yield return ("every survivor has everything that was acknowledged", () => EachAsync(ReadAllAsync));
+            yield return ("every survivor takes a key, a claim and a point", () => WriteAsync("after"));
+        }
+
+        yield return ("what one node took is read through the others", () => EachAsync(ReadAllAsync));
     }
 
-    private async Task<string?> SetAndGetOnEveryNodeAsync()
+    private Task<string?> WriteAsync(string phase) => EachAsync(async (node, probes) =>
     {
-        await client.RefreshAsync(cancellation);
-        foreach (var node in nodes)
+        var name = $"{phase}{node.Index}";
+        var problem = await probes.WriteAsync(name);
+        if (problem is null && !_acknowledged.Contains(name))
         {
-            if (KeyOn(node) is not { } key)
-            {
-                return $"no slot belongs to {node}";
-            }
+            _acknowledged.Add(name);
+        }
 
-            var problem = await ExpectAsync("OK", "SET", key, "value of " + key)
-                ?? await ExpectAsync("value of " + key, "GET", key)
-                ?? await ExpectAsync("1", "DEL", key);
-            if (problem is not null)
+        return problem;
+    });
+
+    private async Task<string?> ReadAllAsync(NodeDirectory node, ModelProbes probes)
+    {
+        var problem = await probes.ReadSamplesAsync();
+        foreach (var name in _acknowledged)
+        {
+            problem ??= await probes.ReadAsync(name);
+        }
+
+        return problem;
+    }
+
+    private async Task<string?> EachAsync(Func<NodeDirectory, ModelProbes, Task<string?>> check)
+    {
+        foreach (var node in _live)
+        {
+            await using var probes = new ModelProbes(node, time, cancellation);
+            if (await check(node, probes) is { } problem)
             {
                 return problem;
             }
@@ -92,81 +90,25 @@ internal sealed class SelfTest(ClusterClient client, IReadOnlyList<HostPort> nod
         return null;
     }
 
-    private async Task<string?> MovedIsFollowedAsync()
+    private async Task<string?> DestroyPrimaryAsync()
     {
-        const string Key = "check:moved";
-        var slot = HashSlot.Of("check:moved"u8);
-        if (client.Map.OwnerOf(slot) is not { } owner || nodes.Count == 1)
+        await client.RefreshAsync(cancellation);
+        if (_live.Find(node => LocalCluster.RespOf(node) == client.Map.OwnerOf(0)) is not { } primary)
         {
-            return nodes.Count == 1 ? null : $"nobody serves slot {slot}";
+            return "no node is the primary";
         }
 
-        var before = client.RedirectsFollowed;
-        client.Correct(slot, nodes.First(n => n != owner));
-        return await ExpectAsync("OK", "SET", Key, "x")
-            ?? await ExpectAsync("1", "DEL", Key)
-            ?? (client.RedirectsFollowed == before + 1 ? null : $"{client.RedirectsFollowed - before} redirects followed, expected 1");
-    }
-
-    private async Task<string?> CrossSlotIsRefusedAsync()
-    {
-        var reply = await client.SendAsync("MGET", "check:{a}", "check:{b}");
-        return reply.IsError && reply.Text!.StartsWith("CROSSSLOT ", StringComparison.Ordinal) ? null : Unexpected("MGET", reply.Text, "CROSSSLOT");
-    }
-
-    private async Task<string?> IncrementCountsAsync() =>
-        await ExpectAsync("1", "INCR", "check:counter")
-        ?? await ExpectAsync("42", "INCRBY", "check:counter", "41")
-        ?? await ExpectAsync("1", "DEL", "check:counter");
-
-    private async Task<string?> HashKeepsFieldsAsync() =>
-        await ExpectAsync("2", "HSET", "check:hash", "a", "1", "b", "2")
-        ?? await ExpectAsync("2", "HGET", "check:hash", "b")
-        ?? await ExpectAsync("1", "HDEL", "check:hash", "a")
-        ?? await ExpectAsync("1", "HLEN", "check:hash")
-        ?? await ExpectAsync("1", "DEL", "check:hash");
-
-    private async Task<string?> KeyExpiresAsync()
-    {
-        const string Key = "check:expiry";
-        if (await ExpectAsync("OK", "SET", Key, "x", "PX", "100") is { } problem)
+        await cluster.KillAsync([primary], cancellation);
+        try
         {
-            return problem;
+            Directory.Delete(primary.Data, recursive: true);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return error.Message; // Windows keeps the files of a killed process open for a moment.
         }
 
-        var start = time.GetTimestamp();
-        while (await ExpectAsync("0", "EXISTS", Key) is { } still)
-        {
-            if (time.GetElapsedTime(start) > ExpiryDeadline)
-            {
-                return $"after {ExpiryDeadline.TotalSeconds:0} s {still}";
-            }
-
-            await Task.Delay(ExpiryPoll, time, cancellation);
-        }
-
-        return null;
-    }
-
-    private async Task<string?> ExpectAsync(string expected, params string[] command)
-    {
-        var reply = await client.SendAsync(command);
-        return reply.Text == expected ? null : Unexpected(string.Join(' ', command), reply.Text, expected);
-    }
-
-    private static string Unexpected(string command, string? got, string expected) => $"{command} answered '{got ?? "nil"}', expected '{expected}'";
-
-    private string? KeyOn(HostPort node)
-    {
-        for (var i = 0; i < MostKeysTried; i++)
-        {
-            var key = string.Create(CultureInfo.InvariantCulture, $"check:{i}");
-            if (client.Map.OwnerOf(HashSlot.Of(System.Text.Encoding.UTF8.GetBytes(key))) == node)
-            {
-                return key;
-            }
-        }
-
+        _live.Remove(primary);
         return null;
     }
 }

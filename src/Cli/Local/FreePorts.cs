@@ -47,12 +47,16 @@ internal static class FreePorts
         return null;
     }
 
-    private static bool IsFree(int port, SocketType type)
+    // Outside Linux, binding to loopback succeeds beside a server on all addresses, and would take its local clients.
+    private static bool IsFree(int port, SocketType type) =>
+        CanBind(IPAddress.Loopback, port, type) && (OperatingSystem.IsLinux() || CanBind(IPAddress.Any, port, type));
+
+    private static bool CanBind(IPAddress address, int port, SocketType type)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
         try
         {
-            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            socket.Bind(new IPEndPoint(address, port));
             return true;
         }
         catch (SocketException)

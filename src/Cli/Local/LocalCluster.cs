@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Processes;
 using Trefoil.Client;
 using Trefoil.Primitives;
@@ -10,14 +11,14 @@ namespace Trefoil.Cli.Local;
 internal sealed class LocalCluster(LocalDirectory directory, bool attached, TimeProvider time)
 {
     public const string Host = "127.0.0.1";
-    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ReadyDeadline = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan PingPatience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(25);
 
     // An attached node's stdin closes with its Process object, which must therefore live as long as the node.
     private readonly List<Process> _attached = [];
+
+    public static ClusterClientOptions ClientOptions { get; } =
+        new() { Deadline = Patience.Reply, ConnectTimeout = Patience.Reply };
 
     public IReadOnlyList<NodeDirectory> Nodes => directory.NodeDirectories;
 
@@ -73,9 +74,9 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
                 return null;
             }
 
-            if (time.GetElapsedTime(start) > ReadyDeadline)
+            if (time.GetElapsedTime(start) > Patience.Progress)
             {
-                return CliFailure.Failed($"the nodes run, but after {ReadyDeadline.TotalSeconds:0} s {lack}. Their logs are in {directory.Path}/node-*/log.");
+                return CliFailure.Failed($"the nodes run, but after {Patience.Progress.TotalSeconds:0} s {lack}. Their logs are in {directory.Path}/node-*/log.");
             }
 
             await Task.Delay(Poll, time, cancellation);
@@ -85,7 +86,8 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
     /// <summary>Asks every node; the text names the first that does not answer.</summary>
     public async Task<(IReadOnlyList<NodeView>? Views, string? Failure)> AskAllAsync(CancellationToken cancellation)
     {
-        var answers = await Task.WhenAll(Nodes.Select(n => NodeView.AskAsync(RespOf(n), time, cancellation)));
+        var answers = await Task.WhenAll(
+            Nodes.Select(n => NodeView.AskAsync(RespOf(n), Patience.Reply, time, cancellation)));
         var silent = Array.FindIndex(answers, a => a.View is null);
         return silent < 0
             ? (answers.Select(a => a.View!).ToList(), null)
@@ -122,7 +124,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         var start = time.GetTimestamp();
         while (true)
         {
-            var answered = await PingAsync(node, cancellation);
+            var answered = await PingAsync(node, process, cancellation);
 
             // Looked at after the PING: another server on this port may have answered for a node that could not bind it.
             if (process?.HasExited == true)
@@ -136,18 +138,18 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
                 return null;
             }
 
-            if (time.GetElapsedTime(start) > StartDeadline)
+            if (time.GetElapsedTime(start) > Patience.Progress)
             {
-                return CliFailure.Unreachable($"node {node.Index} does not answer PING on {RespOf(node)} after {StartDeadline.TotalSeconds:0} s. The end of {node.Log}:\n{node.LogTail()}");
+                return CliFailure.Unreachable($"node {node.Index} does not answer PING on {RespOf(node)} after {Patience.Progress.TotalSeconds:0} s. The end of {node.Log}:\n{node.LogTail()}");
             }
 
             await Task.Delay(Poll, time, cancellation);
         }
     }
 
-    private async Task<bool> PingAsync(NodeDirectory node, CancellationToken cancellation)
+    private async Task<bool> PingAsync(NodeDirectory node, Process? process, CancellationToken cancellation)
     {
-        var (connection, _) = await RespConnection.ConnectAsync(RespOf(node), PingPatience, time, cancellation);
+        var (connection, _) = await RespConnection.ConnectAsync(RespOf(node), Patience.Reply, time, cancellation);
         if (connection is null)
         {
             return false;
@@ -156,7 +158,8 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         await using (connection)
         {
             var reply = connection.SendAsync(new RespCommand("PING"), cancellation);
-            await Task.WhenAny(reply, Task.Delay(PingPatience, time, cancellation));
+            var timeout = Task.Delay(Patience.Reply, time, cancellation);
+            await Task.WhenAny(reply, timeout, process?.WaitForExitAsync(cancellation) ?? timeout);
             return reply.IsCompletedSuccessfully && (await reply).Text == "PONG";
         }
     }
@@ -164,8 +167,8 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
     /// <summary>Sends one command to one node; what it refuses is the failure.</summary>
     public async Task<CliFailure?> TellAsync(NodeDirectory node, CancellationToken cancellation, params string[] command)
     {
-        await using var client = new ClusterClient([RespOf(node)], new ClusterClientOptions(), time);
-        var reply = await client.SendToAsync(RespOf(node), new RespCommand(command), cancellation);
+        await using var calls = new NodeCalls(time, password: "");
+        var reply = await calls.InsistAsync(RespOf(node), command, cancellation);
         return reply.IsError ? CliFailure.Failed($"node {node.Index} refused {string.Join(' ', command)}: {reply.Text}") : null;
     }
 }

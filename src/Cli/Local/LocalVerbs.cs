@@ -7,7 +7,8 @@ internal static class LocalVerbs
 {
     public static async Task<CliFailure?> StatusAsync(LocalCluster cluster, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
-        var answers = await Task.WhenAll(cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), time, cancellation)));
+        var answers = await Task.WhenAll(
+            cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), Patience.Reply, time, cancellation)));
         var rows = cluster.Nodes.Zip(answers, (n, a) => Row(n, a.View));
         await output.WriteAsync(TextTable.Format(["NODE", "PID", "STATE", "RESP", "SLOTS", "KEYS", "NODES", "RAFT", "TOPOLOGY", "ID"], [.. rows]));
         var silent = Array.FindIndex(answers, a => a.View is null);

@@ -1,3 +1,5 @@
+using Trefoil.Node.Configuration;
+
 namespace Trefoil.Cli.Local;
 
 /// <summary>The six ports of node <paramref name="Index"/> (from 1) of a local cluster with base port <paramref name="Base"/>.</summary>
@@ -9,17 +11,25 @@ internal readonly record struct NodePorts(int Base, int Index)
     /// <summary>The highest base whose last port (line protocol of node 99) is still a port.</summary>
     public const int HighestBase = 65535 - 500 - MostNodes;
 
-    public int Resp => Base + Index;
+    /// <summary>In place of a base: node 1 has the default ports, and the others follow it.</summary>
+    public const int Defaults = 0;
 
-    public int Api => Base + 100 + Index;
+    /// <summary>The four default ports other than RESP and line protocol are adjacent.</summary>
+    private const int BlockStep = 10;
 
-    public int Gateway => Base + 200 + Index;
+    private static readonly NodeConfig Default = new();
 
-    public int Rpc => Base + 300 + Index;
+    public int Resp => At(0, Default.RespPort, step: 1);
 
-    public int Swim => Base + 400 + Index;
+    public int Api => At(100, Default.ApiPort, BlockStep);
 
-    public int LineProtocol => Base + 500 + Index;
+    public int Gateway => At(200, Default.GatewayPort, BlockStep);
+
+    public int Rpc => At(300, Default.RpcPort, BlockStep);
+
+    public int Swim => At(400, Default.SwimPort, BlockStep);
+
+    public int LineProtocol => At(500, Default.LineProtocolPort, step: 1);
 
     /// <summary>The configuration key of each port, and the port.</summary>
     public IReadOnlyList<(string Key, int Port)> All =>
@@ -27,4 +37,7 @@ internal readonly record struct NodePorts(int Base, int Index)
         ("resp_port", Resp), ("api_port", Api), ("gateway_port", Gateway),
         ("rpc_port", Rpc), ("swim_port", Swim), ("line_protocol_port", LineProtocol),
     ];
+
+    private int At(int offset, int byDefault, int step) =>
+        Base == Defaults ? byDefault + (step * (Index - 1)) : Base + offset + Index;
 }

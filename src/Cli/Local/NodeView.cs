@@ -16,8 +16,6 @@ internal sealed record NodeView(
     string Id, long Keys, IReadOnlyDictionary<string, string> ClusterInfo, IReadOnlyDictionary<string, string> Raft,
     IReadOnlyDictionary<string, string> Replication, IReadOnlyList<string[]> Nodes)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
-
     public int KnownNodes => Number(ClusterInfo, "cluster_known_nodes");
 
     public int SlotsAssigned => Number(ClusterInfo, "cluster_slots_assigned");
@@ -55,11 +53,12 @@ internal sealed record NodeView(
             : 1;
 
     /// <summary>Asks the node; the text says why there is no answer.</summary>
-    public static async Task<(NodeView? View, string? Failure)> AskAsync(HostPort node, TimeProvider time, CancellationToken cancellation)
+    public static async Task<(NodeView? View, string? Failure)> AskAsync(
+        HostPort node, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
     {
-        using var deadline = new CancellationTokenSource(Patience, time);
+        using var deadline = new CancellationTokenSource(patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        var (connection, failure) = await RespConnection.ConnectAsync(node, Patience, time, cancellation);
+        var (connection, failure) = await RespConnection.ConnectAsync(node, patience, time, cancellation);
         if (connection is null)
         {
             return (null, failure);
@@ -76,7 +75,7 @@ internal sealed record NodeView(
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
-                return (null, $"no reply within {Patience.TotalSeconds:0} s");
+                return (null, $"no reply within {patience.TotalSeconds:0} s");
             }
         }
     }

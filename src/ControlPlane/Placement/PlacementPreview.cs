@@ -8,6 +8,10 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
 {
     private const int MaxCommands = 100_000;
 
+    /// <summary>True if neither the controller nor any shard has anything left to do.</summary>
+    public static bool IsSettled(Topology topology, Func<NodeId, bool> isUp) =>
+        !Reactions(topology, isUp).Any() && Of(topology, isUp).Steps.Count == 0;
+
     /// <summary>Runs the controller to its end, after applying <paramref name="changes"/>.</summary>
     public static PlacementPreview Of(Topology topology, Func<NodeId, bool> isUp, params Setting[] changes)
     {

@@ -20,6 +20,9 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <summary>How long this node may take to learn what another one shows; deltas are pushed, so it takes milliseconds.</summary>
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long CLUSTER MEET waits for the other node's first reply.</summary>
+    private static readonly TimeSpan MeetTimeout = TimeSpan.FromSeconds(10);
+
     private readonly NodeEndpoints _endpoints;
     private readonly Keyspace _store;
     private readonly TimeProvider _time;
@@ -159,7 +162,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <inheritdoc/>
     public async ValueTask<CommandResult> MeetAsync(string host, int port, CancellationToken cancellation)
     {
-        var (peer, problem) = await PeerQuery.AskAsync(new HostPort(host, port), _time, cancellation);
+        var (peer, problem) = await PeerQuery.AskAsync(new HostPort(host, port), MeetTimeout, _time, cancellation);
         return peer is null
             ? new CommandResult.Refused($"ERR {problem}")
             : await _control!.Ask(token => new ControlInput.Meet(token, peer.Peer), cancellation);

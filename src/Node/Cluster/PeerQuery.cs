@@ -10,17 +10,15 @@ namespace Trefoil.Node.Cluster;
 /// <summary>Asks the node behind a RESP port who it is: the first step of CLUSTER MEET.</summary>
 internal static class PeerQuery
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
-
     /// <summary>The peer, or why it could not be asked.</summary>
     public static async Task<(SeedAnswer? Answer, string Problem)> AskAsync(
-        HostPort address, TimeProvider time, CancellationToken cancellation)
+        HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        using var deadline = new CancellationTokenSource(Timeout, time);
+        using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         try
         {
-            var (connection, failure) = await RespConnection.ConnectAsync(address, Timeout, time, either.Token);
+            var (connection, failure) = await RespConnection.ConnectAsync(address, timeout, time, either.Token);
             if (connection is null)
             {
                 return (null, $"cannot reach {address}: {failure}");
@@ -36,7 +34,7 @@ internal static class PeerQuery
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (null, $"{address} did not answer within {Timeout.TotalSeconds:0} s");
+            return (null, $"{address} did not answer within {timeout.TotalSeconds:0} s");
         }
     }
 

@@ -16,6 +16,9 @@ internal sealed class SeedMeeting(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Short, because a round lasts as long as its slowest seed.</summary>
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>A member polls only to report seeds that are in another cluster.</summary>
     private static readonly TimeSpan PauseAsMember = TimeSpan.FromSeconds(5);
 
@@ -66,7 +69,8 @@ internal sealed class SeedMeeting(
 
     private async Task<List<SeedAnswer>> PollAsync(IReadOnlyList<HostPort> targets)
     {
-        var replies = await Task.WhenAll(targets.Select(seed => PeerQuery.AskAsync(seed, time, _stop.Token)));
+        var replies = await Task.WhenAll(
+            targets.Select(seed => PeerQuery.AskAsync(seed, PollTimeout, time, _stop.Token)));
         foreach (var (seed, reply) in targets.Zip(replies).Where(pair => pair.Second.Answer is null))
         {
             Report(seed, reply.Problem);

@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using Trefoil.Cli.Local;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -15,7 +18,30 @@ public sealed class DemoTests
         var demo = (await Tool.TrefoilAsync("demo", "--check")).Ok();
 
         Assert.DoesNotContain("FAIL", demo.Output, StringComparison.Ordinal);
-        Assert.Equal(8, demo.Output.Split('\n').Count(l => l.StartsWith("ok ", StringComparison.Ordinal)));
+        Assert.Equal(12, demo.Output.Split('\n').Count(l => l.StartsWith("ok ", StringComparison.Ordinal)));
+        Assert.Contains("ok    every survivor has everything that was acknowledged", demo.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_demo_takes_the_default_ports_only_if_they_are_free()
+    {
+        // Where something else has a default port, as a developer's Redis may, only the second half can be tested.
+        if (FreePorts.FirstTaken(NodePorts.Defaults, 1) is null)
+        {
+            Assert.Matches(@"127\.0\.0\.1:6379 +18180 +8086 ", (await Tool.TrefoilAsync("demo", "--check", "--nodes", "1")).Ok().Output);
+        }
+
+        using var occupant = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        if (FreePorts.FirstTaken(NodePorts.Defaults, 1) is null)
+        {
+            occupant.Bind(new IPEndPoint(IPAddress.Loopback, 8086));
+            occupant.Listen();
+        }
+
+        var demo = (await Tool.TrefoilAsync("demo", "--check", "--nodes", "1")).Ok();
+
+        Assert.Contains("since a default port is in use", demo.Output, StringComparison.Ordinal);
+        Assert.Contains("skip  kill -9", demo.Output, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -8,6 +8,21 @@ namespace Trefoil.Cluster.Scenarios;
 public sealed class LocalCommandTests
 {
     [Fact]
+    public async Task A_node_that_takes_seconds_to_reply_aborts_no_command()
+    {
+        await using var cluster = await LocalCluster.UpAsync(1, "--set", "assertions=false", "--set", "timeseries=false");
+
+        // The node's only I/O thread sleeps, so every other client waits for it.
+        var sleeping = cluster.CallAsync(1, "DEBUG", "SLEEP", "4");
+        var results = await Task.WhenAll(
+            cluster.LocalAsync("status"), cluster.LocalAsync("up"),
+            Tool.TrefoilAsync("cluster", "check", "--node", $"127.0.0.1:{cluster.Resp(1)}"));
+
+        Assert.Equal("OK", await sleeping);
+        Assert.All(results, result => result.Ok());
+    }
+
+    [Fact]
     public async Task A_local_cluster_is_shown_broken_mended_and_stopped()
     {
         await using var cluster = await LocalCluster.UpAsync(3, "--set", "cluster_name=shamrock");

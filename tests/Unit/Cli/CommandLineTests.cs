@@ -8,6 +8,7 @@ public sealed class CommandLineTests
 {
     [Theory]
     [InlineData("")]
+    [InlineData("start")]
     [InlineData("serve")]
     [InlineData("gateway")]
     [InlineData("demo")]
@@ -26,6 +27,7 @@ public sealed class CommandLineTests
     [InlineData("cluster create")]
     [InlineData("cluster add")]
     [InlineData("cluster remove")]
+    [InlineData("cluster manage")]
     [InlineData("cluster reshard")]
     [InlineData("cluster rebalance")]
     [InlineData("cluster drain")]

@@ -20,7 +20,8 @@ internal static class ClusterLook
         var reports = new List<NodeReport> { first };
         var failures = new Dictionary<string, string>(StringComparer.Ordinal);
         var others = first.Nodes.Where(line => !line.IsMyself).ToList();
-        var answers = await Task.WhenAll(others.Select(line => AskAsync(calls, line.Address, cancellation)));
+        var answers = await Task.WhenAll(others.Select(line =>
+            AskAsync(calls, line.Address, line.IsDead ? Patience.Glance : Patience.Reply, cancellation)));
         foreach (var (line, answer) in others.Zip(answers))
         {
             if (answer.Report is { } report && report.Id == line.Id)
@@ -37,9 +38,15 @@ internal static class ClusterLook
     }
 
     /// <summary>One node's words.</summary>
-    public static async Task<(NodeReport? Report, CliFailure? Failure)> AskAsync(NodeCalls calls, HostPort node, CancellationToken cancellation)
+    public static Task<(NodeReport? Report, CliFailure? Failure)> AskAsync(
+        NodeCalls calls, HostPort node, CancellationToken cancellation) =>
+        AskAsync(calls, node, Patience.Reply, cancellation);
+
+    private static async Task<(NodeReport? Report, CliFailure? Failure)> AskAsync(
+        NodeCalls calls, HostPort node, TimeSpan patience, CancellationToken cancellation)
     {
-        var replies = await Task.WhenAll(NodeReport.Questions.Select(question => calls.LookAsync(node, cancellation, question)));
+        var replies = await Task.WhenAll(
+            NodeReport.Questions.Select(question => calls.LookAsync(node, patience, question, cancellation)));
         if (replies.Take(replies.Length - 1).Select((reply, i) => NodeCalls.FailureOf(reply, node, NodeReport.Questions[i])).FirstOrDefault(f => f is not null) is { } failure)
         {
             return (null, failure);

@@ -10,17 +10,16 @@ namespace Trefoil.Cli.Cluster.Calls;
 /// <param name="password">Sent as AUTH on every new connection; "" for none.</param>
 internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisposable
 {
-    /// <summary>Enough for a node that is busy; one that is gone should not hold up a whole picture.</summary>
-    public static readonly TimeSpan ToLook = TimeSpan.FromSeconds(2);
-
     /// <summary>A change waits for a majority, perhaps through an election, before it is answered.</summary>
-    public static readonly TimeSpan ToChange = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ToChange = 2 * Patience.Reply;
 
     /// <summary>Begins the error reply of a node that was never asked.</summary>
     public const string UnreachableCode = "UNREACHABLE";
 
+    private const int MaxAttempts = 3;
     private const string LostCode = "CONNECTIONLOST";
     private readonly Lock _lock = new();
+    private readonly CancellationTokenSource _closing = new();
     private readonly Dictionary<HostPort, Task<(RespConnection? Connection, string? Failure)>> _connections = []; // under _lock
 
     public TimeProvider Time => time;
@@ -29,9 +28,38 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
     public Task<RespReply> ChangeAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
         SendAsync(node, ToChange, command, cancellation);
 
+    /// <summary>Sends a change that is safe to repeat, and repeats it if the node ran out of time to commit it.</summary>
+    public async Task<RespReply> InsistAsync(HostPort node, string[] command, CancellationToken cancellation)
+    {
+        var reply = await ChangeAsync(node, cancellation, command);
+        for (var attempt = 1; attempt < MaxAttempts && reply.IsError && TimedOut(reply.Text!); attempt++)
+        {
+            reply = await ChangeAsync(node, cancellation, command);
+            if (command is [_, "ADDSLOTSRANGE", var first, _] && reply.Text == $"ERR Slot {first} is already busy")
+            {
+                return RespReply.Parse([.. "+OK\r\n"u8]); // The earlier attempt took effect after all.
+            }
+        }
+
+        return reply;
+
+        static bool TimedOut(string error) =>
+            error == Refusals.OutcomeUnknown || error.Contains("with this node in time", StringComparison.Ordinal);
+    }
+
     /// <summary>Sends a question.</summary>
     public Task<RespReply> LookAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
-        SendAsync(node, ToLook, command, cancellation);
+        LookAsync(node, Patience.Reply, command, cancellation);
+
+    /// <summary>Sends a question. It changes nothing, so a lost reply only means that the node is unreachable.</summary>
+    public async Task<RespReply> LookAsync(
+        HostPort node, TimeSpan patience, string[] command, CancellationToken cancellation)
+    {
+        var reply = await SendAsync(node, patience, command, cancellation);
+        return reply.IsError && reply.Text!.StartsWith(LostCode, StringComparison.Ordinal)
+            ? RespReply.Error(UnreachableCode + reply.Text[LostCode.Length..])
+            : reply;
+    }
 
     /// <summary>What an error reply to <paramref name="command"/> is to the caller of this program; null if it is none.</summary>
     public static CliFailure? FailureOf(RespReply reply, HostPort node, params IEnumerable<string> command)
@@ -64,27 +92,32 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
             _connections.Clear();
         }
 
-        foreach (var connecting in all)
+        await _closing.CancelAsync();
+        await ((Task)Task.WhenAll(all)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var connecting in all.Where(attempt => attempt.IsCompletedSuccessfully))
         {
             if ((await connecting).Connection is { } connection)
             {
                 await connection.DisposeAsync();
             }
         }
+
+        _closing.Dispose();
     }
 
     private async Task<RespReply> SendAsync(HostPort node, TimeSpan patience, string[] command, CancellationToken cancellation)
     {
-        var (connection, failure) = await ConnectAsync(node);
-        if (connection is null)
-        {
-            return RespReply.Error($"{UnreachableCode} {failure}");
-        }
-
         using var deadline = new CancellationTokenSource(patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
+        RespConnection? connection = null;
         try
         {
+            (connection, var failure) = await ConnectAsync(node).WaitAsync(either.Token);
+            if (connection is null)
+            {
+                return RespReply.Error($"{UnreachableCode} {failure}");
+            }
+
             var reply = await connection.SendAsync(new RespCommand(command), either.Token);
 
             // The client library's own codes name the node again.
@@ -94,7 +127,8 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return RespReply.Error($"{LostCode} no reply within {patience.TotalSeconds:0} s");
+            var code = connection is null ? UnreachableCode : LostCode;
+            return RespReply.Error($"{code} no reply within {patience.TotalSeconds:0} s");
         }
     }
 
@@ -111,13 +145,15 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
 
     private async Task<(RespConnection? Connection, string? Failure)> OpenAsync(HostPort node)
     {
-        var (connection, failure) = await RespConnection.ConnectAsync(node, ToLook, time, CancellationToken.None);
+        var (connection, failure) = await RespConnection.ConnectAsync(node, Patience.Reply, time, _closing.Token);
         if (connection is null || password.Length == 0)
         {
             return (connection, failure);
         }
 
-        var reply = await connection.SendAsync("AUTH", password);
+        var signingIn = connection.SendAsync("AUTH", password);
+        await ((Task)signingIn).WaitAsync(_closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var reply = signingIn.IsCompleted ? await signingIn : RespReply.Error("no reply to AUTH");
         if (!reply.IsError)
         {
             return (connection, null);

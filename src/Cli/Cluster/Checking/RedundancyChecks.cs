@@ -9,7 +9,26 @@ internal static class RedundancyChecks
     /// <summary>Percent from its even share at which a primary is called uneven.</summary>
     private const double Uneven = 10;
 
-    public static IEnumerable<Finding> Of(ClusterView view) => Replicas(view).Concat(Zones(view)).Concat(Voters(view)).Concat(Balance(view));
+    private const string StartAnother = "Add a node with `trefoil start --seeds`.";
+
+    public static IEnumerable<Finding> Of(ClusterView view) =>
+        Replicas(view).Concat(Zones(view)).Concat(Voters(view)).Concat(view.IsManaged ? Managed(view) : Balance(view));
+
+    private static IEnumerable<Finding> Managed(ClusterView view)
+    {
+        if (view.Members.Count == 2)
+        {
+            yield return new Finding(
+                Severity.Warning, "two-nodes", "Two nodes have one Raft voter: without it, neither serves keys.", StartAnother);
+        }
+
+        foreach (var member in view.Members.Where(view.IsDraining))
+        {
+            yield return new Finding(
+                Severity.Note, "draining", $"{member.Address} is being drained.",
+                $"`trefoil cluster drain {member.Address}` waits for that; with --cancel it ends it.");
+        }
+    }
 
     private static IEnumerable<Finding> Replicas(ClusterView view)
     {
@@ -18,10 +37,11 @@ internal static class RedundancyChecks
         {
             yield return new Finding(
                 Severity.Warning, "no-replica", $"{Say.Some(alone.Count, "primary has", "primaries have")} no replica: {string.Join(", ", alone.Select(primary => primary.Address))}.",
-                "If it dies, its slots are down until it returns. `trefoil cluster add host:port --replica-of NODE` adds one.");
+                "If it dies, its slots are down until it returns. "
+                + (view.IsManaged ? StartAnother : "`trefoil cluster add host:port --replica-of NODE` adds one."));
         }
 
-        foreach (var replica in view.Members.Where(member => !member.IsPrimary && !member.Line.IsDead && !view.Counts(member)))
+        foreach (var replica in view.Members.Where(member => !member.IsPrimary && !member.Line.IsDead && !view.Counts(member) && !view.IsSpare(member)))
         {
             yield return new Finding(
                 Severity.Warning, "replica-behind", $"{replica.Address} has not caught up with {view.NameOf(replica.PrimaryId)}: it cannot take over yet.");
@@ -32,13 +52,14 @@ internal static class RedundancyChecks
     {
         foreach (var primary in view.Primaries)
         {
-            var zones = view.ReplicasOf(primary).Prepend(primary).Where(member => member.Zone.Length > 0)
+            var zones = view.ReplicasOf(primary).Prepend(primary).Where(member => member.Zone.Length > 0 && !view.IsSpare(member))
                 .GroupBy(member => member.Zone, StringComparer.Ordinal).Where(group => group.Count() > 1);
             foreach (var zone in zones)
             {
                 yield return new Finding(
                     Severity.Warning, "same-zone", $"{string.Join(" and ", zone.Select(member => member.Address))} are of one shard and in one zone, {zone.Key}.",
-                    "The loss of that zone takes more than one copy: let one of them replicate another primary (CLUSTER REPLICATE).");
+                    "The loss of that zone takes more than one copy: "
+                    + (view.IsManaged ? "add a node in another zone." : "let one of them replicate another primary (CLUSTER REPLICATE)."));
             }
         }
     }

@@ -12,6 +12,10 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
 
     public IEnumerable<NodeReport> Reports => Members.Select(member => member.Report).OfType<NodeReport>();
 
+    public bool IsManaged => Best.IsManaged;
+
+    public bool IsSharded => Best.Info.GetValueOrDefault("cluster_sharded") == "1";
+
     public int AssignedSlots => Members.Sum(member => member.SlotCount);
 
     public IReadOnlyList<SlotRange> FreeSlots => SlotRanges.Missing(Members.SelectMany(member => member.Ranges));
@@ -51,6 +55,12 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
     /// <summary>True if a replica is in its shard's replica set, or nobody says who is.</summary>
     public bool Counts(MemberView replica) =>
         Find(replica.PrimaryId)?.Report?.ReplicaSet is not { Count: > 0 } set || set.Contains(replica.Id);
+
+    public bool IsDraining(MemberView member) => Best.Draining.Contains(member.Id);
+
+    /// <summary>True if a managed cluster does not count on this member for any keys.</summary>
+    public bool IsSpare(MemberView member) => IsManaged
+        && (Best.Standbys.Contains(member.Id) || (member.IsPrimary ? member : Find(member.PrimaryId))?.SlotCount == 0);
 
     /// <summary>The address for a member, the first digits of the id for anybody else.</summary>
     public string NameOf(string id) => Find(id)?.Address.ToString() ?? (id.Length > 8 ? id[..8] : id);

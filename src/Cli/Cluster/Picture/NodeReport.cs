@@ -35,6 +35,13 @@ internal sealed record NodeReport(
 
     public bool IsClusterOk => Cluster.GetValueOrDefault("cluster_state") == "ok";
 
+    public bool IsManaged => Info.GetValueOrDefault("cluster_placement") == "auto";
+
+    /// <summary>Replicas that a managed cluster keeps out of their replica set.</summary>
+    public IReadOnlyList<string> Standbys => List("cluster_standbys");
+
+    public IReadOnlyList<string> Draining => List("cluster_draining");
+
     public int KnownNodes => (int)Number(Cluster, "cluster_known_nodes");
 
     /// <summary>Ids of the members of its shard that count and can be promoted, itself included; empty if it does not say.</summary>

@@ -12,6 +12,7 @@ internal static class ClusterJson
     public static string Status(ClusterView view, IReadOnlyList<Finding> findings) => JsonText.Object(json =>
     {
         json.WriteString("state", StateOf(view));
+        json.WriteString("placement", view.IsManaged ? "auto" : "manual");
         json.WriteNumber("slots_assigned", view.AssignedSlots);
         json.WriteNumber("topology_version", view.Best.TopologyVersion);
         json.WriteString("leader", view.Best.RaftLeader);
@@ -53,6 +54,8 @@ internal static class ClusterJson
         json.WriteBoolean("voter", view.Best.Voters.Contains(member.Id));
         json.WriteBoolean("leader", view.Best.RaftLeader == member.Id);
         json.WriteBoolean("caught_up", member.IsPrimary || view.Counts(member));
+        json.WriteBoolean("spare", view.IsSpare(member));
+        json.WriteBoolean("draining", view.IsDraining(member));
     }));
 
     public static string Slots(ClusterView view) => JsonText.Object(json =>

@@ -12,9 +12,13 @@ internal static class ClusterText
     public static string Status(ClusterView view, IReadOnlyList<Finding> findings)
     {
         var text = new StringBuilder();
-        var (primaries, replicas) = (view.Primaries.Count(), view.Members.Count(member => !member.IsPrimary));
-        text.Append($"cluster {ClusterJson.StateOf(view)}: {Say.Some(primaries, "primary", "primaries")}, {Say.Some(replicas, "replica", "replicas")}, ")
+        var spares = view.Members.Where(member => view.IsSpare(member) && member.SlotCount == 0).ToList();
+        var primaries = view.Primaries.Except(spares).ToList();
+        var replicas = view.Members.Count - primaries.Count - spares.Count;
+        text.Append($"cluster {ClusterJson.StateOf(view)}: {Say.Some(primaries.Count, "primary", "primaries")}, {Say.Some(replicas, "replica", "replicas")}, ")
+            .Append(spares.Count > 0 ? $"{Say.Some(spares.Count, "spare", "spares")}, " : "")
             .Append($"{view.AssignedSlots} of {HashSlot.Count} slots owned, {Say.Some((int)view.Primaries.Sum(p => p.Report?.Keys ?? 0), "key", "keys")}\n")
+            .Append(!view.IsManaged ? "" : view.IsSharded ? "managed and sharded, " : "managed, ")
             .Append($"topology version {view.Best.TopologyVersion}");
         if (view.Best.Info.ContainsKey("raft_leader"))
         {
@@ -22,7 +26,7 @@ internal static class ClusterText
                 .Append($", {Say.Some(view.Best.Voters.Count, "voter", "voters")}");
         }
 
-        text.Append("\n\n").Append(TextTable.Format(["PRIMARY", "HEALTH", "SLOTS", "SHARE", "KEYS", "REPLICAS"], [.. view.Primaries.Select(primary => Shard(view, primary))]));
+        text.Append("\n\n").Append(TextTable.Format(["PRIMARY", "HEALTH", "SLOTS", "SHARE", "KEYS", "REPLICAS"], [.. primaries.Select(primary => Shard(view, primary))]));
         if (view.RunningMigrations.ToList() is { Count: > 0 } running)
         {
             text.Append($"\n{Say.Some(running.Count, "migration runs", "migrations run")}:\n").Append(Migrations(view, running));
@@ -42,8 +46,9 @@ internal static class ClusterText
         [
             .. view.Members.Select(member => new[]
             {
-                member.Address.ToString(), member.Role, member.IsPrimary ? "-" : view.NameOf(member.PrimaryId),
-                !member.IsPrimary && member.Health == "ok" && !view.Counts(member) ? "behind" : member.Health,
+                member.Address.ToString(), view.IsDraining(member) ? "draining" : view.IsSpare(member) ? "spare" : member.Role,
+                member.IsPrimary ? "-" : view.NameOf(member.PrimaryId),
+                !member.IsPrimary && member.Health == "ok" && !view.Counts(member) && !view.IsSpare(member) ? "behind" : member.Health,
                 Say.Number(member.SlotCount), Known(member.Report?.Keys), member.Report is { } report ? Say.Bytes(report.MemoryBytes) : "-",
                 member.Zone.Length > 0 ? member.Zone : "-",
                 view.Best.RaftLeader == member.Id ? "leader" : view.Best.Voters.Contains(member.Id) ? "voter" : "-",
@@ -121,7 +126,7 @@ internal static class ClusterText
     ];
 
     private static string Replicas(ClusterView view, MemberView primary) =>
-        string.Join(' ', view.ReplicasOf(primary).Select(replica =>
+        string.Join(' ', view.ReplicasOf(primary).Where(replica => !view.IsSpare(replica)).Select(replica =>
             $"{replica.Address}{(replica.Health != "ok" ? $"({replica.Health})" : view.Counts(replica) ? "" : "(behind)")}")) is { Length: > 0 } all ? all : "-";
 
     private static string Known(long? number) => number is { } known ? Say.Number(known) : "-";

@@ -10,7 +10,6 @@ namespace Trefoil.Cli.Cluster.Verbs;
 internal static class AddVerb
 {
     private const string Auto = "auto";
-    private static readonly TimeSpan ToJoin = TimeSpan.FromSeconds(30);
 
     // A copy of everything the primary has goes over the wire first.
     private static readonly TimeSpan ToCopy = TimeSpan.FromMinutes(30);
@@ -21,6 +20,11 @@ internal static class AddVerb
         if (view is null)
         {
             return failure;
+        }
+
+        if (view.IsManaged && replicaOf is not null)
+        {
+            return ManagedVerbs.Automatic("--replica-of");
         }
 
         var (node, silent) = await ClusterLook.AskAsync(session.Calls, address, cancellation);
@@ -55,6 +59,11 @@ internal static class AddVerb
             return refused;
         }
 
+        if (view.IsManaged)
+        {
+            return await ResultAsync(session, "add", node.Id, address, $"done: the cluster places {address} by itself");
+        }
+
         return primary is null
             ? await DoneAsync(session, node, address, null)
             : await ReplicateAsync(session, node, address, primary, cancellation) ?? await DoneAsync(session, node, address, primary);
@@ -75,7 +84,7 @@ internal static class AddVerb
         }
 
         return await session.TellAsync(session.Seed, cancellation, "CLUSTER", "MEET", address.Host, Say.Number(address.Port))
-            ?? (await session.UntilAsync($"that {session.Seed} meets {address}", ToJoin, seen => Joining.MissingMember(seen, node.Id), cancellation)).Failure
+            ?? (await session.UntilAsync($"that {session.Seed} meets {address}", Patience.Progress, seen => Joining.MissingMember(seen, node.Id), cancellation)).Failure
             ?? await ResultAsync(session, "meet", node.Id, address, $"{address} and {session.Seed} are in one cluster");
     }
 
@@ -97,7 +106,7 @@ internal static class AddVerb
             return refused;
         }
 
-        var (_, failure) = await session.UntilAsync($"that {address} joins", ToJoin, seen => Joining.MissingMember(seen, id), cancellation);
+        var (_, failure) = await session.UntilAsync($"that {address} joins", Patience.Progress, seen => Joining.MissingMember(seen, id), cancellation);
         if (failure is null)
         {
             await session.SayAsync($"{address} is a member, and every node knows it");
@@ -139,6 +148,7 @@ internal static class AddVerb
 
     private static string? NotEmpty(NodeReport node) =>
         node.KnownNodes > 1 ? $"it is in a cluster of {node.KnownNodes} nodes. Take it out there first, or join both clusters with `trefoil cluster meet`."
+        : node.IsManaged && node.Keys == 0 ? "it has founded a cluster of its own. Restart it with --seeds naming this cluster."
         : node.Self.Ranges.Count > 0 ? $"it owns {Say.Slots(SlotRanges.Count(node.Self.Ranges))}. Empty it with CLUSTER RESET HARD, or join it with its slots by `trefoil cluster meet`."
         : node.Keys > 0 ? $"it holds {node.Keys} keys. Empty it with FLUSHALL first."
         : null;

@@ -10,8 +10,6 @@ namespace Trefoil.Cli.Cluster.Verbs;
 /// <summary><c>create host:port... [--replicas R]</c>: one cluster of lone, empty nodes.</summary>
 internal static class CreateVerb
 {
-    private static readonly TimeSpan ToForm = TimeSpan.FromSeconds(60);
-
     public static async Task<CliFailure?> RunAsync(ClusterSession session, IReadOnlyList<HostPort> addresses, int replicas, CancellationToken cancellation)
     {
         if (Problem(addresses, replicas) is { } usage)
@@ -68,7 +66,7 @@ internal static class CreateVerb
             return apart;
         }
 
-        var (_, failure) = await session.UntilAsync("one cluster", ToForm, view => MissingNodes(view, count), cancellation);
+        var (_, failure) = await session.UntilAsync("one cluster", Patience.Progress, view => MissingNodes(view, count), cancellation);
         if (failure is not null)
         {
             return failure;
@@ -86,7 +84,7 @@ internal static class CreateVerb
             }
         }
 
-        (_, failure) = await session.UntilAsync("the cluster", ToForm, view => MissingNodes(view, count) ?? shards
+        (_, failure) = await session.UntilAsync("the cluster", Patience.Progress, view => MissingNodes(view, count) ?? shards
             .SelectMany(shard => shard.Skip(1).Select(replica => Joining.MissingReplica(view, replica.Id, shard[0].Id)))
             .FirstOrDefault(lack => lack is not null), cancellation);
         return failure;

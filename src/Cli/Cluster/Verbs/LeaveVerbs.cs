@@ -25,7 +25,12 @@ internal static class LeaveVerbs
             return node is null ? CliFailure.Usage(problem!) : CannotLeave(view, node);
         }
 
-        var orphans = view.ReplicasOf(node).ToList();
+        if (view.IsManaged && await ManagedVerbs.CannotRemoveAsync(session, view, node, cancellation) is { } early)
+        {
+            return early;
+        }
+
+        var orphans = view.IsManaged ? [] : view.ReplicasOf(node).ToList();
         var homes = orphans.ToDictionary(orphan => orphan.Id, orphan => AddVerb.NeediestPrimary(view, orphan.Domain, primary => primary.Id != node.Id), StringComparer.Ordinal);
         if (orphans.Find(orphan => homes[orphan.Id] is null) is { } homeless)
         {
@@ -144,7 +149,9 @@ internal static class LeaveVerbs
     }
 
     private static HostPort Other(ClusterView view, MemberView node, HostPort seed) =>
-        node.Report?.Asked != seed ? seed : view.Members.First(member => member.Id != node.Id && member.Report is not null).Address;
+        view.Members.Where(member => member.Id != node.Id && member.Report is not null)
+            .OrderBy(member => member.PrimaryId == node.Id) // A replica cannot forget its primary.
+            .ThenBy(member => member.Report!.Asked != seed).FirstOrDefault()?.Report!.Asked ?? seed;
 
     private static async Task<CliFailure?> ResultAsync(ClusterSession session, string verb, MemberView node, string text)
     {

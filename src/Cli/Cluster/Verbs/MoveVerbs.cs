@@ -23,6 +23,11 @@ internal static class MoveVerbs
             return failure;
         }
 
+        if (view.IsManaged)
+        {
+            return ManagedVerbs.Automatic(verb);
+        }
+
         (var moves, failure) = plan(view);
         if (moves is null || Unreachable(view, moves) is not null)
         {

@@ -34,7 +34,7 @@ internal static class PlacementCommands
         {
             if (!cancels && topology.Nodes.All(other => other.Id == node.Id || topology.IsDraining(other.Id)))
             {
-                context.Reply.Error("ERR No other node could take the keys. Add a node first"u8);
+                context.Reply.Error("ERR No other node could take its data. Add a node first"u8);
                 return;
             }
 

@@ -4,6 +4,8 @@ using System.Runtime.InteropServices;
 using Trefoil.KeyValue.PubSub;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Commands.Server;
 
@@ -164,6 +166,17 @@ internal static class InfoSections
         {
             text.Add("cluster_zone", zone);
         }
+
+        if (server.Cluster.Topology is var topology && topology.IsManaged())
+        {
+            text.Add("cluster_placement", PlacementSettings.Auto);
+            text.Add("cluster_sharded", topology.IsSharded() ? 1 : 0);
+            text.Add("cluster_standbys", Ids(topology.IsStandby));
+            text.Add("cluster_draining", Ids(topology.IsDraining));
+        }
+
+        string Ids(Func<NodeId, bool> isListed) =>
+            string.Join(',', topology.Nodes.Select(node => node.Id).Where(isListed).Select(NodeRecord.RespIdOf));
     }
 
     /// <summary>Where consensus stands; a static cluster has none.</summary>

@@ -10,6 +10,20 @@ namespace Trefoil.Unit.Cli.Cluster;
 public sealed class CheckTests
 {
     [Fact]
+    public void Spares_of_a_managed_cluster_are_neither_uneven_nor_behind()
+    {
+        string[] lines = [Line(1, "master", null, "0-16383"), Line(2, "slave", 1), Line(3, "slave", 1), Line(4, "master", null)];
+        NodeReport Manual(int node, NodeReport report) => report.With("replica_set", $"{Id(1)},{Id(2)}").With("cluster_zone", "");
+
+        var manual = Check.Of(Of(lines, Manual));
+        var managed = Check.Of(Of(lines, (node, report) =>
+            Manual(node, report).With("cluster_placement", "auto").With("cluster_standbys", Id(3))));
+
+        Assert.Equal(["replica-behind", "uneven"], manual.Select(finding => finding.Code));
+        Assert.Empty(managed);
+    }
+
+    [Fact]
     public void A_whole_cluster_has_nothing_to_find() => Assert.Empty(Check.Of(Whole()));
 
     [Fact]

@@ -1,3 +1,4 @@
+using Trefoil.Sharding;
 using Xunit;
 
 namespace Trefoil.Unit.Cli.Cluster;
@@ -211,6 +212,43 @@ public sealed class MembershipVerbTests
         Assert.Equal(3, code);
         Assert.StartsWith("trefoil: @2 did not answer CLUSTER FAILOVER: ", error, StringComparison.Ordinal);
         Assert.EndsWith("It may have been done all the same: look with `trefoil cluster check`.\n", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_question_without_a_reply_is_not_said_to_have_changed_anything()
+    {
+        await using var cluster = ModelCluster.Formed("0-16383");
+        cluster.Instead = line => line == "CLUSTER NODES" ? "" : null;
+
+        var (code, _, error) = await cluster.RunAsync("status --node @1");
+
+        Assert.Equal(3, code);
+        Assert.StartsWith("trefoil: @1 cannot be reached: ", error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(3, 1)]
+    public async Task A_change_that_times_out_is_tried_three_times(int timeouts, int code)
+    {
+        await using var cluster = new ModelCluster(2);
+        cluster.Instead = line => line.StartsWith("CLUSTER MEET", StringComparison.Ordinal) && timeouts-- > 0
+            ? $"-{Refusals.OutcomeUnknown}\r\n"
+            : null;
+
+        Assert.Equal(code, (await cluster.RunAsync("create @1 @2")).Code);
+    }
+
+    [Fact]
+    public async Task A_cluster_with_a_node_of_the_first_release_is_not_made_managed()
+    {
+        await using var cluster = ModelCluster.Formed("0-16383", ">1");
+        cluster.Instead = line => line == "CONFIG GET placement" ? "*0\r\n" : null;
+
+        Assert.Equal(
+            (1, "trefoil: @1 runs a version without automatic placement. Upgrade it. Nothing was changed.\n"),
+            CodeAndError(await cluster.RunAsync("manage --node @1")));
+        Assert.Empty(cluster.Changes);
     }
 
     private static (int Code, string Error) CodeAndError((int Code, string Output, string Error) run) => (run.Code, run.Error);

@@ -1,0 +1,209 @@
+using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Cli.Cluster.Printing;
+using Trefoil.ControlPlane.Placement;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Cli.Cluster.Verbs;
+
+/// <summary><c>manage</c>, and <c>drain</c> in a managed cluster: they state a goal and watch the leader reach it.</summary>
+internal static class ManagedVerbs
+{
+    /// <summary>Longer than the controller's pause after an aborted migration.</summary>
+    private static readonly TimeSpan ToProgress = TimeSpan.FromMinutes(30);
+
+    /// <summary>Refuses something that the placement controller would undo.</summary>
+    public static CliFailure Automatic(string what) => CliFailure.Failed(
+        $"this cluster places slots and replicas by itself, so {what} does not apply. "
+        + "`CONFIG SET placement manual` on any node hands that to you. Nothing was changed.");
+
+    /// <summary>Turns on automatic placement. Where <paramref name="sharded"/> is null, that setting is kept.</summary>
+    public static async Task<CliFailure?> ManageAsync(
+        ClusterSession session, bool? sharded, CancellationToken cancellation)
+    {
+        var (view, failure) = await session.LookSettledAsync(cancellation);
+        if (view is null || (failure = await UnfitAsync(session, view, cancellation)) is not null)
+        {
+            return failure;
+        }
+
+        var isSharded = sharded ?? view.IsSharded;
+        Setting[] settings =
+        [
+            new(PlacementSettings.ShardedKey, isSharded ? "true" : ""),
+            .. view.IsManaged ? Array.Empty<Setting>() : [new(PlacementSettings.Key, PlacementSettings.Converting)],
+        ];
+
+        // Sharding is set first: in between, the controller would begin to merge all shards.
+        string[][] commands =
+        [
+            ["CONFIG", "SET", PlacementSettings.ShardedKey, isSharded ? "yes" : "no"],
+            ["CONFIG", "SET", PlacementSettings.Key, PlacementSettings.Auto],
+        ];
+        var goal = new Goal("manage", settings, commands, "the cluster is managed", (topology, isUp) =>
+            PlacementPreview.IsSettled(topology, isUp) && topology.IsManaged() ? null : "placement has not settled");
+        return await ReachAsync(session, view, goal, cancellation);
+    }
+
+    /// <summary>Moves all data off a node, or cancels that request.</summary>
+    public static async Task<CliFailure?> DrainAsync(
+        ClusterSession session, ClusterView view, string name, bool cancels, CancellationToken cancellation)
+    {
+        var (node, problem) = view.Resolve(name);
+        if (node is null || !NodeId.TryParse(node.Id.AsSpan(0, 32), out var id))
+        {
+            return CliFailure.Usage(problem ?? $"'{node!.Id}' is no node id.");
+        }
+
+        if (!cancels && view.Members.All(member => member == node || view.IsDraining(member)))
+        {
+            return CliFailure.Failed($"no other node could take the data of {node.Address}. Nothing was changed.");
+        }
+
+        Setting[] mark = [new(PlacementSettings.DrainPrefix + id, cancels ? "" : "true")];
+        var goal = cancels
+            ? new Goal("drain", mark, [["TREFOIL.DRAIN", node.Id, "CANCEL"]], $"{node.Address} stays", (_, _) => null)
+            : new Goal(
+                "drain", mark, [["TREFOIL.DRAIN", node.Id]],
+                $"{node.Address} is drained. `trefoil cluster remove {node.Address}` takes it out",
+                (topology, _) => Undrained(topology, id));
+        return await ReachAsync(session, view, goal, cancellation);
+    }
+
+    /// <summary>Refuses to remove a node that has not been drained.</summary>
+    public static async Task<CliFailure?> CannotRemoveAsync(
+        ClusterSession session, ClusterView view, MemberView node, CancellationToken cancellation)
+    {
+        var (topology, failure) = await TopologyAsync(session, view, cancellation);
+        return topology is null ? failure
+            : topology.FindByRespId(node.Id) is { } record && topology.IsDrained(record.Id) ? null
+            : CliFailure.Failed(
+                $"{node.Address} is not drained. First `trefoil cluster drain {node.Address}`, then remove it. "
+                + "Nothing was changed.");
+    }
+
+    private static string? Undrained(Topology topology, NodeId node) =>
+        topology.IsDrained(node) || topology.Find(node) is null ? null
+        : topology.RangesNeeding(node) is > 0 and var ranges ? $"{ranges} ranges of claims or points still need it"
+        : "its shard still needs it";
+
+    /// <summary>A node of release 0.1.0 would acknowledge writes on one copy, so all must be known to be newer.</summary>
+    private static async Task<CliFailure?> UnfitAsync(
+        ClusterSession session, ClusterView view, CancellationToken cancellation)
+    {
+        foreach (var member in view.Members)
+        {
+            if (member.Report is null)
+            {
+                return CliFailure.Unreachable($"{member.Failure} Start it, or `trefoil cluster forget` it. Nothing was changed.");
+            }
+
+            string[] question = ["CONFIG", "GET", PlacementSettings.Key];
+            var reply = await session.Calls.LookAsync(member.Report.Asked, cancellation, question);
+            if (reply.Items is not { Count: > 0 })
+            {
+                return NodeCalls.FailureOf(reply, member.Address, question) ?? CliFailure.Failed(
+                    $"{member.Address} runs a version without automatic placement. Upgrade it. Nothing was changed.");
+            }
+        }
+
+        return null;
+    }
+
+    private static async Task<CliFailure?> ReachAsync(
+        ClusterSession session, ClusterView view, Goal goal, CancellationToken cancellation)
+    {
+        var (topology, failure) = await TopologyAsync(session, view, cancellation);
+        if (topology is null)
+        {
+            return failure;
+        }
+
+        var plan = PlacementPreview.Of(topology, Health(view), goal.Settings);
+        await session.SayAsync(PlacementText.Plan(plan));
+        if (!session.DryRun)
+        {
+            foreach (var command in goal.Commands)
+            {
+                failure ??= await session.TellAsync(session.Seed, cancellation, command);
+            }
+
+            if ((failure ??= await WatchAsync(session, goal, cancellation)) is not null)
+            {
+                return failure;
+            }
+        }
+
+        await session.Output.WriteLineAsync(
+            session.IsJson ? VerbJson.Of(session, goal.Verb, json => PlacementText.Write(json, plan))
+            : session.DryRun ? "nothing was changed: this was a dry run"
+            : $"done: {goal.Done}");
+        return null;
+    }
+
+    /// <summary>Waits for as long as the topology keeps changing: copying takes as long as there is data.</summary>
+    private static async Task<CliFailure?> WatchAsync(ClusterSession session, Goal goal, CancellationToken cancellation)
+    {
+        var (time, version, shown) = (session.Calls.Time, 0UL, "");
+        try
+        {
+            for (var changed = time.GetTimestamp(); ; await session.PauseAsync(cancellation))
+            {
+                var (view, failure) = await session.LookSettledAsync(cancellation);
+                (var topology, failure) = view is null ? (null, failure) : await TopologyAsync(session, view, cancellation);
+                if (topology is null)
+                {
+                    return Unfinished(failure!);
+                }
+
+                if (goal.Missing(topology, Health(view!)) is not { } missing)
+                {
+                    return null;
+                }
+
+                if (topology.Version != version)
+                {
+                    (version, changed) = (topology.Version, time.GetTimestamp());
+                }
+                else if (time.GetElapsedTime(changed) > ToProgress)
+                {
+                    return Unfinished(CliFailure.Failed($"no progress for {ToProgress.TotalMinutes} minutes: {missing}."));
+                }
+
+                if (missing != shown)
+                {
+                    await session.SayAsync($"waiting: {shown = missing}");
+                }
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return Unfinished(CliFailure.Failed("interrupted."));
+        }
+
+        static CliFailure Unfinished(CliFailure failure) => failure with
+        {
+            Message = $"{failure.Message} The cluster continues by itself: see `trefoil cluster check`, "
+                + "or run this command again to keep waiting.",
+        };
+    }
+
+    private static Func<NodeId, bool> Health(ClusterView view) =>
+        node => view.Find(NodeRecord.RespIdOf(node)) is { Line.IsDead: false };
+
+    private static async Task<(Topology? Topology, CliFailure? Failure)> TopologyAsync(
+        ClusterSession session, ClusterView view, CancellationToken cancellation)
+    {
+        var reply = await session.Calls.LookAsync(view.Best.Asked, cancellation, "TREFOIL.TOPOLOGY", "0");
+        return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)
+            ? (topology, null)
+            : (null, NodeCalls.FailureOf(reply, view.Best.Asked, "TREFOIL.TOPOLOGY")
+                ?? CliFailure.Failed($"{view.Best.Asked} sent no topology that this version of trefoil can read."));
+    }
+
+    /// <summary>The settings to preview, the commands that set them, and the test for completion.</summary>
+    private sealed record Goal(
+        string Verb, Setting[] Settings, string[][] Commands, string Done,
+        Func<Topology, Func<NodeId, bool>, string?> Missing);
+}

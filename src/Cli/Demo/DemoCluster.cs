@@ -1,0 +1,45 @@
+using Trefoil.Cli.Local;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Cli.Demo;
+
+/// <summary>The demo's nodes: managed ones with a common seed list, as under <c>trefoil start</c>.</summary>
+internal static class DemoCluster
+{
+    /// <summary>Writes the nodes' configuration. They get the default ports if all of those are free.</summary>
+    public static (LocalDirectory? Directory, CliFailure? Failure) Create(string path, int nodes, TimeProvider time)
+    {
+        int? basePort = FreePorts.FirstTaken(NodePorts.Defaults, nodes) is null ? NodePorts.Defaults : null;
+        var created = LocalDirectory.Create(path, new ShardPlan(nodes, Replicas: 0), basePort, alone: false, [], time);
+        var all = created.Directory?.NodeDirectories ?? [];
+        var seeds = all.Take(PlacementSettings.Copies).Select(node => TomlText.Quote($"{LocalCluster.RespOf(node)}"));
+        foreach (var node in all)
+        {
+            node.Change(
+            [
+                ("placement", TomlText.Quote(PlacementSettings.Auto)),
+                ("seeds", $"[{string.Join(", ", seeds)}]"),
+
+                // The founder is the first primary, so clients of node 1 work without following redirects.
+                ("bootstrap", node.Index == 1 ? "true" : "false"),
+
+                // A data model that cannot start is an error here, not a warning in a log.
+                ("assertions", "true"),
+                ("timeseries", "true"),
+            ]);
+        }
+
+        return created;
+    }
+
+    /// <summary>What is missing before the primary may be killed; null if nothing is.</summary>
+    public static string? Missing(IReadOnlyList<NodeView> views)
+    {
+        var copies = Math.Min(views.Count, PlacementSettings.Copies);
+        return Readiness.MissingToForm(views)
+            ?? (views.Any(view => view.OwnSlots > 0 && view.ReplicaSetSize == copies)
+                ? null
+                : $"the keys do not have {copies} copies");
+    }
+}

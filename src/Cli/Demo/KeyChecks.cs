@@ -1,0 +1,92 @@
+using Trefoil.Client;
+using Trefoil.Primitives;
+
+namespace Trefoil.Cli.Demo;
+
+/// <summary>The Redis behaviour that <c>demo --check</c> tests. Each step can be repeated and returns its problem.</summary>
+internal sealed class KeyChecks(ClusterClient client, IReadOnlyList<HostPort> nodes, CancellationToken cancellation)
+{
+    private bool _hasExpiringKey;
+
+    public IEnumerable<(string Name, Func<Task<string?>> Step)> Steps =>
+    [
+        ("every node says the cluster is ok", EveryNodeIsOkAsync),
+        ("a MOVED is followed", MovedIsFollowedAsync),
+        ("keys of two slots in one command are refused", CrossSlotIsRefusedAsync),
+        ("INCR counts", IncrementCountsAsync),
+        ("a hash keeps its fields", HashKeepsFieldsAsync),
+        ("a key expires", KeyExpiresAsync),
+    ];
+
+    private async Task<string?> EveryNodeIsOkAsync()
+    {
+        string[] lines = ["cluster_state:ok", "cluster_slots_assigned:16384", $"cluster_known_nodes:{nodes.Count}"];
+        foreach (var node in nodes)
+        {
+            var info = (await client.SendToAsync(node, new RespCommand("CLUSTER", "INFO"), cancellation)).Text ?? "";
+            if (lines.FirstOrDefault(line => !info.Contains(line + "\r\n", StringComparison.Ordinal)) is { } lacking)
+            {
+                return $"CLUSTER INFO of {node} lacks {lacking}";
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<string?> MovedIsFollowedAsync()
+    {
+        var slot = HashSlot.Of("check:moved"u8);
+        await client.RefreshAsync(cancellation);
+        if (client.Map.OwnerOf(slot) is not { } owner || nodes.Count == 1)
+        {
+            return nodes.Count == 1 ? null : $"no node serves slot {slot}";
+        }
+
+        var before = client.RedirectsFollowed;
+        client.Correct(slot, nodes.First(node => node != owner));
+        return await ExpectAsync("OK", "SET", "check:moved", "x")
+            ?? await ExpectAsync("1", "DEL", "check:moved")
+            ?? (client.RedirectsFollowed - before is not 1 and var count ? $"{count} redirects, expected 1" : null);
+    }
+
+    private async Task<string?> CrossSlotIsRefusedAsync() =>
+        (await client.SendAsync("MGET", "check:{a}", "check:{b}")).Text is var text
+        && text?.StartsWith("CROSSSLOT ", StringComparison.Ordinal) == true
+            ? null
+            : Unexpected("MGET", text, "CROSSSLOT");
+
+    private async Task<string?> IncrementCountsAsync() =>
+        await ExpectAsync("OK", "SET", "check:counter", "0")
+        ?? await ExpectAsync("1", "INCR", "check:counter")
+        ?? await ExpectAsync("42", "INCRBY", "check:counter", "41")
+        ?? await ExpectAsync("1", "DEL", "check:counter");
+
+    private async Task<string?> HashKeepsFieldsAsync()
+    {
+        await client.SendAsync("DEL", "check:hash");
+        return await ExpectAsync("2", "HSET", "check:hash", "a", "1", "b", "2")
+            ?? await ExpectAsync("2", "HGET", "check:hash", "b")
+            ?? await ExpectAsync("1", "HDEL", "check:hash", "a")
+            ?? await ExpectAsync("1", "HLEN", "check:hash")
+            ?? await ExpectAsync("1", "DEL", "check:hash");
+    }
+
+    private async Task<string?> KeyExpiresAsync()
+    {
+        if (!_hasExpiringKey && await ExpectAsync("OK", "SET", "check:expiry", "x", "PX", "100") is { } problem)
+        {
+            return problem;
+        }
+
+        _hasExpiringKey = true;
+        return await ExpectAsync("0", "EXISTS", "check:expiry");
+    }
+
+    private async Task<string?> ExpectAsync(string expected, params string[] command) =>
+        (await client.SendAsync(command)).Text is var text && text == expected
+            ? null
+            : Unexpected(string.Join(' ', command), text, expected);
+
+    private static string Unexpected(string command, string? got, string expected) =>
+        $"{command} answered '{got ?? "nil"}', expected '{expected}'";
+}
