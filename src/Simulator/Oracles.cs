@@ -182,6 +182,7 @@ internal sealed class Oracles(Simulation world)
         {
             Of(topology.ClusterId).Show(topology);
             Ranges.Shown(topology);
+            Shards.Shown(topology);
             _membershipsDue = true;
         }
     }

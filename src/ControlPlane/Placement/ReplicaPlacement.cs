@@ -82,7 +82,7 @@ internal sealed class ReplicaPlacement(PlacementLayout layout)
             ? Enlist(found, shard)
             : null;
 
-    /// <summary>Takes another shard's replica, if that shard loses no zone by getting ours in return.</summary>
+    /// <summary>Takes a node from another shard, if that one loses no zone once it has ours or a spare instead.</summary>
     private PlacementStep? SpreadByExchange(ShardRecord shard)
     {
         if (Crowded(shard) is not { } ours)
@@ -92,7 +92,7 @@ internal sealed class ReplicaPlacement(PlacementLayout layout)
 
         var donor = Donors(shard).FirstOrDefault(node =>
             Overlap(node, layout.Assigned(shard)) == 0 && layout.Assigned(_topology.ShardOf(node.Id)!) is var theirs
-            && (Overlap(node, theirs) > 0 || Overlap(ours, theirs) == 0));
+            && (Overlap(node, theirs) > 0 || Spares(shard).Append(ours).Any(other => Overlap(other, theirs) == 0)));
         return donor is null ? null : StandBy(donor, shard);
     }
 
@@ -100,9 +100,10 @@ internal sealed class ReplicaPlacement(PlacementLayout layout)
     private NodeRecord? Crowded(ShardRecord shard) =>
         layout.Assigned(shard).Find(node => Overlap(node, layout.Assigned(shard)) > 0);
 
+    /// <summary>Members of healthy shards. Primaries come last, because they must hand over first.</summary>
     private IEnumerable<NodeRecord> Donors(ShardRecord shard) => layout.Active
         .Where(other => other.Id != shard.Id && layout.IsComplete(other))
-        .SelectMany(layout.Assigned).Where(node => !node.IsPrimary);
+        .SelectMany(layout.Assigned).OrderBy(node => node.IsPrimary);
 
     /// <summary>Nodes that a shard may take, the best first.</summary>
     private IEnumerable<NodeRecord> Spares(ShardRecord shard, bool isUrgent = false)

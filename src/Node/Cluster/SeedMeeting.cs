@@ -41,7 +41,7 @@ internal sealed class SeedMeeting(
     {
         try
         {
-            for (var wasMember = false; ;)
+            for (var wasMember = source.Topology.Nodes.Count > 1; ;)
             {
                 var answers = await PollAsync(discovery.Targets);
                 var self = source.AsSeed();

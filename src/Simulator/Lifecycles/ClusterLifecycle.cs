@@ -99,12 +99,17 @@ internal sealed class ClusterLifecycle
         }
 
         var drain = new TopologyCommand.SetSetting(default, PlacementSettings.DrainPrefix + id, "true");
-        Await(topology => topology.IsDraining(id) ? null : $"n{node.Index} is not draining", drain);
-        Await(topology => topology.IsDrained(id) ? null : $"n{node.Index} is not drained");
-        Await(
-            topology => topology.Find(id) is null ? null : $"n{node.Index} is not removed",
-            new TopologyCommand.RemoveNode(default, id, Simulation.WallClockStart),
-            topology => topology.IsDrained(id));
+        do
+        {
+            Await(topology => topology.IsDraining(id) ? null : $"n{node.Index} is not draining", drain);
+            Await(topology => topology.IsDrained(id) ? null : $"n{node.Index} is not drained");
+            Await(
+                topology => topology.IsDraining(id) ? $"n{node.Index} is not removed" : null,
+                new TopologyCommand.RemoveNode(default, id, Simulation.WallClockStart),
+                topology => topology.IsDrained(id));
+        }
+        while (Leader!.Control.Topology.Find(id) is not null); // A removed node that restarts joins its seeds again.
+
         if (!node.Gone)
         {
             _world.Faults.Lose(node);

@@ -10,11 +10,30 @@ internal sealed class ShardOracle(Simulation world)
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), (ulong Epoch, ulong Lsn, int Node)> _acknowledged = [];
     private readonly Dictionary<(ClusterId Cluster, ulong Epoch), NodeId> _begun = [];
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard, ulong Epoch, ulong Lsn), ulong> _records = [];
+    private readonly Dictionary<ClusterId, ulong> _newest = [];
     private readonly Dictionary<int, ulong> _said = [];
     private readonly Dictionary<int, (uint Life, ClusterId Cluster, ulong Epoch)> _fenced = [];
 
     /// <summary>Puts the oracle between the core of replication and a log.</summary>
     public IReplicatedLog Watch(SimulatedNode node, IReplicatedLog log) => new WatchedLog(this, node, log);
+
+    /// <summary>Forgets shards that have ended: a later one may get the same id, and starts with another log.</summary>
+    public void Shown(Topology topology)
+    {
+        if (topology.Version <= _newest.GetValueOrDefault(topology.ClusterId))
+        {
+            return;
+        }
+
+        _newest[topology.ClusterId] = topology.Version;
+        foreach (var key in _acknowledged.Keys)
+        {
+            if (key.Cluster == topology.ClusterId && topology.FindShard(key.Shard) is null)
+            {
+                _acknowledged.Remove(key);
+            }
+        }
+    }
 
     /// <summary>The core of a primary says that replies up to here may leave.</summary>
     public void Acknowledged(SimulatedNode node, ulong epoch, ulong lsn)

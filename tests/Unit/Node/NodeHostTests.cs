@@ -57,6 +57,27 @@ public sealed class NodeHostTests : IDisposable
     }
 
     [Fact]
+    public async Task Automatic_placement_gives_an_embedded_node_all_slots_and_quorum_mode()
+    {
+        await using var host = await Started(Config(0) with { Placement = "auto" });
+
+        var topology = host.Cluster.Topology;
+        Assert.Equal((16384, "quorum"), (topology.AssignedSlots, topology.SettingOf("replication_mode")));
+    }
+
+    [Fact]
+    public async Task Placement_settings_that_cannot_work_are_refused()
+    {
+        var managed = Config(0) with { Placement = "auto" };
+
+        Assert.Contains("auto or manual", (await Refused(managed with { Placement = "Auto" })).Message);
+        Assert.Contains("needs placement = auto", (await Refused(Config(0) with { Sharded = true })).Message);
+        Assert.Contains("static map", (await Refused(managed with { ClusterFile = "c.toml" })).Message);
+        Assert.Contains(
+            "Set announce_host", (await Refused(managed with { AnnounceHost = "::", Bootstrap = false })).Message);
+    }
+
+    [Fact]
     public async Task A_directory_of_another_cluster_is_refused_by_both_names()
     {
         await using (await Started(Config(1)))

@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Trefoil.Client;
+using Trefoil.Cluster.Differential;
+using Trefoil.Cluster.Harness;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Xunit;
+
+namespace Trefoil.Cluster.Managed;
+
+/// <summary>One process, reached through the stock command-line clients.</summary>
+internal sealed class SeededNode(string directory, int port, string[] arguments) : IDisposable
+{
+    private readonly int[] _ports = [.. Enumerable.Range(0, 4).Select(_ => RedisServer.FreePort())];
+    private readonly ConcurrentQueue<string?> _log = [];
+    private Process? _process;
+
+    public int Port => port;
+
+    public string Api => $"http://127.0.0.1:{_ports[0]}";
+
+    public string Influx => $"http://127.0.0.1:{_ports[1]}";
+
+    public bool IsRunning => _process is not null;
+
+    public string Log => string.Join('\n', _log);
+
+    private string Data => Path.Combine(directory, "data");
+
+    public void Start()
+    {
+        _log.Clear();
+        _process = Tool.Start(Tool.Trefoil,
+        [
+            .. arguments, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
+            "--line-protocol-port", $"{_ports[1]}", "--rpc-port", $"{_ports[2]}", "--swim-port", $"{_ports[3]}",
+        ]);
+        _process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data);
+        _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+    }
+
+    public Task LogsAsync(string text) => Eventually.See(
+        $"the log of {port}", text, () => Task.FromResult(Log), log => log.Contains(text, StringComparison.Ordinal),
+        SeededNodes.Deadline);
+
+    /// <summary>SIGKILL, then the disk is deleted.</summary>
+    public void Destroy()
+    {
+        Dispose();
+        Directory.Delete(Data, recursive: true);
+    }
+
+    public async Task<string> RedisAsync(params string[] command) =>
+        (await Tool.RedisCliAsync(port, ["-c", .. command])).Output.Trim();
+
+    public Task<ToolResult> InfluxAsync(string statement) => Tool.RunAsync(
+        "influx", "-host", "127.0.0.1", "-port", $"{_ports[1]}", "-database", "d", "-format", "csv",
+        "-execute", statement);
+
+    /// <summary>Posts a claim about a subject and returns the HTTP status.</summary>
+    public Task<string> ClaimAsync(string subject, string query = "") => StatusAsync(
+        $"{Api}/v1/assertions{query}",
+        "-d", $$"""{"subject":"{{subject}}","predicate":"is","object":{"Text":"here"},"confidence":0.9}""");
+
+    public static async Task<string> StatusAsync(params string[] request) =>
+        (await CurlAsync(["-o", "/dev/null", "-w", "%{http_code}", .. request])).Output;
+
+    public static Task<ToolResult> CurlAsync(params string[] request) =>
+        Tool.RunAsync("curl", ["-s", "--noproxy", "*", "-m", "30", .. request]);
+
+    public async Task<Topology> TopologyAsync()
+    {
+        var (connection, failure) = await RespConnection.ConnectAsync(
+            new HostPort("127.0.0.1", port), SeededNodes.Deadline, TimeProvider.System, CancellationToken.None);
+        Assert.True(connection is not null, failure);
+        await using (connection)
+        {
+            var reply = await connection.SendAsync("TREFOIL.TOPOLOGY", "0");
+            return Topology.TryDecode(reply.Bytes.GetValueOrDefault().Span, out var topology) ? topology : Topology.Empty;
+        }
+    }
+
+    public void Dispose()
+    {
+        if (_process is { } process)
+        {
+            _process = null;
+            process.Kill();
+            process.WaitForExit();
+            process.Dispose();
+            File.AppendAllText(Path.Combine(Directory.CreateDirectory(directory).FullName, "log"), Log);
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using Trefoil.Cluster.Harness;
+using Xunit;
+using static Trefoil.Cluster.Managed.SeededNode;
+using static Trefoil.Cluster.Managed.SeededNodes;
+
+namespace Trefoil.Cluster.Managed;
+
+public sealed class StartTests
+{
+    [Fact]
+    public async Task A_node_without_seeds_serves_all_models_at_once_and_after_a_crash()
+    {
+        using var nodes = new SeededNodes("start", 1, seeds: 0);
+        var node = nodes[0];
+        await StartAsync(node);
+
+        Assert.Equal("OK", await node.RedisAsync("SET", "a", "1"));
+        Assert.Equal("201", await node.ClaimAsync("a/b"));
+        (await node.InfluxAsync("CREATE DATABASE d")).Ok();
+        Assert.Equal("204", await StatusAsync($"{node.Influx}/write?db=d", "-d", "m v=1"));
+
+        node.Dispose();
+        await StartAsync(node);
+        Assert.Equal("1", await node.RedisAsync("GET", "a"));
+    }
+
+    [Fact]
+    public async Task One_of_three_seeds_acknowledges_nothing_before_or_after_founding()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
+        var first = nodes[2];
+        first.Start();
+        await first.LogsAsync("1 of 3 seeds are up, and founding needs 2");
+        await first.LogsAsync("time series: HTTP");
+
+        Assert.StartsWith("CLUSTERDOWN This node has not joined", await first.RedisAsync("SET", "a", "1"));
+        Assert.Equal("503", await first.ClaimAsync("a/b", "?ack=local"));
+        Assert.Equal("503", await StatusAsync($"{first.Influx}/query", "-d", "q=CREATE DATABASE d"));
+        Assert.Equal("503", await StatusAsync($"{first.Api}/readyz"));
+        Assert.Equal("503", await StatusAsync($"{first.Influx}/health"));
+        Assert.DoesNotContain("ready:", first.Log, StringComparison.Ordinal);
+
+        await StartAsync(nodes[0]);
+        await first.LogsAsync("ready:");
+        Assert.Equal("OK", await first.RedisAsync("SET", "a", "1"));
+        (await first.InfluxAsync("CREATE DATABASE d")).Ok();
+
+        var founderPort = (await first.TopologyAsync()).Nodes.MinBy(node => node.MemberId)!.Endpoints.RespPort;
+        var founder = nodes.All.Single(node => node.Port == founderPort);
+        nodes.All.Single(node => node.IsRunning && node != founder).Destroy();
+        await founder.LogsAsync("membership: failed");
+
+        Assert.StartsWith("NOREPLICAS", await founder.RedisAsync("SET", "a", "2"));
+        Assert.Equal("1", await founder.RedisAsync("GET", "a"));
+        Assert.Equal("503", await founder.ClaimAsync("a/b", "?ack=local"));
+        Assert.Equal("503", await StatusAsync($"{founder.Influx}/write?db=d&consistency=any", "-d", "m v=1"));
+        Assert.Contains("this node only", (await founder.InfluxAsync("CREATE DATABASE e")).ToString());
+    }
+
+    [Fact]
+    public async Task Four_seeds_that_serve_in_pairs_form_one_cluster_and_say_that_it_has_no_slots()
+    {
+        using var nodes = new SeededNodes("serve", 4, seeds: 4, "--assertions", "false", "--timeseries", "false");
+        await StartAsync(nodes[2], nodes[3]);
+        await nodes[2].LogsAsync("2 of 4 seeds are up, and founding needs 3");
+        await StartAsync(nodes[0], nodes[1]);
+
+        foreach (var node in nodes.All)
+        {
+            var topology = await Eventually.See(
+                "joining", "four nodes", node.TopologyAsync, seen => seen.Nodes.Count == 4, Deadline);
+            Assert.Equal(0, topology.AssignedSlots);
+            await node.LogsAsync("no hash slots are assigned");
+        }
+    }
+}
