@@ -1,5 +1,11 @@
+using System.Text;
 using Trefoil.Cli;
 using Trefoil.Cli.Processes;
+
+if (OperatingSystem.IsWindows() && args is not [ChildNode.Flag, ..])
+{
+    Console.OutputEncoding = new UTF8Encoding(); // The default code page would garble users' text.
+}
 
 return args is [ChildNode.Flag, var pidFile, var log, .. var command]
     ? await ChildNode.RunAsync(pidFile, log, command)

@@ -73,7 +73,10 @@ internal sealed class SeedMeeting(
             targets.Select(seed => PeerQuery.AskAsync(seed, PollTimeout, time, _stop.Token)));
         foreach (var (seed, reply) in targets.Zip(replies).Where(pair => pair.Second.Answer is null))
         {
-            Report(seed, reply.Problem);
+            var isHidden = NodeConfig.IsLoopback(config.Announced) == true && NodeConfig.IsLoopback(seed.Host) != true;
+            Report(seed, isHidden
+                ? $"{reply.Problem}. This node listens on loopback only: set bind if its seeds are other machines"
+                : reply.Problem);
         }
 
         return [.. replies.Select(reply => reply.Answer).OfType<SeedAnswer>()];

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Trefoil.Gateway.Http;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -83,7 +84,7 @@ public sealed record NodeConfig
     /// <summary>When a copy counts: received or durable. For a cluster that this node founds.</summary>
     public string ReplicationAck { get; init; } = "received";
 
-    /// <summary>Whether assertions and their HTTP port are on; null: if RocksDB is installed.</summary>
+    /// <summary>Whether assertions and their HTTP port are on; null: wherever the bundled RocksDB loads.</summary>
     public bool? Assertions { get; init; }
 
     /// <summary>Settings about who keeps assertions and time series that are not left at their defaults, for a cluster that has none of that name.</summary>
@@ -98,7 +99,7 @@ public sealed record NodeConfig
     /// <summary>What a gateway's nodes ask for; a node keeps its own (CONFIG SET requirepass).</summary>
     public string Password { get; init; } = "";
 
-    /// <summary>Whether time series and their port are on; null: if RocksDB is installed.</summary>
+    /// <summary>Whether time series and their port are on; null: wherever the bundled RocksDB loads.</summary>
     public bool? TimeSeries { get; init; }
 
     public string LogLevel { get; init; } = "info";
@@ -122,7 +123,13 @@ public sealed record NodeConfig
             ? "cluster_file is a static map, so placement cannot be auto. Use 'trefoil serve' or --placement manual"
         : MustJoin && Announced is "0.0.0.0" or "::"
             ? $"other nodes cannot reach this one at {Announced}. Set announce_host to this machine's address"
+        : IsManaged && IsLoopback(Announced) == true && OtherSeeds.Any(seed => IsLoopback(seed.Host) == false)
+            ? $"the seeds are other machines, which cannot reach this one at {Announced}. Set bind to its own address"
         : null;
+
+    /// <summary>Null for a host name that would have to be resolved.</summary>
+    internal static bool? IsLoopback(string host) =>
+        host == "localhost" ? true : IPAddress.TryParse(host, out var address) ? IPAddress.IsLoopback(address) : null;
 
     /// <summary>What this node was told of one setting about ranges, or its default.</summary>
     public int RangeSetting(RangeSetting setting)

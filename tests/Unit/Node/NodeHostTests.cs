@@ -75,6 +75,7 @@ public sealed class NodeHostTests : IDisposable
         Assert.Contains("static map", (await Refused(managed with { ClusterFile = "c.toml" })).Message);
         Assert.Contains(
             "Set announce_host", (await Refused(managed with { AnnounceHost = "::", Bootstrap = false })).Message);
+        Assert.Contains("Set bind", (managed with { Seeds = [new HostPort("192.0.2.1", 6379)] }).PlacementProblem);
     }
 
     [Fact]
