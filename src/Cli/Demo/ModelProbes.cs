@@ -46,7 +46,7 @@ internal sealed class ModelProbes(NodeDirectory node, TimeProvider time, Cancell
         var (page, unasked) = await _claims.AskAsync($"/v1/query?prefix={SampleClaims.Topic}", null, cancellation);
         var claims = page.Each("answers").Sum(answer => answer.Member("candidates").GetInt32());
         var (points, unanswered) = await CountAsync("SELECT count(temperature) FROM greenhouse");
-        return Problem("cannot be read", unasked?.Message ?? unanswered)
+        return Problem("cannot be read", Array.Find(keys, key => key is not ("0" or "1")) ?? unasked?.Message ?? unanswered)
             ?? Count("keys", keys.Count(exists => exists == "1"), keys.Length)
             ?? Count("claims", claims, SampleClaims.CountOnTopic)
             ?? Count("points", points, SamplePoints.Count);
