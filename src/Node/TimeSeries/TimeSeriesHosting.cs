@@ -230,7 +230,8 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
     /// <summary>Becomes one of several; why not, if it cannot.</summary>
     private async Task<string?> JoinAsync(ShardPlacement placement, Func<ShardRouter> map, Func<(WriteCoordinator?, string)> share, TimeProvider time)
     {
-        var others = _service!.Store.Placement is null ? await AskOwnersAsync(map, time) : null;
+        var isFirstJoin = _service!.Store.Placement is null;
+        var others = isFirstJoin ? await AskOwnersAsync(map, time) : null;
         if (await _service.Pump.PlaceAsync(placement, others) is { } misplaced)
         {
             return misplaced;
@@ -240,6 +241,12 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         if (coordinator is null)
         {
             return refusal;
+        }
+
+        if (isFirstJoin)
+        {
+            // Owners of a new cluster begin one after the other, and the first would find no peer to copy to.
+            await _peers!.AwaitStartingAsync(Patience, _stopping.Token);
         }
 
         await _looked;

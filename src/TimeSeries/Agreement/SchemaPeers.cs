@@ -45,6 +45,23 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
         return [.. told.Where(call => call.Newer.IsCompletedSuccessfully).SelectMany(call => call.Newer.Result)];
     }
 
+    /// <summary>Waits, for at most <paramref name="limit"/>, for nodes that run but take no time-series calls yet.</summary>
+    internal async Task AwaitStartingAsync(TimeSpan limit, CancellationToken ended)
+    {
+        var (map, began) = (router(), time.GetTimestamp());
+        await Task.WhenAll(map.Nodes.Where(node => node.Id != map.Self).Select(AwaitAsync))
+            .WaitAsync(limit, time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task AwaitAsync(ShardNode peer)
+        {
+            while (time.GetElapsedTime(began) < limit
+                && await CallAsync(peer, PointMethods.MergeSchema, new(), ended) is { Status.Code: GrpcCode.Unimplemented })
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(50), time, ended);
+            }
+        }
+    }
+
     /// <summary>True once a second node has stored the records, or if the cluster requires no second copy.</summary>
     internal async Task<bool> ConfirmAsync(IReadOnlyList<SchemaRecord> said)
     {

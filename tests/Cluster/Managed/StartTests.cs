@@ -25,6 +25,26 @@ public sealed class StartTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
+    public async Task The_first_write_to_every_node_of_a_new_cluster_succeeds()
+    {
+        for (var round = 0; round < Soak.Times(1, 20); round++)
+        {
+            using var nodes = new SeededNodes("start", 3, seeds: 3);
+            await StartAsync(nodes.All);
+
+            await Task.WhenAll(nodes.All.Select(async node =>
+            {
+                var created = await CurlAsync($"{node.Influx}/query", "-d", "q=CREATE DATABASE d");
+                Assert.Equal("{\"results\":[{\"statement_id\":0}]}\n", created.Output);
+                Assert.Equal("204", await StatusAsync($"{node.Influx}/write?db=d", "-d", "m v=1"));
+                Assert.Equal("201", await node.ClaimAsync($"a/{node.Port}"));
+                Assert.Equal("OK", await node.RedisAsync("SET", "a", "1"));
+            }));
+        }
+    }
+
+    [Fact]
     public async Task One_of_three_seeds_acknowledges_nothing_before_or_after_founding()
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3);
