@@ -53,6 +53,9 @@ public sealed record ControlConfig
     /// <summary>Proposals of this node in flight at once; one more is refused at once. Half of what the machine remembers.</summary>
     public int MaxPending { get; init; } = 128;
 
+    /// <summary>The lease of a cluster that this node founds. Unless it is the default, it overrides <see cref="Lease"/>.</summary>
+    internal int FoundingLeaseMs { get; init; } = ClusterLease.DefaultMs;
+
     /// <summary>Whether the first cluster that this node founds is managed.</summary>
     internal bool IsManaged { get; init; }
 

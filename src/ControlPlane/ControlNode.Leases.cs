@@ -42,7 +42,7 @@ public sealed partial class ControlNode
         }
 
         _askedEpoch = shard.Epoch;
-        _nextAsk = _now + _config.LeaseInterval;
+        _nextAsk = _now + (_config.LeaseInterval * Math.Min(1, Lease / _config.Lease));
         if (_asked.Count == MaxOpenAsks)
         {
             _asked.Remove(_asked.First().Key);
@@ -65,7 +65,7 @@ public sealed partial class ControlNode
         if (_asked.Remove(grant.Token, out var sent)
             && OwnShard is { IsElecting: false } shard && shard.Epoch == grant.Epoch && shard.Primary == _identity.Node)
         {
-            effects.Add(new ControlEffect.Lease(grant.Epoch, sent + _config.Lease));
+            effects.Add(new ControlEffect.Lease(grant.Epoch, sent + Lease));
         }
     }
 
@@ -97,7 +97,7 @@ public sealed partial class ControlNode
         if (_questions.Count > 0)
         {
             var isPatient = _questions.TrueForAll(question => _granted.TryGetValue(question.Request.Shard, out var lease)
-                && lease.Epoch == question.Request.Epoch && lease.Until - _now > _config.Lease / 2);
+                && lease.Epoch == question.Request.Epoch && lease.Until - _now > Lease / 2);
             if (_raft!.ReadIndex(++_roundToken, isPatient) == ReadIndexResult.Accepted)
             {
                 _rounds.Add(_roundToken, _questions);
@@ -157,7 +157,9 @@ public sealed partial class ControlNode
     private bool IsLeaseOver(NodeId shard) =>
         _now >= _leaderSince + LeaderLease && (!_granted.TryGetValue(shard, out var lease) || _now >= lease.Until);
 
-    private TimeSpan LeaderLease => _config.Lease * 1.1;
+    private TimeSpan Lease => ClusterLease.MsIn(_machine.Topology) is { } ms ? TimeSpan.FromMilliseconds(ms) : _config.Lease;
+
+    private TimeSpan LeaderLease => Lease * 1.1;
 
     private ShardRecord? OwnShard => _identity.Cluster.IsNone ? null : _machine.Topology.ShardOf(_identity.Node);
 

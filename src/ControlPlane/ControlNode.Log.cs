@@ -35,7 +35,7 @@ public sealed partial class ControlNode
             ConfigEpoch = _keptEpoch,
         };
         _machine.Apply(1, new TopologyCommand.FoundCluster(NextRequest(), cluster, _identity.ClusterName, founder));
-        foreach (var command in first)
+        foreach (var command in first.Concat(ClusterLease.AtFounding(_config.FoundingLeaseMs)))
         {
             _machine.Apply(_machine.Topology.Version + 1, command with { Request = NextRequest() });
         }

@@ -50,7 +50,7 @@ public sealed class NodeHost : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(config);
         ArgumentNullException.ThrowIfNull(logs);
-        if (config.PlacementProblem is { } problem)
+        if ((config.PlacementProblem ?? Timing.Problem(config)) is { } problem)
         {
             return (null, StartFailure.Configuration(problem));
         }
@@ -269,7 +269,7 @@ public sealed class NodeHost : IAsyncDisposable
         // SWIM, then the control thread: each tells the next, and none is told before it is there.
         var identity = core.Identity;
         var swimCore = new Swim(
-            SwimProfile(config), identity.Node, new HostPort(config.Announced, config.SwimPort), config.ClusterName,
+            Timing.Swim(config), identity.Node, new HostPort(config.Announced, config.SwimPort), config.ClusterName,
             identity.Cluster, identity.BootEpoch, random.Fork());
         var health = new MemberHealth(log, source, time, config.ClusterName, input => control?.Post(input));
         var swim = SwimDriver.Start(
@@ -315,6 +315,8 @@ public sealed class NodeHost : IAsyncDisposable
     {
         Bootstrap = config.Bootstrap && !config.MustJoin,
         Settings = SettingsOf(config),
+        Raft = Timing.Raft(config),
+        FoundingLeaseMs = config.LeaseMs,
         IsManaged = config.IsManaged,
         IsSharded = config.Sharded,
         StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -328,13 +330,6 @@ public sealed class NodeHost : IAsyncDisposable
     internal static NodeEndpoints EndpointsOf(NodeConfig config) => new(
         config.Announced, config.AnnounceHostname, config.RespPort, config.ApiPort, config.GatewayPort, config.RpcPort,
         config.SwimPort, config.LineProtocolPort);
-
-    private static SwimConfig SwimProfile(NodeConfig config) => config.SwimProfile switch
-    {
-        "wan" => SwimConfig.Wan,
-        "local" => SwimConfig.Local,
-        _ => SwimConfig.Lan,
-    };
 
     private static List<HostPort> SwimAddressesOf(Topology topology, NodeId self) =>
     [

@@ -127,6 +127,9 @@ internal static partial class NodeLog
     [LoggerMessage(31, LogLevel.Information, "waiting for a cluster: {Reason}")]
     public static partial void WaitingForCluster(ILogger log, string reason);
 
+    [LoggerMessage(39, LogLevel.Warning, "lease_ms = {Configured} applies to new clusters, and this one has {Actual}")]
+    public static partial void LeaseDiffers(ILogger log, int configured, int actual);
+
     [LoggerMessage(32, LogLevel.Warning, "placement: {Advice}")]
     public static partial void PlacementAdvice(ILogger log, string advice);
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Trefoil.ControlPlane;
 using Trefoil.Node.Configuration;
 using Trefoil.Sharding;
 
@@ -27,6 +28,12 @@ internal static class StartupNotices
                 if (Advice(config, topology) is { } advice && advised.Add(advice))
                 {
                     NodeLog.PlacementAdvice(log, advice);
+                }
+
+                var lease = ClusterLease.MsIn(topology) ?? ClusterLease.DefaultMs;
+                if (lease != config.LeaseMs && !topology.ClusterId.IsNone && advised.Add($"lease {lease}"))
+                {
+                    NodeLog.LeaseDiffers(log, config.LeaseMs, lease);
                 }
 
                 if (!isReady)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Trefoil.ControlPlane;
 using Trefoil.Gateway.Http;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -53,6 +54,18 @@ public sealed record NodeConfig
     public string Secret { get; init; } = "";
 
     public string SwimProfile { get; init; } = "lan";
+
+    /// <summary>Time between two probes of the failure detector; 0: that of <see cref="SwimProfile"/>.</summary>
+    public int SwimProbeIntervalMs { get; init; }
+
+    /// <summary>The least time from suspecting a member to declaring it dead; 0: that of the profile.</summary>
+    public int SwimSuspicionTimeoutMs { get; init; }
+
+    /// <summary>A Raft election begins once the leader has been silent for one to two times this long.</summary>
+    public int ElectionTimeoutMs { get; init; } = 300;
+
+    /// <summary>How long a primary may serve without renewing its lease, in a cluster that this node founds.</summary>
+    public int LeaseMs { get; init; } = ClusterLease.DefaultMs;
 
     /// <summary>A static map instead of SWIM and Raft; empty for none.</summary>
     public string ClusterFile { get; init; } = "";

@@ -1,0 +1,44 @@
+using Trefoil.ControlPlane;
+using Trefoil.Membership;
+using Trefoil.Node.Configuration;
+using Xunit;
+
+namespace Trefoil.Unit.Node;
+
+public sealed class TimingTests
+{
+    [Fact]
+    public void The_defaults_are_those_of_the_protocols()
+    {
+        var config = new NodeConfig();
+
+        Assert.Null(Timing.Problem(config));
+        Assert.Equal(new ControlConfig().Raft, Timing.Raft(config));
+        Assert.Equal(new ControlConfig().Lease.TotalMilliseconds, config.LeaseMs);
+        Assert.Equal(SwimConfig.Lan, Timing.Swim(config));
+    }
+
+    [Fact]
+    public void Settings_replace_the_values_of_the_profile()
+    {
+        var config = new NodeConfig { ElectionTimeoutMs = 90, SwimProbeIntervalMs = 200, SwimSuspicionTimeoutMs = 1500 };
+        var (raft, swim) = (Timing.Raft(config), Timing.Swim(config));
+
+        Assert.Equal(
+            [90, 180, 30, 200, 100, 1600],
+            new[]
+            {
+                raft.ElectionTimeoutMin, raft.ElectionTimeoutMax, raft.HeartbeatInterval,
+                swim.ProbeInterval, swim.ProbeTimeout, SuspicionTimeout.Min(swim, 3),
+            }.Select(time => time.TotalMilliseconds));
+    }
+
+    [Theory]
+    [InlineData(1500, 501, 0, "lease_ms (1500) must be at least three times election_timeout_ms (501)")]
+    [InlineData(1500, 0, 0, "election_timeout_ms must be at least 30")]
+    [InlineData(1500, 300, 999, "swim_suspicion_timeout_ms (999) must be 1 to 64 times the probe interval (1000 ms)")]
+    [InlineData(1500, 300, 64_001, "swim_suspicion_timeout_ms (64001) must be 1 to 64")]
+    public void Settings_that_do_not_fit_together_are_refused(int lease, int election, int suspicion, string expected) =>
+        Assert.StartsWith(expected, Timing.Problem(
+            new NodeConfig { LeaseMs = lease, ElectionTimeoutMs = election, SwimSuspicionTimeoutMs = suspicion }));
+}
