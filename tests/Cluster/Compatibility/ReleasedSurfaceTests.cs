@@ -1,0 +1,115 @@
+using System.CommandLine;
+using System.IO.Compression;
+using System.Net;
+using System.Runtime.CompilerServices;
+using System.Runtime.Loader;
+using System.Text.Json;
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.Compatibility;
+
+/// <summary>Everything that a release offered to programs is still there. Each release has a gzipped list of it.</summary>
+/// <remarks>To record a release, run this test on its build with <c>TREFOIL_RECORD_RELEASE=version</c>.</remarks>
+public sealed class ReleasedSurfaceTests
+{
+    private static readonly string[] OtherPaths = ["/ping", "/health", "/metrics", "/query", "/write", "/api/v2/write"];
+
+    [Fact]
+    public async Task No_type_member_flag_setting_command_or_route_of_a_release_is_gone()
+    {
+        SortedSet<string> surface = new([.. OfAssemblies(), .. await OfNodeAsync()], StringComparer.Ordinal);
+        if (Environment.GetEnvironmentVariable("TREFOIL_RECORD_RELEASE") is { } version)
+        {
+            await using var file = File.Create(Path.Combine(Folder(), $"surface-{version}.txt.gz"));
+            await using var writer = new StreamWriter(new GZipStream(file, CompressionLevel.SmallestSize));
+            await writer.WriteAsync(string.Join('\n', surface));
+        }
+
+        var released = Directory.GetFiles(Folder(), "surface-*.txt.gz").SelectMany(Lines).ToList();
+        Assert.Equal(["api", "command", "config", "flag", "key", "route"], released.Select(Kind).Distinct().Order());
+        var missing = released.Except(surface).ToList();
+        Assert.True(missing.Count == 0, $"released, and now missing:\n{string.Join('\n', missing.Take(100))}");
+
+        static string Kind(string line) => line.Split(' ')[0];
+    }
+
+    /// <summary>Reads the assemblies beside the program under test, which need not be those of this process.</summary>
+    private static List<string> OfAssemblies()
+    {
+        var (context, folder) = (new AssemblyLoadContext("program"), Path.GetDirectoryName(Tool.Trefoil)!);
+        var libraries = Directory.GetFiles(folder, "Trefoil.*.dll")
+            .Where(path => Path.GetFileName(path) is not ("Trefoil.Cluster.dll" or "Trefoil.EmbeddedNode.dll"))
+            .Select(context.LoadFromAssemblyPath).ToList();
+        var program = context.LoadFromAssemblyPath(Path.Combine(folder, "trefoil.dll"));
+        var root = (Command)program.GetType("Trefoil.Cli.CommandLine")!.GetMethod("Root")!.Invoke(null, null)!;
+        var keys = (IEnumerable<object>)libraries.Single(library => library.GetName().Name == "Trefoil.Node")
+            .GetType("Trefoil.Node.Configuration.ConfigKeys")!.GetProperty("All")!.GetValue(null)!;
+        return
+        [
+            .. libraries.SelectMany(PublicApi.Of),
+            .. Flags(root, "flag trefoil"),
+            .. keys.Select(key => $"key {key.GetType().GetProperty("Name")!.GetValue(key)}"),
+        ];
+    }
+
+    private static IEnumerable<string> Flags(Command command, string path) =>
+    [
+        $"{path} with {command.Arguments.Count} arguments",
+        .. command.Options.SelectMany(option => option.Aliases.Append(option.Name)).Select(name => $"{path} {name}"),
+        .. command.Subcommands.SelectMany(verb => Flags(verb, $"{path} {verb.Name}")),
+    ];
+
+    private static async Task<List<string>> OfNodeAsync()
+    {
+        await using var node = await LocalCluster.UpAsync(1, "--set", "gateway=true");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var (api, gateway, points) = (Url(101), Url(201), Url(501));
+        await Eventually.See("start", "a ready gateway", () => StatusAsync("GET", $"{gateway}/readyz"),
+            status => status == HttpStatusCode.OK, TimeSpan.FromSeconds(60));
+        using var description = JsonDocument.Parse(await http.GetStringAsync(new Uri($"{api}/openapi.json")));
+        List<string> lines =
+        [
+            .. (await node.CallAsync(1, "COMMAND", "LIST")).Split('\n').Select(name => $"command {name}"),
+            .. (await node.CallAsync(1, "CONFIG", "GET", "*")).Split('\n').Chunk(2).Select(pair => $"config {pair[0]}"),
+            .. description.RootElement.GetProperty("paths").EnumerateObject().SelectMany(path =>
+                path.Value.EnumerateObject().Select(method => $"route api {method.Name} {path.Name}")),
+        ];
+        foreach (var (name, port) in new[] { ("gateway", gateway), ("points", points) })
+        {
+            foreach (var (method, path) in OtherPaths.SelectMany(path => new[] { ("GET", path), ("POST", path) }))
+            {
+                if (await StatusAsync(method, port + path) is not (HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed))
+                {
+                    lines.Add($"route {name} {method} {path}");
+                }
+            }
+        }
+
+        return lines;
+
+        string Url(int offset) => $"http://127.0.0.1:{node.BasePort + offset}";
+
+        async Task<HttpStatusCode?> StatusAsync(string method, string url)
+        {
+            try
+            {
+                using var request = new HttpRequestMessage(new HttpMethod(method), url);
+                using var response = await http.SendAsync(request);
+                return response.StatusCode;
+            }
+            catch (HttpRequestException) when (url.EndsWith("/readyz", StringComparison.Ordinal))
+            {
+                return null; // The gateway starts last.
+            }
+        }
+    }
+
+    private static string[] Lines(string path)
+    {
+        using var reader = new StreamReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));
+        return reader.ReadToEnd().Split('\n');
+    }
+
+    private static string Folder([CallerFilePath] string here = "") => Path.GetDirectoryName(here)!;
+}
