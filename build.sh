@@ -5,7 +5,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
-readonly cluster_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables prometheus) # what the Cluster tests drive
+readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables prometheus curl) # what the interop tests drive
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=45m               # a project that hangs is killed after this long and counts as failed
 
@@ -13,8 +13,9 @@ help() {
     cat <<'EOF'
 usage: ./build.sh COMMAND
 
-  check                 formatting, the build with every analyzer as an error, architecture and tidy tests
-  test [PROJECT]...     all tests (PROJECT: Unit, Cluster); ends with 'N passed, N failed, N skipped'
+  check                 formatting, linters, the build with every analyzer as an error, architecture and tidy tests
+  test [PROJECT]...     the tests that need only the SDK (PROJECT: Unit, Cluster); ends with 'N passed, N failed, N skipped'
+  interop [PROJECT]...  the tests that need outside programs, public test data or network namespaces; ends the same way
   format                puts the formatting right
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
   bench [NAME] [ARG]... a benchmark of bench/ ('kv', ...); without NAME, lists them
@@ -24,7 +25,7 @@ usage: ./build.sh COMMAND
   check-install         runs the packed tool and a clone of HEAD outside the checkout, without root; part of 'soak'
   help                  this text
 
-'test' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
+'check', 'interop', 'soak' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
 Exit codes: 0 ok, 1 failed, 2 usage, or something is not installed.
 EOF
 }
@@ -50,7 +51,7 @@ missing_packages() {
     local package
     for package in "$@"; do
         case $package in
-            python3) command -v python3 ;;
+            python3 | curl | shellcheck | flake8 | mypy) command -v "$package" ;;
             redis-server) command -v redis-server ;;
             redis-tools) command -v redis-cli && command -v redis-benchmark ;;
             nodejs) command -v node ;;
@@ -111,6 +112,11 @@ check() {
         say "not formatted: './build.sh format' puts it right."
         return 1
     }
+    say "linters ..."
+    local linters
+    mapfile -t linters < <(build/lint.sh packages)
+    need_packages "${linters[@]}"
+    build/lint.sh
     say "build ..."
     build
     say "architecture and tidy tests ..."
@@ -118,16 +124,17 @@ check() {
     say "check passed."
 }
 
-passed=0 failed=0 skipped=0 failures=()
+passed=0 failed=0 skipped=0 failures=() tier=test
 
 # Runs one test project and adds its results, which it reads from the runner's XML. A project that leaves none crashed
 # or was killed, and one without a test tests nothing: both count as a failure.
 run_tests() {
-    local name=$1 results=artifacts/tests/$1.xml code=0 summary
+    local name=$1 results=artifacts/tests/$tier-$1.xml code=0 summary filter=-trait-
+    if [[ $tier == interop ]]; then filter=-trait; fi
     rm -f "$results"
     say "tests/$name ..."
     timeout --kill-after=30s "$test_limit" \
-        "artifacts/bin/$name/debug/Trefoil.$name" -noLogo -noColor -trait- Soak=only -xml "$results" || code=$?
+        "artifacts/bin/$name/debug/Trefoil.$name" -noLogo -noColor -trait- Soak=only "$filter" Tier=interop -xml "$results" || code=$?
     summary=$(grep -m1 -o '<assembly [^>]*>' "$results" 2>/dev/null) || summary=
     if [[ -z $summary || $(count total "$summary") == 0 ]]; then
         say "tests/$name ended with exit code $code and left no results."
@@ -168,7 +175,7 @@ run_test_projects() {
         fi
     done
     need_sdk
-    if [[ " ${projects[*]} " == *" Cluster "* ]]; then need_packages "${cluster_packages[@]}"; fi
+    if [[ $tier == interop && " ${projects[*]} " == *" Cluster "* ]]; then need_packages "${interop_packages[@]}"; fi
     mkdir -p artifacts/tests
     if build; then
         for project in "${projects[@]}"; do
@@ -197,7 +204,7 @@ simulate() { ./trefoil sim "$@"; }
 # First the tests that repeat, in full; then seeds nobody has seen, until the time is up.
 soak() {
     local project
-    need_packages "${cluster_packages[@]}"
+    need_packages "${interop_packages[@]}" shellcheck flake8 mypy
     check_install
     build
     for project in "${test_projects[@]}"; do
@@ -289,7 +296,7 @@ command=${1:-help}
 if (($# > 0)); then shift; fi
 case $command in
     check) check ;;
-    test) run_test_projects "$@" ;;
+    test | interop) tier=$command && run_test_projects "$@" ;;
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && simulate "$@" ;;
     soak) need_sdk && soak "$@" ;;

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -30,7 +29,7 @@ internal sealed partial class ApiNode : IDisposable
 
     public static async Task<ApiNode> StartAsync()
     {
-        var node = new ApiNode(RedisServer.FreePort());
+        var node = new ApiNode(Ports.Take());
         await node._node.StartAsync();
         return node;
     }

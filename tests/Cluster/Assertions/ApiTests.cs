@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Trefoil.Cluster.Assertions;
 
+[Interop]
 public sealed class ApiTests
 {
     private const string Pain = """{"subject":"drug/aspirin","predicate":"treats","object":{"Text":"pain"},"confidence":0.9}""";

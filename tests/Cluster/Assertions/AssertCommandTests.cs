@@ -5,6 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.Assertions;
 
 /// <summary><c>trefoil assert</c> as people run it, against a real node.</summary>
+[Interop]
 public sealed class AssertCommandTests
 {
     private const string PainId = "02e398ae0cd3b0798e4bab63ddbeec148201c54d7029b20905fdc45531453e68";

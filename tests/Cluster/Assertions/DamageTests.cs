@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -14,7 +13,7 @@ public sealed class DamageTests : IDisposable
     /// <summary>Written before the damage, at least.</summary>
     private const int Claims = 800;
 
-    private readonly ServedNode _node = ServedNode.Create("--assertions", "true", "--api-port", $"{RedisServer.FreePort()}");
+    private readonly ServedNode _node = ServedNode.Create("--assertions", "true", "--api-port", $"{Ports.Take()}");
     private string _everything = "";
 
     private string Kept => Path.Combine(_node.Directory, "kept");

@@ -5,6 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.Assertions;
 
 /// <summary>Programs that know the service between nodes from its table of fields only.</summary>
+[Interop]
 public sealed class ForeignSyncTests
 {
     [Fact]

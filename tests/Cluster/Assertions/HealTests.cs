@@ -8,6 +8,7 @@ using Xunit;
 namespace Trefoil.Cluster.Assertions;
 
 /// <summary>What it costs two nodes to be equal again, as the kernel counts it. <c>./build.sh bench heal</c> does the same with a million claims.</summary>
+[Interop]
 public sealed partial class HealTests
 {
     private const int Shared = 20_000;

@@ -1,4 +1,3 @@
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -16,7 +15,7 @@ public sealed class KillTests
     [Trait(Soak.Trait, "yes")]
     public async Task No_acknowledged_assertion_is_missing_after_kill_9_under_load()
     {
-        using var node = ServedNode.Create("--assertions", "true", "--api-port", $"{RedisServer.FreePort()}");
+        using var node = ServedNode.Create("--assertions", "true", "--api-port", $"{Ports.Take()}");
         var random = new Random(20261122);
         var journal = new List<PostedClaim>();
         await node.StartAsync();

@@ -7,6 +7,7 @@ using Xunit;
 namespace Trefoil.Cluster.Assertions;
 
 /// <summary>What three processes promise about the assertions that they share. One cluster for all of it: first each node keeps everything, then two of three keep each range.</summary>
+[Interop]
 public sealed class SharedClaimsTests
 {
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
@@ -92,14 +93,12 @@ public sealed class SharedClaimsTests
         TestContext.Current.SendDiagnosticMessage(
             $"{owners} owners: detected after {detected.TotalSeconds:0.0} s; the longest post took {load.LongestPost.TotalSeconds:0.0} s, the longest read {load.LongestRead.TotalSeconds:0.0} s");
         Assert.True(load.LongestPost < TimeSpan.FromSeconds(10) && load.LongestRead < TimeSpan.FromSeconds(10), $"{load.LongestPost}, {load.LongestRead}");
+        await AllAreThereAsync(cluster, [1, 2], load); // without a requested repair: the survivors start their own
         if (owners == 3)
         {
-            // Owners answer alone, and the last claim that node 3 acknowledged may have reached only one of the others.
             Assert.Equal(HttpStatusCode.OK, (await cluster.SendAsync(1, HttpMethod.Post, "/v1/admin/sync")).Status);
             Assert.EndsWith("\"mayChange\":true}\n", await AsOfAsync(cluster, end), StringComparison.Ordinal); // node 3 may have accepted more than it could send
         }
-
-        await AllAreThereAsync(cluster, [1, 2], load);
 
         // The dead node has the ones, and for the others copies are kept that it gets when it is back.
         var missed = await RemovedClaims.PostAsync(cluster, 2, $"removed{owners}/missed", "quorum");

@@ -16,6 +16,7 @@ namespace Trefoil.Cluster.Differential;
 /// <item>What a client says while it is blocked runs once it is free; of several that are set free at once nobody promises who runs first.</item>
 /// </list>
 /// </remarks>
+[Interop]
 public sealed class ConversationTests
 {
     private const int Clients = 5;

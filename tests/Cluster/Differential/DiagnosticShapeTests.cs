@@ -1,10 +1,12 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Differential;
 
 /// <summary>Replies full of measured numbers: all but the numbers is the same.</summary>
+[Interop]
 public sealed partial class DiagnosticShapeTests
 {
     [Theory]
@@ -23,13 +25,18 @@ public sealed partial class DiagnosticShapeTests
             ["DEL", .. Enumerable.Range(0, 40).Select(i => $"{{a}}{i}")], ["DEL", .. Enumerable.Range(0, 31).Select(i => $"{{a}}{i}")], ["AUTH", "user", "secret"],
             ["CONFIG", "SET", "requirepass", ""], ["MIGRATE", "127.0.0.1", "1", "none", "0", "1", "AUTH2", "user", "secret"],
             ["HELLO", $"{protocol}", "SETNAME", "you"], ["SLOWLOG", "GET", "-1"], ["SLOWLOG", "LEN"], ["CONFIG", "SET", "slowlog-max-len", "2"],
-            ["SLOWLOG", "LEN"], ["CONFIG", "SET", "latency-monitor-threshold", "60000"], ["LATENCY", "LATEST"], ["LATENCY", "HISTOGRAM", "nothing"],
+            ["SLOWLOG", "LEN"], ["LATENCY", "LATEST"], ["CONFIG", "SET", "latency-monitor-threshold", "1"], ["DEBUG", "SLEEP", "0.01"], ["LATENCY", "HISTOGRAM", "nothing"],
             ["CONFIG", "SET", "slowlog-log-slower-than", "-1"], ["MEMORY", "STATS"], ["OBJECT", "IDLETIME", "a"], ["MEMORY", "USAGE", "a"],
         ];
         foreach (var command in commands)
         {
             Assert.Equal((command[0], Shape(command, theirs.Call(command))), (command[0], Shape(command, ours.Call(command))));
         }
+
+        // The sleep is an event on both servers. Which other commands took a millisecond is chance.
+        string[] latest = ["LATENCY", "LATEST"];
+        Assert.All([theirs, ours], server => Assert.Contains(
+            "*4\r\n$7\r\ncommand\r\n:#\r\n:#\r\n:#\r\n", Shape(latest, server.Call(latest)), StringComparison.Ordinal));
     }
 
     /// <summary>Numbers become one sign, except lengths; what HELLO says of the server is its own.</summary>

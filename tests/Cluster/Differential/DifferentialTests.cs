@@ -7,6 +7,7 @@ namespace Trefoil.Cluster.Differential;
 
 /// <summary>Random commands to a real redis-server and to Trefoil: the replies are the same bytes.</summary>
 /// <remarks>A failure prints the seed; TREFOIL_DIFFERENTIAL_SEED repeats it, TREFOIL_DIFFERENTIAL_COMMANDS sets how many commands a family gets.</remarks>
+[Interop]
 public sealed class DifferentialTests
 {
     private const int Batch = 25;

@@ -1,4 +1,5 @@
 using System.Net;
+using Trefoil.Cluster.Harness;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -20,7 +21,7 @@ internal sealed class EmbeddedServer : IAsyncDisposable
     public static async Task<EmbeddedServer> StartAsync()
     {
         var random = new Prng(1);
-        var port = RedisServer.FreePort();
+        var port = Ports.Take();
         var self = new NodeRecord
         {
             Id = NodeId.Draw(random),

@@ -1,9 +1,11 @@
 using System.Text;
+using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Differential;
 
 /// <summary>Values change their form where Redis changes it: OBJECT ENCODING is the same on either side of every limit, and after whatever moves a value.</summary>
+[Interop]
 public sealed class FormTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using Xunit;
 namespace Trefoil.Cluster.Differential;
 
 /// <summary>Keys move between a real redis-server and Trefoil, both ways, and MIGRATE fails here as it fails there.</summary>
+[Interop]
 public sealed class MigrateTests
 {
     [Fact]
@@ -42,7 +43,7 @@ public sealed class MigrateTests
         using var sink = await RedisServer.StartAsync();
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        var (port, unanswered, nobody) = ($"{sink.Port}", $"{((IPEndPoint)silent.LocalEndpoint).Port}", $"{RedisServer.FreePort()}");
+        var (port, unanswered, nobody) = ($"{sink.Port}", $"{((IPEndPoint)silent.LocalEndpoint).Port}", $"{Ports.Take()}");
         string[][] commands =
         [
             ["MIGRATE"], ["MIGRATE", "127.0.0.1", port, "a", "0"], ["MIGRATE", "127.0.0.1", port, "a", "0", "x"],

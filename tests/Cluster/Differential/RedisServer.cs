@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Trefoil.Cluster.Harness;
@@ -24,7 +23,6 @@ internal sealed class RedisServer : IDisposable
     private const int MaxSpares = 8;
     private static readonly Queue<Task<RedisServer>> Spares = new();
     private static readonly ConcurrentDictionary<RedisServer, bool> Running = new();
-    private static int _nextPort = Environment.ProcessId % 1000 * 8;
 
     static RedisServer() => AppDomain.CurrentDomain.ProcessExit += (_, _) => StopAll();
 
@@ -58,7 +56,7 @@ internal sealed class RedisServer : IDisposable
             Assert.Skip("redis-server is not installed: there is nothing to compare with");
         }
 
-        var port = FreePort();
+        var port = Ports.Take();
         var directory = Directory.CreateTempSubdirectory("trefoil-judge-");
         if (rdb.Length > 0)
         {
@@ -67,7 +65,7 @@ internal sealed class RedisServer : IDisposable
 
         var process = Tool.Start(
             "redis-server", "--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--dir", directory.FullName, "--enable-debug-command", "yes",
-            "--cluster-enabled", cluster ? "yes" : "no", "--cluster-port", $"{FreePort()}");
+            "--cluster-enabled", cluster ? "yes" : "no", "--cluster-port", $"{Ports.Take()}");
         process.OutputDataReceived += (_, _) => { };
         process.BeginOutputReadLine();
         var server = new RedisServer(process, directory, port);
@@ -101,26 +99,6 @@ internal sealed class RedisServer : IDisposable
         _process.Dispose();
         _directory.Delete(recursive: true);
     }
-
-    /// <summary>A port below the ephemeral range that nobody listens on.</summary>
-    public static int FreePort(int from = 0)
-    {
-        for (var port = from > 0 ? from : NextPort(); ; port = from > 0 ? port + 1 : NextPort())
-        {
-            try
-            {
-                using var probe = new TcpListener(IPAddress.Loopback, port);
-                probe.Start();
-                return port;
-            }
-            catch (SocketException) when (port < 32000)
-            {
-            }
-        }
-    }
-
-    /// <summary>Never the same twice in a while: who was given one may not have bound it yet.</summary>
-    private static int NextPort() => 21000 + (Interlocked.Increment(ref _nextPort) % 10_000);
 
     /// <summary>Whoever nobody took is stopped with the run, though it may still be starting.</summary>
     private static void StopAll()

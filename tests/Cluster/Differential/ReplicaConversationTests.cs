@@ -1,10 +1,12 @@
 using System.Text;
 using Trefoil.Cluster.Failover.Clusters;
+using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Differential;
 
 /// <summary>The same words to a primary and to a replica of a real Redis Cluster and of ours: the same answers, byte for byte.</summary>
+[Interop]
 public sealed class ReplicaConversationTests
 {
     /// <summary>Slot 3300 is the first primary's, that of {a} another's. PRIMARY, REPLICA, OTHER and COPY stand for ids: the shard's two nodes, another primary, its replica.</summary>

@@ -1,9 +1,11 @@
+using Trefoil.Cluster.Harness;
 using Trefoil.Wire.Resp;
 using Xunit;
 
 namespace Trefoil.Cluster.Differential;
 
 /// <summary>Replies whose contents differ from server to server have the shape that Redis gives them, in both protocols: the types of their parts.</summary>
+[Interop]
 public sealed class ReplyShapeTests
 {
     /// <summary>Prepares, then asks; a line per command.</summary>

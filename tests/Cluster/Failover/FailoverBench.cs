@@ -2,11 +2,13 @@ using System.Globalization;
 using Trefoil.Cluster.Failover.Clusters;
 using Trefoil.Cluster.Failover.Load;
 using Trefoil.Cluster.Failover.Network;
+using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Failover;
 
 /// <summary>What <c>./build.sh bench failover</c> runs: the same faults for Redis Cluster and for Trefoil, as rows of a table.</summary>
+[Interop]
 public sealed class FailoverBench
 {
     private static readonly TimeSpan Isolation = TimeSpan.FromSeconds(10);

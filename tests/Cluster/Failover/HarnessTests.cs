@@ -7,6 +7,7 @@ using Xunit;
 namespace Trefoil.Cluster.Failover;
 
 /// <summary>The judge is judged first: Redis Cluster, whose replication is asynchronous, loses acknowledged writes in ways that are known.</summary>
+[Interop]
 public sealed class HarnessTests
 {
     [Fact]

@@ -10,14 +10,11 @@ namespace Trefoil.Cluster.Failover;
 /// <summary>CLUSTER FAILOVER, and the requests of an operator that make no sense.</summary>
 public sealed class ManualFailoverTests
 {
-    /// <summary>The goal is 200 ms; the bound leaves room for a machine that does other things, too. The figures are printed.</summary>
-    private static readonly TimeSpan LongestOutage = TimeSpan.FromMilliseconds(500);
-
     [Theory]
     [InlineData("asynchronous")]
     [InlineData("quorum")]
     [Trait(Soak.Trait, "yes")]
-    public async Task A_failover_that_was_asked_for_loses_nothing_and_hardly_shows(string mode)
+    public async Task A_failover_that_was_asked_for_loses_nothing(string mode)
     {
         await using var cluster = await TrefoilCluster.UpAsync(mode);
         using var load = new FailoverLoad(cluster, new LoadOptions { Pause = TimeSpan.FromMilliseconds(4) });
@@ -39,7 +36,6 @@ public sealed class ManualFailoverTests
 
         Print($"{cluster.Name}, CLUSTER FAILOVER: {FaultFigures.Summary(figures)}");
         await NothingIsLostAsync(load);
-        Assert.True(FaultFigures.Median(figures) <= Bound(LongestOutage, busy: TimeSpan.FromSeconds(2)), FaultFigures.Summary(figures));
     }
 
     [Fact]

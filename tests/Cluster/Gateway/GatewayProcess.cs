@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -26,7 +25,7 @@ internal sealed class GatewayProcess : IDisposable
     /// <summary>Starts it and returns when it listens.</summary>
     public static async Task<GatewayProcess> StartAsync(LocalCluster cluster)
     {
-        var (port, httpPort) = (RedisServer.FreePort(), RedisServer.FreePort());
+        var (port, httpPort) = (Ports.Take(), Ports.Take());
         var seeds = string.Join(',', cluster.Indexes.Select(node => $"127.0.0.1:{cluster.Resp(node)}"));
         var process = Tool.Start(Tool.Trefoil, "gateway", "--seeds", seeds, "--resp-port", $"{port}", "--gateway-port", $"{httpPort}");
         if (await process.StandardOutput.ReadLineAsync() is null)

@@ -7,6 +7,7 @@ using Xunit;
 namespace Trefoil.Cluster.Gateway;
 
 /// <summary>Claims through a gateway to three nodes, one of which is killed meanwhile.</summary>
+[Interop]
 public sealed class HttpClientTests
 {
     private const int Clients = 4;

@@ -7,6 +7,7 @@ using Xunit;
 namespace Trefoil.Cluster.Gateway;
 
 /// <summary>Clients of InfluxDB 1.x at a gateway to three nodes, one of which is killed meanwhile.</summary>
+[Interop]
 public sealed class InfluxClientTests
 {
     private const int Clients = 4;

@@ -5,10 +5,10 @@ using Xunit;
 namespace Trefoil.Cluster.Gateway;
 
 /// <summary>Clients that know nothing of clusters, and a gateway between them and one: two primaries with a replica each.</summary>
+[Interop]
 public sealed class PlainClientTests(PlainClientTests.Behind behind) : IClassFixture<PlainClientTests.Behind>
 {
     private const int Clients = 4;
-    private static readonly string Scripts = Path.Combine(AppContext.BaseDirectory, "Scripts", "npm");
 
     [Fact]
     public async Task Redis_cli_without_c_uses_keys_of_every_node()
@@ -35,9 +35,9 @@ public sealed class PlainClientTests(PlainClientTests.Behind behind) : IClassFix
     [Fact]
     public async Task Ioredis_as_for_a_single_server_pipelines_blocks_and_subscribes()
     {
-        (await Tool.RunLongAsync("npm", "ci", "--no-audit", "--no-fund", "--prefix", Scripts)).Ok();
+        var scripts = await Tool.NpmScripts.Value;
 
-        var result = await Tool.RunAsync("node", Path.Combine(Scripts, "plain_ioredis.js"), $"{behind.Gateway.Port}");
+        var result = await Tool.RunAsync("node", Path.Combine(scripts, "plain_ioredis.js"), $"{behind.Gateway.Port}");
 
         Assert.True(result is { ExitCode: 0, Output: "all as from a single server\n" }, result.ToString());
     }

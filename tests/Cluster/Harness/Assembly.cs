@@ -1,8 +1,22 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.Versioning;
 using Xunit;
 
-// Each scenario starts processes of its own on a machine with few cores: two at once would only wait for each other.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+// Most scenarios wait for timers most of the time, so three classes run at once. See Exclusive for the others.
+[assembly: CollectionBehavior(MaxParallelThreads = 3)]
 
 // Signals, /proc and the tools that the scenarios drive.
 [assembly: SupportedOSPlatform("linux")]
+
+namespace Trefoil.Cluster.Harness;
+
+/// <summary>Classes that run with nothing beside them: they assert that no lease lapses, or take fixed ports.</summary>
+[CollectionDefinition(Name, DisableParallelization = true)]
+public sealed class Exclusive
+{
+    public const string Name = "exclusive";
+
+    /// <summary>Tests block on sockets, which must not delay the continuations of others.</summary>
+    [ModuleInitializer]
+    internal static void WidenThreadPool() => ThreadPool.SetMinThreads(32, 32);
+}

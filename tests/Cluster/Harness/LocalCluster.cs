@@ -26,8 +26,8 @@ internal sealed class LocalCluster : IAsyncDisposable
     public static async Task<LocalCluster> UpAsync(int nodes, params string[] more)
     {
         var directory = System.IO.Directory.CreateTempSubdirectory("trefoil-test-").FullName;
-        var up = await Tool.TrefoilAsync(["local", "up", "--nodes", $"{nodes}", "--dir", directory, .. more]);
-        var cluster = new LocalCluster(directory, nodes, BasePortOf(up));
+        var cluster = new LocalCluster(directory, nodes, Ports.TakeBase(nodes));
+        var up = await cluster.LocalAsync("up", ["--nodes", $"{nodes}", "--base-port", $"{cluster.BasePort}", .. more]);
         if (up.ExitCode != 0)
         {
             await cluster.AttachLogsAsync();
@@ -57,8 +57,7 @@ internal sealed class LocalCluster : IAsyncDisposable
     public async Task RestartAsync(int node) => (await LocalAsync("restart", $"{node}")).Ok();
 
     /// <summary>What redis-cli prints for one command to one node, without the last line break.</summary>
-    public async Task<string> CallAsync(int node, params string[] command) =>
-        (await Tool.RedisCliAsync(Resp(node), command)) is var result ? (result.Output + result.Error).TrimEnd() : "";
+    public Task<string> CallAsync(int node, params string[] command) => RespCall.RunAsync(Resp(node), command);
 
     /// <summary>A field of CLUSTER INFO or of an INFO section; empty if it is absent or the node does not answer.</summary>
     public async Task<string> FieldAsync(int node, string field, params string[] command)
@@ -97,12 +96,6 @@ internal sealed class LocalCluster : IAsyncDisposable
     {
         await AttachLogsAsync();
         await RemoveAsync();
-    }
-
-    private static int BasePortOf(ToolResult up)
-    {
-        var line = up.Output.Split('\n').FirstOrDefault(l => l.StartsWith("base port ", StringComparison.Ordinal));
-        return line is null ? 0 : int.Parse(line["base port ".Length..], CultureInfo.InvariantCulture);
     }
 
     private async Task AttachLogsAsync()

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Trefoil.Cluster.Differential;
 using Xunit;
 
 namespace Trefoil.Cluster.Harness;
@@ -16,14 +15,14 @@ internal sealed class ServedNode : IDisposable
     private ServedNode(string directory, int port, string[] options) => (Directory, _port, _options) = (directory, port, options);
 
     private ServedNode(string directory, string[] options)
-        : this(directory, RedisServer.FreePort(), options)
+        : this(directory, Ports.Take(), options)
     {
         // The tests are of keys unless they say otherwise, and the ports of the others would be the same for all.
         string[] others = [.. options.Contains("--assertions") ? [] : new[] { "--assertions", "false" }, .. options.Contains("--timeseries") ? [] : new[] { "--timeseries", "false" }];
         _options =
         [
             "serve", "--cluster-file", Path.Combine(directory, "cluster.toml"), "--data-dir", DataDirectory, "--resp-port", $"{_port}",
-            "--rpc-port", $"{RedisServer.FreePort()}",
+            "--rpc-port", $"{Ports.Take()}",
             .. options, .. others,
         ];
         File.WriteAllText(Path.Combine(directory, "cluster.toml"), """
@@ -63,11 +62,11 @@ internal sealed class ServedNode : IDisposable
     public static ServedNode Joining(int seed, params string[] options)
     {
         var directory = System.IO.Directory.CreateTempSubdirectory("trefoil-test-").FullName;
-        var port = RedisServer.FreePort();
+        var port = Ports.Take();
         return new ServedNode(directory, port,
         [
             "serve", "--seeds", $"127.0.0.1:{seed}", "--data-dir", Path.Combine(directory, "data"), "--swim-profile", "local", "--resp-port", $"{port}",
-            "--rpc-port", $"{RedisServer.FreePort()}", "--swim-port", $"{RedisServer.FreePort()}", .. options,
+            "--rpc-port", $"{Ports.Take()}", "--swim-port", $"{Ports.Take()}", .. options,
         ]);
     }
 
@@ -131,7 +130,7 @@ internal sealed class ServedNode : IDisposable
     /// <summary>SIGTERM: a clean stop.</summary>
     public async Task StopAsync()
     {
-        (await Tool.RunAsync("kill", $"{_process!.Id}")).Ok();
+        await Tool.SignalAsync(_process!.Id, "-TERM");
         await _process.WaitForExitAsync();
         Assert.Equal(0, _process.ExitCode);
         _process.Dispose();

@@ -22,11 +22,26 @@ internal static class Tool
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan LongDeadline = TimeSpan.FromMinutes(5);
 
+    /// <summary>What a test may run without being an interop test.</summary>
+    private static readonly string[] Basics = ["trefoil", "dotnet", "bash", "cat", "env"];
+
     /// <summary>
     /// The executable that was built with these tests, or another one: build.sh and benchmarks name the launcher's, which is what people run. It is compiled
     /// ahead of time, so that a node starts with a third of the work.
     /// </summary>
     public static string Trefoil { get; } = Environment.GetEnvironmentVariable("TREFOIL_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, "trefoil");
+
+    /// <summary>The folder of the Node.js scripts, once their packages are installed.</summary>
+    public static Lazy<Task<string>> NpmScripts { get; } = new(async () =>
+    {
+        var folder = Path.Combine(AppContext.BaseDirectory, "Scripts", "npm");
+        (await RunLongAsync("npm", "ci", "--no-audit", "--no-fund", "--prefix", folder)).Ok();
+        return folder;
+    });
+
+    /// <summary>Sends a signal such as <c>-STOP</c> with the shell's builtin, which needs no further package.</summary>
+    public static async Task SignalAsync(int pid, string signal) =>
+        (await RunAsync("bash", "-c", $"kill {signal} {pid}")).Ok();
 
     public static Task<ToolResult> TrefoilAsync(params string[] arguments) => RunAsync(Trefoil, arguments);
 
@@ -68,6 +83,9 @@ internal static class Tool
     /// <summary>Starts a program with its streams redirected; the caller owns it.</summary>
     public static Process Start(string program, params string[] arguments)
     {
+        Assert.True(
+            InteropAttribute.IsCurrent || program == Trefoil || Basics.Contains(Path.GetFileName(program)),
+            $"{program} does not come with the SDK: mark the test [Interop]");
         var start = new ProcessStartInfo(program)
         {
             RedirectStandardInput = true,

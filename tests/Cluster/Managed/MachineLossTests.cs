@@ -7,6 +7,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 namespace Trefoil.Cluster.Managed;
 
 /// <summary>Start it three times, lose a machine, lose nothing.</summary>
+[Interop]
 public sealed class MachineLossTests(ITestOutputHelper output)
 {
     [Fact]

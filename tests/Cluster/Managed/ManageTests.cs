@@ -7,6 +7,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 namespace Trefoil.Cluster.Managed;
 
 /// <summary>The <c>trefoil cluster</c> verbs on managed clusters.</summary>
+[Interop]
 public sealed class ManageTests
 {
     private static readonly string[] Names = [.. Enumerable.Range(0, 12).Select(i => $"n{i}")];

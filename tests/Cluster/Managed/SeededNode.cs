@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Trefoil.Client;
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -12,7 +11,7 @@ namespace Trefoil.Cluster.Managed;
 /// <summary>One process, reached through the stock command-line clients.</summary>
 internal sealed class SeededNode(string directory, int port, string[] arguments) : IDisposable
 {
-    private readonly int[] _ports = [.. Enumerable.Range(0, 4).Select(_ => RedisServer.FreePort())];
+    private readonly int[] _ports = [.. Enumerable.Range(0, 4).Select(_ => Ports.Take())];
     private readonly ConcurrentQueue<string?> _log = [];
     private Process? _process;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 
 namespace Trefoil.Cluster.Managed;
@@ -13,7 +12,7 @@ internal sealed class SeededNodes : IDisposable
 
     public SeededNodes(string verb, int count, int seeds, params string[] flags)
     {
-        int[] ports = [.. Enumerable.Range(0, count).Select(_ => RedisServer.FreePort())];
+        int[] ports = [.. Enumerable.Range(0, count).Select(_ => Ports.Take())];
         var list = string.Join(',', ports.Take(seeds).Select(port => $"127.0.0.1:{port}"));
         string[] arguments = [verb, .. flags, .. seeds > 0 ? ["--seeds", list] : Array.Empty<string>()];
         All = [.. ports.Select((port, i) => new SeededNode(Path.Combine(_directory, $"node-{i + 1}"), port, arguments))];

@@ -5,6 +5,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 
 namespace Trefoil.Cluster.Managed;
 
+[Interop]
 public sealed class StartTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using Xunit;
 namespace Trefoil.Cluster.Migration;
 
 /// <summary>What <c>./build.sh bench migration</c> runs: a thousand slots moved under load, by redis-cli between redis-servers and at once between nodes of Trefoil.</summary>
+[Interop]
 public sealed class MigrationBench
 {
     private const int Slots = 1000;

@@ -10,6 +10,7 @@ using static Trefoil.Cluster.Harness.RedisCliCluster;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>What an operator does with <c>trefoil cluster</c> to real nodes, while clients write.</summary>
+[Interop]
 public sealed class ClusterCommandTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

@@ -40,7 +40,7 @@ public sealed class CrashTests
         await using var cluster = await LocalCluster.UpAsync(3);
         var topology = await TopologyAsync(cluster, 1);
         var commit = Number(await cluster.RaftAsync(1, "raft_commit"));
-        await Task.WhenAll(cluster.Indexes.Select(n => Tool.RunAsync("kill", "-9", $"{cluster.Pid(n)}")));
+        await Task.WhenAll(cluster.Indexes.Select(n => Tool.SignalAsync(cluster.Pid(n), "-9")));
         foreach (var node in cluster.Indexes)
         {
             await Eventually.See($"node {node} is dead", "no process", () => Task.FromResult(cluster.IsRunning(node)), running => !running, Deadline);

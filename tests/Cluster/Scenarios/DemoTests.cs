@@ -8,6 +8,7 @@ using Xunit;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary><c>trefoil demo</c>: what somebody new runs first.</summary>
+[Collection(Exclusive.Name)]
 public sealed class DemoTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
@@ -53,7 +54,7 @@ public sealed class DemoTests
         var (directory, pids) = await ReadUntilCompleteAsync(demo);
         Assert.Equal(2, pids.Count);
 
-        (await Tool.RunAsync("kill", signal, $"{demo.Id}")).Ok();
+        await Tool.SignalAsync(demo.Id, signal);
 
         using var deadline = new CancellationTokenSource(Deadline);
         await demo.WaitForExitAsync(deadline.Token);

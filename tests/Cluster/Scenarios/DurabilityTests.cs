@@ -47,6 +47,7 @@ public sealed class DurabilityTests
     }
 
     [Fact]
+    [Interop]
     public async Task A_clean_stop_and_a_snapshot_keep_everything_and_the_log_is_trimmed()
     {
         using var node = ServedNode.Create();

@@ -1,4 +1,3 @@
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -13,7 +12,7 @@ public sealed class EmbeddedNodeTests
         try
         {
             var run = await Tool.RunAsync(
-                "dotnet", Path.Combine(AppContext.BaseDirectory, "Trefoil.EmbeddedNode.dll"), directory, $"{FreeRow(12)}");
+                "dotnet", Path.Combine(AppContext.BaseDirectory, "Trefoil.EmbeddedNode.dll"), directory, $"{Ports.Take(12)}");
 
             Assert.Equal("members: 2\nposted: Created\nfound: True\n", run.Ok().Output);
         }
@@ -21,19 +20,5 @@ public sealed class EmbeddedNodeTests
         {
             Directory.Delete(directory, recursive: true);
         }
-    }
-
-    /// <summary>The first of so many free ports in a row.</summary>
-    private static int FreeRow(int count)
-    {
-        var first = RedisServer.FreePort(from: 31_100); // beyond those that other tests are given one by one
-        for (var taken = Taken(); taken > 0; taken = Taken())
-        {
-            first = RedisServer.FreePort(taken + 1);
-        }
-
-        return first;
-
-        int Taken() => Enumerable.Range(first, count).FirstOrDefault(port => RedisServer.FreePort(port) != port);
     }
 }

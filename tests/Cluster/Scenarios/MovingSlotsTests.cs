@@ -9,6 +9,7 @@ using static Trefoil.Cluster.Harness.RedisCliCluster;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>Operators move slots with redis-cli while clients write: nothing is lost, nothing is there twice, nothing is stale, expiries stay.</summary>
+[Interop]
 public sealed class MovingSlotsTests
 {
     private const int Writers = 2;

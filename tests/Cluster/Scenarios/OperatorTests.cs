@@ -5,6 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>What redis-cli --cluster repairs, keeps and copies: open slots of every kind, uncovered slots, settings, backups, imports.</summary>
+[Interop]
 public sealed class OperatorTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>, IAsyncLifetime
 {
     // The slot of {b} belongs to node 1; that of {a} to node 3.

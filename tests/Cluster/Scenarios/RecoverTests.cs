@@ -14,7 +14,7 @@ public sealed class RecoverTests
         await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1", "--set", "replication_mode=quorum");
         for (var key = 0; key < 50; key++)
         {
-            (await Tool.RedisCliAsync(cluster.Resp(1), "-c", "set", $"key:{key}", $"{key}")).Ok();
+            Assert.Equal("OK", await cluster.CallAsync(1, "-c", "set", $"key:{key}", $"{key}"));
         }
 
         var id = await cluster.CallAsync(4, "cluster", "myid");
@@ -40,7 +40,7 @@ public sealed class RecoverTests
 
         for (var key = 0; key < 50; key++)
         {
-            Assert.Equal($"{key}", (await Tool.RedisCliAsync(cluster.Resp(3), "-c", "get", $"key:{key}")).Ok().Output.Trim());
+            Assert.Equal($"{key}", await cluster.CallAsync(3, "-c", "get", $"key:{key}"));
         }
     }
 

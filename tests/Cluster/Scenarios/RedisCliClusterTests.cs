@@ -4,6 +4,7 @@ using Xunit;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>redis-cli --cluster is the acceptance test: it knows nothing of Trefoil.</summary>
+[Interop]
 public sealed class RedisCliClusterTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);

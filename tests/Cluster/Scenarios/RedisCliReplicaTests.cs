@@ -6,6 +6,7 @@ using static Trefoil.Cluster.Harness.RedisCliCluster;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>What an operator does about replicas with redis-cli, which knows nothing of Trefoil.</summary>
+[Interop]
 public sealed class RedisCliReplicaTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

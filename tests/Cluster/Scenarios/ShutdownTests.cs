@@ -38,7 +38,7 @@ public sealed class ShutdownTests
         using (var client = new RawConnection(node.Port))
         {
             Assert.Equal("*2\r\n$9\r\nmaxmemory\r\n$9\r\n104857600\r\n", Encoding.ASCII.GetString(client.Call("CONFIG", "GET", "maxmemory")));
-            Assert.Equal("+OK\r\n", Encoding.ASCII.GetString(client.Call("CONFIG", "SET", "maxmemory", "200mb", "maxmemory-policy", "allkeys-lfu")));
+            Assert.Equal("+OK\r\n", Encoding.ASCII.GetString(client.Call("CONFIG", "SET", "maxmemory", "200mb", "maxmemory-policy", "allkeys-lfu", "lfu-decay-time", "0")));
             Assert.Equal("+OK\r\n", Encoding.ASCII.GetString(client.Call("CONFIG", "REWRITE")));
             Assert.Equal("+OK\r\n", Encoding.ASCII.GetString(client.Call("SET", "key", "value")));
         }
@@ -47,7 +47,7 @@ public sealed class ShutdownTests
         await node.StartAsync();
         Assert.Contains(node.Log, line => line.Contains("the heap is limited to 1324 MiB", StringComparison.Ordinal));
         using var again = new RawConnection(node.Port);
-        Assert.Matches("^:[45]\r\n$", Encoding.ASCII.GetString(again.Call("OBJECT", "FREQ", "key"))); // one less if a minute has begun since the start
+        Assert.Equal(":5\r\n", Encoding.ASCII.GetString(again.Call("OBJECT", "FREQ", "key")));
         await node.StopAsync();
     }
 }

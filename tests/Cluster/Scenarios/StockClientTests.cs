@@ -5,6 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>Programs that were not written for Trefoil, against one cluster of three nodes.</summary>
+[Interop]
 public sealed class StockClientTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
     private LocalCluster Cluster => nodes.Cluster;

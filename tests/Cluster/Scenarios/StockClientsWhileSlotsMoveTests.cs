@@ -8,6 +8,7 @@ namespace Trefoil.Cluster.Scenarios;
 /// Sixty calls through each of the client libraries that people use, pub/sub, transactions, scans and blocking pops among them, again and again while
 /// slots move there and back: every answer is the one that a cluster at rest would give.
 /// </summary>
+[Interop]
 public sealed class StockClientsWhileSlotsMoveTests(StockClientsWhileSlotsMoveTests.FourNodes nodes) : IClassFixture<StockClientsWhileSlotsMoveTests.FourNodes>
 {
     private const int Slots = 250;
@@ -17,25 +18,19 @@ public sealed class StockClientsWhileSlotsMoveTests(StockClientsWhileSlotsMoveTe
     [Fact]
     public async Task Ioredis_does_not_notice_that_slots_move()
     {
-        await NpmPackagesAsync();
-        await SixtyCallsAsync("node", Path.Combine(Scripts, "npm", "sixty_calls_of_ioredis.js"));
+        await SixtyCallsAsync("node", Path.Combine(await Tool.NpmScripts.Value, "sixty_calls_of_ioredis.js"));
     }
 
     [Fact]
     public async Task Node_redis_does_not_notice_that_slots_move()
     {
-        await NpmPackagesAsync();
-        await SixtyCallsAsync("node", Path.Combine(Scripts, "npm", "sixty_calls_of_node_redis.js"));
+        await SixtyCallsAsync("node", Path.Combine(await Tool.NpmScripts.Value, "sixty_calls_of_node_redis.js"));
     }
 
     /// <summary>The system's python is the one that Debian's python3-redis belongs to.</summary>
     [Fact]
     public async Task Redis_py_does_not_notice_that_slots_move() =>
         await SixtyCallsAsync("/usr/bin/python3", Path.Combine(Scripts, "redis_py_sixty_calls.py"));
-
-    /// <summary>The exact versions of the lock file.</summary>
-    private static async Task NpmPackagesAsync() =>
-        (await Tool.RunLongAsync("npm", "ci", "--no-audit", "--no-fund", "--prefix", Path.Combine(Scripts, "npm"))).Ok();
 
     private async Task SixtyCallsAsync(string interpreter, string script)
     {

@@ -4,11 +4,11 @@ using Xunit;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>Client libraries that read from replicas, which READONLY and CLUSTER SLOTS tell them how to, while primaries and replicas change places.</summary>
+[Interop]
 public sealed class StockClientsWithReplicasTests
 {
     private static readonly int HandOvers = Soak.Times(2, 8);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
-    private static readonly string Scripts = Path.Combine(AppContext.BaseDirectory, "Scripts", "npm");
 
     [Theory]
     [Trait(Soak.Trait, "yes")]
@@ -16,9 +16,9 @@ public sealed class StockClientsWithReplicasTests
     [InlineData("node-redis")]
     public async Task Reads_come_from_replicas_and_no_hand_over_is_an_error(string client)
     {
-        (await Tool.RunLongAsync("npm", "ci", "--no-audit", "--no-fund", "--prefix", Scripts)).Ok();
+        var scripts = await Tool.NpmScripts.Value;
         await using var cluster = await LocalCluster.UpAsync(6, "--replicas", "1");
-        using var process = Tool.Start("node", Path.Combine(Scripts, "replica_reads.js"), client, $"{cluster.Resp(1)}");
+        using var process = Tool.Start("node", Path.Combine(scripts, "replica_reads.js"), client, $"{cluster.Resp(1)}");
         var stop = TestContext.Current.CancellationToken;
         var (output, error) = (process.StandardOutput.ReadToEndAsync(stop), process.StandardError.ReadToEndAsync(stop));
         await Eventually.See("a replica is read from", "calls of GET", () => ReadsAsync(cluster, 4), reads => reads > 0, Deadline);

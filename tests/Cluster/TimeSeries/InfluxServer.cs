@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -24,12 +23,12 @@ internal sealed class InfluxServer : IDisposable
             Assert.Skip("influxd is not installed: there is nothing to compare with");
         }
 
-        var port = RedisServer.FreePort();
+        var port = Ports.Take();
         var directory = Directory.CreateTempSubdirectory("trefoil-judge-");
         var file = Path.Combine(directory.FullName, "influxdb.conf");
         await File.WriteAllTextAsync(file, $"""
             reporting-disabled = true
-            bind-address = "127.0.0.1:{RedisServer.FreePort()}"
+            bind-address = "127.0.0.1:{Ports.Take()}"
             [meta]
               dir = "{directory}/meta"
             [data]

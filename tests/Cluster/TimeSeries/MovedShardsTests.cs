@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text;
 using Trefoil.Client;
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
@@ -44,7 +43,7 @@ public sealed class MovedShardsTests
         var formed = clock.Elapsed;
         await cluster.KillAsync(3);
 
-        clients.Add(new InfluxClient(RedisServer.FreePort()));
+        clients.Add(new InfluxClient(Ports.Take()));
         using var fourth = ServedNode.Joining(cluster.Resp(1), "--line-protocol-port", $"{clients[3].Port}", "--timeseries", "true", "--assertions", "false");
         await fourth.StartAsync();
         await WrittenAsync(Interlocked.Read(ref _written) + 400);

@@ -1,5 +1,4 @@
 using System.Text;
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
@@ -33,8 +32,8 @@ internal sealed class PointCluster : IDisposable
         var members = new List<ServedNode>();
         for (var node = 0; node < nodes; node++)
         {
-            var (points, keys) = (RedisServer.FreePort(), RedisServer.FreePort());
-            _rpcPorts.Add(new HostPort("127.0.0.1", RedisServer.FreePort()));
+            var (points, keys) = (Ports.Take(), Ports.Take());
+            _rpcPorts.Add(new HostPort("127.0.0.1", Ports.Take()));
             var shards = Enumerable.Range(0, Shards).ToLookup(shard => (node - shard + Shards) % nodes);
             text.Append($"""
 

@@ -1,4 +1,3 @@
-using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -7,7 +6,7 @@ namespace Trefoil.Cluster.TimeSeries;
 /// <summary>A node with time series on, for the tests of a class.</summary>
 public sealed class PointNode : IAsyncLifetime
 {
-    private readonly int _port = RedisServer.FreePort();
+    private readonly int _port = Ports.Take();
 
     public PointNode()
     {

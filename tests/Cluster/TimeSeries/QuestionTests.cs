@@ -7,6 +7,7 @@ namespace Trefoil.Cluster.TimeSeries;
 
 /// <summary>Random points and questions to a real influxd and to a node: the answers are equal, see <see cref="Answer"/>.</summary>
 /// <remarks>A failure prints the seed; TREFOIL_DIFFERENTIAL_SEED repeats it. What differs on purpose is in docs/decisions/0034, and is not asked.</remarks>
+[Interop]
 public sealed class QuestionTests(PointNode node) : IClassFixture<PointNode>
 {
     private static readonly ulong Seed = ulong.TryParse(Environment.GetEnvironmentVariable("TREFOIL_DIFFERENTIAL_SEED"), out var seed) ? seed : 20231114;

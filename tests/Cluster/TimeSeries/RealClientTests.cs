@@ -7,6 +7,7 @@ using Xunit;
 namespace Trefoil.Cluster.TimeSeries;
 
 /// <summary>What people use with InfluxDB, unmodified, against a node.</summary>
+[Interop]
 public sealed class RealClientTests(PointNode served) : IClassFixture<PointNode>
 {
     private readonly InfluxClient _client = served.Client;

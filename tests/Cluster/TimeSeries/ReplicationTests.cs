@@ -85,8 +85,12 @@ public sealed class ReplicationTests
         using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3, "Quorum");
         var (one, other, third) = (cluster.Clients[0], cluster.Clients[1], cluster.Clients[2]);
         await one.RowsAsync("CREATE DATABASE house", "");
-        Assert.Equal((204, ""), await other.WriteAsync("house", "room t=1 1\nroom t=2 2\nroof t=1 1", "&consistency=all"));
-        Assert.Equal(2, (await third.RowsAsync("SELECT t FROM room", "house")).Count);
+        await other.MustWriteAsync("house", "room t=1 1\nroom t=2 2\nroof t=1 1");
+
+        // A quorum has the write when it is acknowledged. Queries read one replica, which may be the third.
+        var copies = await Task.WhenAll(cluster.Clients.Select(node => node.RowsAsync("SELECT t FROM room", "house", local: true)));
+        Assert.InRange(copies.Count(rows => rows.Count == 2), 2, 3);
+        await Eventually.See("the third copy", "two rows", () => third.RowsAsync("SELECT t FROM room", "house"), rows => rows.Count == 2, Minute);
 
         await cluster.Nodes[2].KillAsync();
         await one.RowsAsync("DELETE FROM room WHERE time = 1", "house");

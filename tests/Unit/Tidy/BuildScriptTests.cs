@@ -34,6 +34,16 @@ public sealed class BuildScriptTests : IDisposable
         Assert.Equal((0, "10 passed, 0 failed, 4 skipped"), await Run("test", "Unit", "Unit"));
     }
 
+    [Theory]
+    [InlineData("test", "-trait- Tier=interop")]
+    [InlineData("interop", "-trait Tier=interop")]
+    public async Task Each_tier_selects_its_own_tests(string tier, string filter)
+    {
+        Script("artifacts/bin/Unit/debug/Trefoil.Unit", "echo \"$*\"");
+
+        Assert.Contains($" {filter} ", (await RunForLines(tier, "Unit")).Lines[0], StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Failures_and_clean_up_errors_both_count()
     {

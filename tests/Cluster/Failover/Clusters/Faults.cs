@@ -23,9 +23,9 @@ internal static class Faults
     }
 
     /// <summary>Stops the process' clock; it still holds its connections.</summary>
-    public static Task PauseAsync(this IFailoverCluster cluster, int node) => SignalAsync(cluster, node, "-STOP");
+    public static Task PauseAsync(this IFailoverCluster cluster, int node) => Tool.SignalAsync(cluster.Pid(node), "-STOP");
 
-    public static Task ResumeAsync(this IFailoverCluster cluster, int node) => SignalAsync(cluster, node, "-CONT");
+    public static Task ResumeAsync(this IFailoverCluster cluster, int node) => Tool.SignalAsync(cluster.Pid(node), "-CONT");
 
     /// <summary>The first replica of a primary.</summary>
     public static int ReplicaOf(this IFailoverCluster cluster, int primary)
@@ -73,7 +73,4 @@ internal static class Faults
             : fields.GetValueOrDefault("replica_set_size", members) == members ? string.Create(CultureInfo.InvariantCulture, $"primary {online}")
             : string.Create(CultureInfo.InvariantCulture, $"primary {online}, of whom the replica set of {fields["replica_set_size"]} lacks some");
     }
-
-    private static async Task SignalAsync(IFailoverCluster cluster, int node, string signal) =>
-        (await Tool.RunAsync("kill", signal, cluster.Pid(node).ToString(CultureInfo.InvariantCulture))).Ok();
 }

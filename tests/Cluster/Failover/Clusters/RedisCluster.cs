@@ -23,7 +23,7 @@ internal sealed class RedisCluster : IFailoverCluster
     private RedisCluster(int count)
     {
         _processes = new Process?[count];
-        _ports = [.. Enumerable.Range(0, 2 * count).Select(_ => RedisServer.FreePort())];
+        _ports = [.. Enumerable.Range(0, 2 * count).Select(_ => Ports.Take())];
     }
 
     public string Name => string.Create(CultureInfo.InvariantCulture, $"Redis 7.0.15, cluster-node-timeout {NodeTimeoutMs}");

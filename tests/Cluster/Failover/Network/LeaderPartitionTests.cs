@@ -5,6 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.Failover.Network;
 
 /// <summary>The control plane under cuts, without replicas.</summary>
+[Interop]
 public sealed class LeaderPartitionTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

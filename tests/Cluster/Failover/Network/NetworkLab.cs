@@ -33,7 +33,7 @@ internal sealed class NetworkLab : IAsyncDisposable
             Assert.Skip("network namespaces need root, and the tests run as " + Environment.UserName);
         }
 
-        Assert.True(File.Exists("/usr/sbin/ip") && File.Exists("/usr/sbin/nft"), "needs the Debian packages iproute2 and nftables; ./build.sh test installs them");
+        Assert.True(File.Exists("/usr/sbin/ip") && File.Exists("/usr/sbin/nft"), "needs the Debian packages iproute2 and nftables; ./build.sh interop installs them");
         await RemoveAbandonedAsync();
         var lab = new NetworkLab(hosts);
         var probe = await Tool.RunAsync("ip", "netns", "add", lab.Switch);

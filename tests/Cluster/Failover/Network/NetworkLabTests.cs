@@ -6,6 +6,7 @@ using Xunit;
 namespace Trefoil.Cluster.Failover.Network;
 
 /// <summary>The laboratory itself: what is cut is cut, one way or both, and nothing else is.</summary>
+[Interop]
 public sealed class NetworkLabTests
 {
     [Fact]
@@ -32,7 +33,7 @@ public sealed class NetworkLabTests
             Assert.Equal(" PONG", Pings(lab));
             await lab.HealAsync();
             await lab.LoseAsync(20, [1, 2]);
-            await Eventually.Equals("a fifth lost is not all lost: TCP repeats", "PONG", () => Task.FromResult(Ping(lab, 2)), TimeSpan.FromSeconds(30));
+            Assert.Contains("PONG", Enumerable.Range(0, 3).Select(_ => Ping(lab, 2, seconds: 8))); // TCP retransmits
             await lab.HealAsync();
             Assert.Equal("PONG PONG", Pings(lab));
         }
@@ -58,9 +59,10 @@ public sealed class NetworkLabTests
 
     private static string Pings(NetworkLab lab) => $"{Ping(lab, 2)} {Ping(lab, 3)}";
 
-    private static string Ping(NetworkLab lab, int from)
+    private static string Ping(NetworkLab lab, int from, int seconds = 2)
     {
-        var options = new LoadOptions { ConnectTimeout = TimeSpan.FromSeconds(2) };
+        var patience = TimeSpan.FromSeconds(seconds);
+        var options = new LoadOptions { ConnectTimeout = patience, ReplyTimeout = patience };
         using var connection = LoadConnection.Open(new HostPort(NetworkLab.AddressOf(1), 7000), () => lab.Tcp(from), options);
         return connection?.Call(["PING"]) is [var reply] ? reply.Text ?? "" : "";
     }

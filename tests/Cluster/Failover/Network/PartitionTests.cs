@@ -7,6 +7,7 @@ using static Trefoil.Cluster.Failover.Judgement;
 namespace Trefoil.Cluster.Failover.Network;
 
 /// <summary>Packets that do not arrive, in quorum mode, with clients on either side: nothing acknowledged is lost, and registers stay registers.</summary>
+[Interop]
 public sealed class PartitionTests
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(8);

@@ -1,0 +1,58 @@
+#!/usr/bin/env bash
+# Lints the shell, Python, JavaScript and TypeScript files below the current directory, and type-checks those outside
+# tests/. Files named in build/lint-exempt.txt are skipped. 'lint.sh packages' prints the Debian packages that it needs.
+set -euo pipefail
+
+shell=() python=() python_source=() scripts=() typescript_source=()
+while IFS= read -r file; do
+    file=${file#./}
+    if grep -qxF -- "$file" build/lint-exempt.txt 2>/dev/null; then continue; fi
+    first_line=$(head -c 100 -- "$file" | tr -d '\0' | sed -n 1p)
+    if [[ $file == *.sh || $first_line =~ ^#!.*[/\ ](ba)?sh$ ]]; then
+        shell+=("$file")
+    elif [[ $file == *.py || $first_line =~ ^#!.*python ]]; then
+        python+=("$file")
+        if [[ $file != tests/* ]]; then python_source+=("$file"); fi
+    elif [[ $file =~ \.[cm]?[jt]sx?$ ]]; then
+        scripts+=("$file")
+        if [[ $file != tests/* ]]; then typescript_source+=("$file"); fi
+    fi
+done < <(find . \( -name .git -o -name artifacts -o -name node_modules \) -prune -o -type f \
+    \( -name '*.sh' -o -name '*.py' -o -name '*js' -o -name '*ts' -o -name '*[jt]sx' -o -perm -u+x \) -print | sort)
+
+if [[ ${1:-} == packages ]]; then
+    if ((${#shell[@]} > 0)); then echo shellcheck; fi
+    if ((${#python[@]} > 0)); then printf '%s\n' flake8 mypy; fi
+    if ((${#scripts[@]} > 0)); then printf '%s\n' nodejs npm; fi
+    exit
+fi
+
+status=0
+if ((${#shell[@]} > 0)); then shellcheck -- "${shell[@]}" || status=1; fi
+if ((${#python[@]} > 0)); then flake8 --max-line-length 120 -- "${python[@]}" || status=1; fi
+if ((${#python_source[@]} > 0)); then
+    # Silent imports keep exempt modules out of the report.
+    mypy --strict --follow-imports silent --cache-dir artifacts/lint/mypy -- "${python_source[@]}" || status=1
+fi
+if ((${#scripts[@]} > 0)); then
+    tools=artifacts/lint
+    mkdir -p "$tools"
+    npm install --silent --no-audit --no-fund --prefix "$tools" \
+        eslint@9.39.5 @eslint/js@9.39.5 typescript-eslint@8.77.0 typescript@5.9.3 globals@16.5.0 @types/node@20.19.43
+    cat >"$tools/eslint.config.mjs" <<'CONFIG'
+import js from "@eslint/js";
+import globals from "globals";
+import ts from "typescript-eslint";
+export default [
+    js.configs.recommended,
+    ...ts.configs.recommended.map((config) => ({ ...config, files: ["**/*.{ts,tsx,mts,cts}"] })),
+    { files: ["**/*.{js,jsx,mjs,cjs}"], languageOptions: { globals: { ...globals.node, ...globals.browser } } },
+];
+CONFIG
+    "$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" --max-warnings 0 "${scripts[@]}" || status=1
+    if ((${#typescript_source[@]} > 0)); then
+        "$tools/node_modules/.bin/tsc" --noEmit --strict --allowJs --checkJs --skipLibCheck --target es2022 \
+            --module preserve --jsx preserve --typeRoots "$tools/node_modules/@types" "${typescript_source[@]}" || status=1
+    fi
+fi
+exit "$status"
