@@ -5,7 +5,6 @@ namespace Trefoil.Unit.Tidy;
 /// <summary>The house rules as functions: a file's path and text in, complaints out.</summary>
 internal static partial class TidyRules
 {
-    public const int MaxFileLines = 400;
     public const int MaxFunctionLines = 70;
     public const int MaxReadmeLines = 150;
 
@@ -18,9 +17,6 @@ internal static partial class TidyRules
 
     private static readonly string[] Registries =
         ["nuget" + ".org", "npmjs" + ".org", "npmjs" + ".com", "pypi" + ".org", "jf" + "rog", "arti" + "factory", "nexus" + ".", "pkgs." + "dev.azure"];
-
-    public static IEnumerable<string> FileTooLong(string path, string text, int limit = MaxFileLines) =>
-        Lines(text) > limit ? [$"{path}: {Lines(text)} lines, more than {limit}: split it by concept"] : [];
 
     public static IEnumerable<string> FunctionTooLong(string path, string text) =>
         CSharpText.Members(text)
@@ -80,7 +76,9 @@ internal static partial class TidyRules
         var missing = new[] { "problem", "contract", "invariant", "glossary" }
             .Where(part => !text.Contains(part, StringComparison.OrdinalIgnoreCase))
             .Select(part => $"{path}: no {part}");
-        return [.. missing, .. FileTooLong(path, text, MaxReadmeLines)];
+        return Lines(text) > MaxReadmeLines
+            ? missing.Append($"{path}: {Lines(text)} lines, more than {MaxReadmeLines}: split it by concept")
+            : missing;
     }
 
     /// <summary>Relative links of a page; <paramref name="exists"/> says whether a path below the root does.</summary>

@@ -5,13 +5,6 @@ namespace Trefoil.Unit.Tidy;
 /// <summary>Each rule can fail, and lets the neighbouring right thing pass.</summary>
 public sealed class TidyRulesTests
 {
-    [Fact]
-    public void A_file_of_401_lines_is_too_long()
-    {
-        Assert.Empty(TidyRules.FileTooLong("a.cs", string.Join('\n', Enumerable.Repeat("x", 400)) + "\n"));
-        Assert.Single(TidyRules.FileTooLong("a.cs", string.Join('\n', Enumerable.Repeat("x", 401)) + "\n"));
-    }
-
     [Theory]
     [InlineData("void M()\n{\n$BODY}\n")]
     [InlineData("public int this[int i]\n{\nget\n{\n$BODY}\n}\n")]

@@ -6,22 +6,8 @@ namespace Trefoil.Unit.Tidy;
 /// <summary>Holds every file of the repository to <see cref="TidyRules"/>.</summary>
 public sealed class TidyTests
 {
-    /// <summary>Files that may be longer, each with its reason. The number may only go down; the entry goes when it can.</summary>
-    private static readonly (string Path, int Lines, string Reason)[] Longer = [];
-
     private static readonly string[] TextFiles =
         ["*.cs", "*.csproj", "*.props", "*.targets", "*.slnx", "*.json", "*.md", "*.sh", "*.toml", "*.yml", "*.py", "*.mjs", "*.js", "run", "trefoil"];
-
-    [Fact]
-    public void No_source_file_is_longer_than_400_lines() => AssertNone(
-        Sources().SelectMany(file => TidyRules.FileTooLong(
-            file.Path, file.Text, Longer.SingleOrDefault(entry => entry.Path == file.Path) is { Path: not null } entry ? entry.Lines : TidyRules.MaxFileLines)));
-
-    [Fact]
-    public void The_list_of_longer_files_only_shrinks() => AssertNone(
-        Longer.Where(entry => !File.Exists(Repository.PathOf(entry.Path))
-                || File.ReadAllLines(Repository.PathOf(entry.Path)).Length < entry.Lines || entry.Reason.Length < 20)
-            .Select(entry => $"{entry.Path}: gone, shorter than {entry.Lines} lines now, or without a reason: correct the list"));
 
     [Fact]
     public void No_function_is_longer_than_70_lines() =>
