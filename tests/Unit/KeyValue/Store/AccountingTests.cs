@@ -7,10 +7,9 @@ using Xunit;
 namespace Trefoil.Unit.KeyValue.Store;
 
 /// <summary>What is accounted is what the heap grows by: eviction trusts the first, the machine feels the second.</summary>
-[Collection(nameof(MemoryGoalTests))]
 public sealed class AccountingTests
 {
-    /// <summary>How much of what, spread over how many slots. Each takes tens of megabytes: what other tests left drowns less.</summary>
+    /// <summary>How much of what, spread over how many slots.</summary>
     [Theory]
     [InlineData("integer", 200_000, 8, 16384)]
     [InlineData("string", 200_000, 3, 16384)]
@@ -37,25 +36,22 @@ public sealed class AccountingTests
     [InlineData("sorted", 60_000, 5, 16384)]
     [InlineData("sorted", 1000, 1000, 16384)]
     [InlineData("sorted", 1, 300_000, 1)]
-    public void Accounted_bytes_are_within_15_percent_of_what_the_heap_grows_by(string kind, int keys, int size, int slots)
+    public async Task Accounted_bytes_are_within_15_percent_of_what_the_heap_grows_by(
+        string kind, int keys, int size, int slots)
     {
-        var accounted = 0L;
-        var grown = HeapGrowth.Measure(Build, (space, grown) =>
-        {
-            accounted = space.Bytes + space.OverheadBytes;
-            return Fits(accounted, grown);
-        });
+        var (grown, bytes, overhead) = await HeapGrowth.MeasureAsync(Build, kind, keys, size, slots);
+        var accounted = bytes + overhead;
         Assert.True(
             Fits(accounted, grown),
             $"{kind} {keys} × {size}: {accounted / keys} bytes per key accounted, {grown / keys} on the heap ({100.0 * accounted / grown:F0} %)");
+    }
 
-        void Build(Keyspace space)
+    private static void Build(Keyspace space, string kind, int keys, int size, int slots)
+    {
+        var random = new Prng(7);
+        for (var i = 0; i < keys; i++)
         {
-            var random = new Prng(7);
-            for (var i = 0; i < keys; i++)
-            {
-                Fill(space.Table(i % slots), kind, Encoding.ASCII.GetBytes($"key:{i:D8}"), size, random);
-            }
+            Fill(space.Table(i % slots), kind, Encoding.ASCII.GetBytes($"key:{i:D8}"), size, random);
         }
     }
 

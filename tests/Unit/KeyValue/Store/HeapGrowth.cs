@@ -1,52 +1,62 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Trefoil.KeyValue.Store;
+using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Store;
 
-/// <summary>What the heap grows by while something is built.</summary>
-/// <remarks>The heap is the whole process': servers of tests that ended may still be letting go of theirs. So a measurement that does not fit is taken again.</remarks>
-internal static class HeapGrowth
+/// <summary>How much the heap grew while a keyspace was filled, and what the keyspace accounts for.</summary>
+/// <remarks>Measured in a child process, where no other test allocates or frees memory.</remarks>
+internal sealed record HeapGrowth(long Grown, long Bytes, long OverheadBytes)
 {
-    private const int Attempts = 12;
+    private const string ChildFlag = "--measure-heap-growth";
 
-    /// <summary>Builds until <paramref name="fits"/> is true of (what was built, bytes grown); gives the last bytes.</summary>
-    public static long Measure(Action<Keyspace> build, Func<Keyspace, long, bool> fits)
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+
+    /// <summary>Calls the static method <paramref name="fill"/> with a new keyspace and the arguments.</summary>
+    public static async Task<HeapGrowth> MeasureAsync(Delegate fill, params object[] arguments)
     {
-        for (var attempt = 1; ; attempt++)
+        string[] words =
+        [
+            typeof(HeapGrowth).Assembly.Location, ChildFlag, fill.Method.DeclaringType!.FullName!, fill.Method.Name,
+            .. arguments.Select(argument => Convert.ToString(argument, CultureInfo.InvariantCulture)!),
+        ];
+        using var child = Process.Start(
+            new ProcessStartInfo("dotnet", words) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        try
         {
-            if (Once(build, fits, out var grown) || attempt == Attempts)
-            {
-                return grown;
-            }
+            var (output, error) = (child.StandardOutput.ReadToEndAsync(), child.StandardError.ReadToEndAsync());
+            await child.WaitForExitAsync().WaitAsync(Deadline);
+            Assert.True(child.ExitCode == 0, await error);
+            return JsonSerializer.Deserialize<HeapGrowth>(await output)!;
+        }
+        finally
+        {
+            child.Kill();
         }
     }
 
-    /// <summary>A method of its own: what was built is garbage once it returns.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static bool Once(Action<Keyspace> build, Func<Keyspace, long, bool> fits, out long grown)
+    /// <summary>The child is this test program; it measures and exits before the test runner starts.</summary>
+    [ModuleInitializer]
+    internal static void MeasureIfChild()
     {
-        var before = Settled();
-        var space = new Keyspace();
-        build(space);
-        grown = Settled() - before;
-        return fits(space, grown);
-    }
+        if (Environment.GetCommandLineArgs() is not [_, ChildFlag, var type, var name, .. var words])
+        {
+            return;
+        }
 
-    private static long Settled()
-    {
+        var fill = Type.GetType(type)!.GetMethod(name, BindingFlags.Static | BindingFlags.NonPublic)!;
+        var arguments = words.Zip(
+            fill.GetParameters()[1..],
+            (word, parameter) => Convert.ChangeType(word, parameter.ParameterType, CultureInfo.InvariantCulture));
         var before = GC.GetTotalMemory(forceFullCollection: true);
-        for (var i = 0; i < Attempts; i++)
-        {
-            GC.WaitForPendingFinalizers();
-            var now = GC.GetTotalMemory(forceFullCollection: true);
-            if (Math.Abs(now - before) < 10_000)
-            {
-                return now;
-            }
-
-            before = now;
-        }
-
-        return before;
+        var space = new Keyspace();
+        fill.Invoke(null, [space, .. arguments]);
+        var grown = GC.GetTotalMemory(forceFullCollection: true) - before;
+        Console.Write(JsonSerializer.Serialize(new HeapGrowth(grown, space.Bytes, space.OverheadBytes)));
+        Environment.Exit(0);
     }
 }

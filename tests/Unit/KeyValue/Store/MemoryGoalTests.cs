@@ -5,24 +5,15 @@ using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Store;
 
-/// <summary>Measures the heap of the whole process, so nothing may run beside it.</summary>
-[CollectionDefinition(nameof(MemoryGoalTests), DisableParallelization = true)]
-public sealed class MemoryGoalCollection;
-
-[Collection(nameof(MemoryGoalTests))]
 public sealed class MemoryGoalTests
 {
     private const int Keys = 1_000_000;
 
     [Fact]
-    public void A_million_small_keys_fit_the_memory_goal()
+    public async Task A_million_small_keys_fit_the_memory_goal()
     {
-        var accounted = 0.0;
-        var perKey = HeapGrowth.Measure(Build, (space, grown) =>
-        {
-            accounted = space.Bytes / (double)Keys;
-            return grown / (double)Keys is var each and > 100 and < 140 && Math.Abs(accounted - each) < each * 0.1;
-        }) / (double)Keys;
+        var growth = await HeapGrowth.MeasureAsync(Build);
+        var (perKey, accounted) = (growth.Grown / (double)Keys, growth.Bytes / (double)Keys);
         Assert.InRange(perKey, 100, 140);
         Assert.InRange(accounted, perKey * 0.9, perKey * 1.1);
     }
