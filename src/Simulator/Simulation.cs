@@ -113,13 +113,14 @@ public sealed class Simulation
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Nodes, 32, nameof(options));
         var world = new Simulation(options);
         string? failure = null;
+        string? oracle = null;
         try
         {
             world.Run();
         }
         catch (OracleViolation violation)
         {
-            failure = violation.Message;
+            (failure, oracle) = (violation.Message, violation.Oracle);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -129,7 +130,10 @@ public sealed class Simulation
         return new SimulationResult(
             options.Seed, world._trace.Hash, world.Now, world.Counts,
             failure is null ? null : $"seed {options.Seed} at {world.Now.TotalSeconds:F4} s: {failure}",
-            failure is null ? [] : world._trace.Tail());
+            failure is null ? [] : world._trace.Tail())
+        {
+            Oracle = oracle,
+        };
     }
 
     internal SimulatedNode? NodeAt(string host)

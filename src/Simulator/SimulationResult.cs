@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Trefoil.Simulator;
 
 /// <summary>How a run ended.</summary>
@@ -8,7 +10,15 @@ namespace Trefoil.Simulator;
 /// <param name="Failure">What an oracle objected to; null when nothing did.</param>
 /// <param name="TraceTail">The last lines of the trace, oldest first; empty without a failure.</param>
 public sealed record SimulationResult(
-    ulong Seed, ulong TraceHash, TimeSpan VirtualTime, SimulationCounts Counts, string? Failure, IReadOnlyList<string> TraceTail);
+    ulong Seed, ulong TraceHash, TimeSpan VirtualTime, SimulationCounts Counts, string? Failure, IReadOnlyList<string> TraceTail)
+{
+    /// <summary>The oracle that objected; null if none did, also when the code under test threw.</summary>
+    internal string? Oracle { get; init; }
+}
 
 /// <summary>An oracle saw what must never be. Ends the run; never leaves it.</summary>
-internal sealed class OracleViolation(string message) : Exception(message);
+internal sealed class OracleViolation(string message, [CallerFilePath] string file = "") : Exception(message)
+{
+    /// <summary>The class that raised it, taken from the name of its source file.</summary>
+    public string Oracle { get; } = file.Split('/', '\\')[^1].Split('.')[0];
+}

@@ -21,21 +21,42 @@ public sealed class PlantedBugTests
     [Theory]
     [Trait(Soak.Trait, "yes")]
     [MemberData(nameof(Names))]
-    public void A_planted_bug_is_found(string name)
+    public void A_planted_bug_is_found_by_an_oracle_that_the_table_names(string name)
     {
         var bug = PlantedBugs.Find(name)!;
+        var oracles = bug.FoundBy.Split('`').Where((_, index) => index % 2 == 1).ToList();
+        var others = new List<string>();
         var seeds = Enumerable.Range(1, bug.WithinSeeds).Select(seed => (Dense, Seed: (ulong)seed));
-        foreach (var (scenario, seed) in seeds.Prepend((AllLayers, bug.Seed)).Prepend((Dense, bug.Seed)))
+        foreach (var (scenario, seed) in seeds.Prepend((AllLayers, bug.Seed)).Prepend((Dense, bug.Seed)).Distinct())
         {
-            if (Run(scenario, seed, bug).Failure is not null)
+            var result = Run(scenario, seed, bug);
+            if (result.Oracle is { } oracle && oracles.Contains(oracle))
             {
-                // That they are green without it, many more seeds than these show; here only the soak takes the time.
-                Assert.Null(Soak.IsOn ? Run(scenario, seed, null).Failure : null);
+                // A test run leaves the control to the tests that run many seeds without a bug.
+                if (Soak.IsOn)
+                {
+                    Assert.Null(Run(scenario, seed, null).Failure);
+                }
+
                 return;
+            }
+
+            if (result.Failure is not null)
+            {
+                others.Add($"{result.Oracle ?? "no oracle"}: {result.Failure}");
             }
         }
 
-        Assert.Fail($"{bug.WithinSeeds} seeds raised no objection: {bug.Breaks}");
+        Assert.Fail($"Not found in {bug.WithinSeeds} seeds by {bug.FoundBy}. Instead:\n{string.Join('\n', others)}");
+    }
+
+    [Fact]
+    public void An_exception_fails_a_run_and_is_credited_to_no_oracle()
+    {
+        var result = Simulation.Run(Dense.OptionsOf(1) with { Trace = _ => throw new InvalidDataException("broken") });
+
+        Assert.Contains("broken", result.Failure, StringComparison.Ordinal);
+        Assert.Null(result.Oracle);
     }
 
     [Fact]
