@@ -68,7 +68,12 @@ internal static class Number
         length = length < 0 ? text.Length : length;
         var written = text[..length];
         var whole = written[..^1];
-        bits = 0;
+        (kind, bits) = (ValueKind.Float, 0);
+        if (written.Contains((byte)0))
+        {
+            return NotANumber; // TryParse would ignore NUL bytes after the digits
+        }
+
         switch (written[^1])
         {
             case (byte)'i':
@@ -81,7 +86,6 @@ internal static class Number
                 return ulong.TryParse(whole, NumberStyles.None, CultureInfo.InvariantCulture, out bits) ? null
                     : IsWhole(whole) && whole[0] != '-' ? "this unsigned integer does not fit into 64 bits" : NotANumber;
             default:
-                kind = ValueKind.Float;
                 if (written.IndexOfAnyExcept(InFloats) >= 0
                     || !double.TryParse(written, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var value))
                 {

@@ -12,6 +12,8 @@ public sealed class LineReaderTests
     [InlineData("a v=\na v=1", "missing field value")]
     [InlineData("a v=1 soon\na v=1", "a timestamp is a whole number")]
     [InlineData("a v=1x\na v=1", "invalid number")]
+    [InlineData("a v=1\0i\na v=1", "invalid number")]
+    [InlineData("a v=1\0u\na v=1", "invalid number")]
     [InlineData("a v=yes\na v=1", "invalid field format")]
     [InlineData("a v=truth\na v=1", "invalid boolean")]
     [InlineData("a v=\"one\na v=1", "unbalanced quotes")]
