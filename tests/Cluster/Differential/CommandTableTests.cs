@@ -109,8 +109,14 @@ public sealed class CommandTableTests
         return entries;
     }
 
+    /// <summary>Leaves out the text after "notes": that a note is there is compared, its wording is ours.</summary>
+    private static IEnumerable<RespReply> Facts(IReadOnlyList<RespReply> items) =>
+        items.Where((_, index) => index == 0 || items[index - 1].Text != "notes");
+
     /// <summary>Names in a set have no order.</summary>
     private static string Text(RespReply reply, int part) => reply.Items is { } items
-        ? "[" + string.Join(' ', part == 8 ? items.Select(item => Text(item, part)) : items.Select(item => Text(item, part)).Order(StringComparer.Ordinal)) + "]"
+        ? "[" + string.Join(' ', part == 8
+            ? Facts(items).Select(item => Text(item, part))
+            : items.Select(item => Text(item, part)).Order(StringComparer.Ordinal)) + "]"
         : reply.Text ?? $"{reply.Integer}";
 }
