@@ -24,8 +24,12 @@ internal sealed record HeapGrowth(long Grown, long Bytes, long OverheadBytes)
             typeof(HeapGrowth).Assembly.Location, ChildFlag, fill.Method.DeclaringType!.FullName!, fill.Method.Name,
             .. arguments.Select(argument => Convert.ToString(argument, CultureInfo.InvariantCulture)!),
         ];
-        using var child = Process.Start(
-            new ProcessStartInfo("dotnet", words) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var child = Process.Start(new ProcessStartInfo("dotnet", words)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["DOTNET_TieredCompilation"] = "0" }, // too short a life for tiering to pay
+        })!;
         try
         {
             var (output, error) = (child.StandardOutput.ReadToEndAsync(), child.StandardError.ReadToEndAsync());
