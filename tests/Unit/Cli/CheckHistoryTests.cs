@@ -14,12 +14,27 @@ public sealed class CheckHistoryTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task The_recorded_histories_are_all_judged_right()
+    public async Task Histories_that_get_their_known_verdicts_pass()
     {
-        var (exitCode, output, error) = await RunAsync(Repository.Data("linearizability"));
+        Write("a.log", Good);
+        Write("b.log", Stale);
+        Write("verdicts.csv", "file,linearizable\na.log,true\nb.log,false\n");
+        var (exitCode, output, error) = await RunAsync(_folder);
 
         Assert.Equal((0, ""), (exitCode, error));
-        Assert.Contains("\n60 of 60 right, in ", output, StringComparison.Ordinal);
+        Assert.Contains("\n2 of 2 right, in ", output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [Trait("Tier", "interop")]
+    [InlineData("linearizability", 60)]
+    [InlineData("linearizability-more", 42)]
+    public async Task The_recorded_histories_are_all_judged_right(string set, int count)
+    {
+        var (exitCode, output, error) = await RunAsync(SharedData.PathOf(set));
+
+        Assert.Equal((0, ""), (exitCode, error));
+        Assert.Contains($"\n{count} of {count} right, in ", output, StringComparison.Ordinal);
         Assert.DoesNotContain("WRONG", output, StringComparison.Ordinal);
     }
 

@@ -15,10 +15,11 @@ public sealed partial record DataCase(string File, int Number, string Directive,
 
     public override string ToString() => $"{File}#{Number}: {Directive}";
 
-    /// <summary>All cases of one folder below tests/Unit/Data/raft, in file order.</summary>
+    /// <summary>All cases of one folder below ../shared/data/raft, in file order.</summary>
     public static IReadOnlyList<DataCase> ReadFolder(string folder) =>
     [
-        .. Directory.EnumerateFiles(Repository.Data($"raft/{folder}/testdata"), "*.txt").Order(StringComparer.Ordinal).SelectMany(Read),
+        .. Directory.EnumerateFiles(SharedData.PathOf($"raft/{folder}/testdata"), "*.txt")
+            .Order(StringComparer.Ordinal).SelectMany(Read),
     ];
 
     private static IEnumerable<DataCase> Read(string path)

@@ -5,7 +5,8 @@ using Xunit;
 
 namespace Trefoil.Unit.Consensus;
 
-/// <summary>The public cases of etcd's quorum and confchange packages (tests/Unit/Data/raft, with their licence), to the letter.</summary>
+/// <summary>The public cases of etcd's quorum and confchange packages (../shared/data/raft), to the letter.</summary>
+[Trait("Tier", "interop")]
 public sealed class PublicCaseTests
 {
     [Fact]

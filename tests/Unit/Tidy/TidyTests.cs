@@ -75,12 +75,8 @@ public sealed class TidyTests
 
     private static IEnumerable<(string Path, string Text)> Texts() => TextFiles.SelectMany(Read);
 
-    /// <summary>Test data is other people's text and stays as it came.</summary>
     private static IEnumerable<(string Path, string Text)> Read(string pattern) =>
-        Repository.Files(pattern)
-            .Select(path => (Path: Relative(path), Full: path))
-            .Where(file => !file.Path.StartsWith("tests/Unit/Data/", StringComparison.Ordinal))
-            .Select(file => (file.Path, File.ReadAllText(file.Full)));
+        Repository.Files(pattern).Select(path => (Relative(path), File.ReadAllText(path)));
 
     private static string Relative(string path) => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/');
 }

@@ -11,29 +11,22 @@ public sealed class RegisterCheckerTests
 {
     private static readonly CheckLimits Limits = new();
 
-    public static TheoryData<string, bool> Recorded
-    {
-        get
-        {
-            var data = new TheoryData<string, bool>();
-            foreach (var line in File.ReadLines(Repository.Data("linearizability/verdicts.csv")).Skip(1).Where(l => l.Length > 0))
-            {
-                data.Add(line.Split(',')[0], line.Split(',')[1] == "true");
-            }
-
-            return data;
-        }
-    }
-
     [Theory]
-    [MemberData(nameof(Recorded))]
-    public void Recorded_histories_get_the_verdict_that_is_known_for_them(string file, bool linearizable)
+    [Trait("Tier", "interop")]
+    [InlineData("linearizability", 60)]
+    [InlineData("linearizability-more", 42)]
+    public void Recorded_histories_get_the_verdict_that_is_known_for_them(string set, int count)
     {
-        var log = Assert.IsType<JepsenLogResult.History>(JepsenLog.Read(File.ReadLines(Repository.Data($"linearizability/{file}"))));
-        var verdict = RegisterChecker.Check(log.Operations, Limits);
+        var rows = File.ReadLines(SharedData.PathOf($"{set}/verdicts.csv")).Skip(1).Where(l => l.Length > 0).ToList();
 
-        Assert.True(linearizable == verdict is Verdict.Linearizable, $"{file}: {verdict}");
-        Assert.Equal(!linearizable, verdict is Verdict.Violation);
+        Assert.Equal(count, rows.Count);
+        Assert.All(rows.Select(row => row.Split(',')), row =>
+        {
+            var read = JepsenLog.Read(File.ReadLines(SharedData.PathOf($"{set}/{row[0]}")));
+            var verdict = RegisterChecker.Check(Assert.IsType<JepsenLogResult.History>(read).Operations, Limits);
+
+            Assert.IsType(row[1] == "true" ? typeof(Verdict.Linearizable) : typeof(Verdict.Violation), verdict);
+        });
     }
 
     [Fact]

@@ -6,16 +6,17 @@ using Xunit;
 
 namespace Trefoil.Unit.Wire.LineProtocol;
 
-/// <summary>The public corpus of line protocol (tests/Unit/Data/line-protocol, with its licence): 4162 texts with their points, 68 points with their text.</summary>
+/// <summary>The public corpus of line protocol (../shared/data/line-protocol): texts and their points.</summary>
+[Trait("Tier", "interop")]
 public sealed class LineCorpusTests
 {
-    private static readonly JsonElement Corpus = JsonDocument.Parse(File.ReadAllBytes(Repository.Data("line-protocol/corpus.json"))).RootElement;
-
-    [Fact]
-    public void Every_text_comes_out_as_the_points_of_the_corpus_or_is_refused_as_there()
+    [Theory]
+    [InlineData("corpus.json")]
+    [InlineData("corpus-more.json")]
+    public void Every_text_comes_out_as_the_points_of_the_corpus_or_is_refused_as_there(string file)
     {
         var wrong = new List<string>();
-        foreach (var entry in Corpus.GetProperty("decode").EnumerateObject())
+        foreach (var entry in Cases(file, "decode"))
         {
             var input = entry.Value.GetProperty("input");
             var output = entry.Value.GetProperty("output");
@@ -30,10 +31,12 @@ public sealed class LineCorpusTests
         Assert.True(wrong.Count == 0, $"{wrong.Count} differ:\n{string.Join('\n', wrong.Take(20))}");
     }
 
-    [Fact]
-    public void Every_point_is_written_as_in_the_corpus()
+    [Theory]
+    [InlineData("corpus.json")]
+    [InlineData("corpus-more.json")]
+    public void Every_point_is_written_as_in_the_corpus(string file)
     {
-        foreach (var entry in Corpus.GetProperty("encode").EnumerateObject())
+        foreach (var entry in Cases(file, "encode"))
         {
             var point = entry.Value.GetProperty("input").GetProperty("point");
             var output = entry.Value.GetProperty("output");
@@ -47,6 +50,14 @@ public sealed class LineCorpusTests
             Assert.Equal([Show(point)], LinePoint.ReadAll(Encode(point)).Points);
             Assert.Equal([Show(point)], LinePoint.ReadAll(Bytes(output.GetProperty("result"))).Points);
         }
+    }
+
+    private static List<JsonProperty> Cases(string file, string kind)
+    {
+        var corpus = JsonElement.Parse(File.ReadAllBytes(SharedData.PathOf($"line-protocol/{file}")));
+        var cases = corpus.GetProperty(kind).EnumerateObject().ToList();
+        Assert.NotEmpty(cases);
+        return cases;
     }
 
     private static byte[] Encode(JsonElement point)
