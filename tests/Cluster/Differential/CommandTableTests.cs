@@ -1,12 +1,14 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using Trefoil.Cluster.Harness;
 using Trefoil.Wire.Resp;
 using Xunit;
 
 namespace Trefoil.Cluster.Differential;
 
 /// <summary>What COMMAND says of every command that we have is what a real redis-server says of it.</summary>
+[Interop]
 public sealed class CommandTableTests
 {
     private static readonly string[] Parts =

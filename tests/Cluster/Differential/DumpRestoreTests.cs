@@ -1,11 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
 using Xunit;
 
 namespace Trefoil.Cluster.Differential;
 
 /// <summary>Values cross between a real redis-server and Trefoil as DUMP payloads, both ways, and errors are the same bytes.</summary>
+[Interop]
 public sealed class DumpRestoreTests : IAsyncLifetime
 {
     private RedisServer _redis = null!;
