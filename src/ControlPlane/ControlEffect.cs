@@ -75,4 +75,5 @@ public enum ControlEvent : byte
     Promoting,
     ReplicaMoves,
     Placement,
+    Unsupported,
 }

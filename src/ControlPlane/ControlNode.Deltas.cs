@@ -74,6 +74,12 @@ public sealed partial class ControlNode
         var cluster = _identity.Cluster;
         foreach (var entry in deltas.Entries)
         {
+            if (_machine.Topology.Find(from.Node) is null && Unsupported.InEntry(entry.Command, out _) is { } what)
+            {
+                NoteUnsupported(from, what, effects);
+                return;
+            }
+
             ApplyEntry(entry.Index, entry.Command, effects);
             if (_identity.Cluster != cluster)
             {
@@ -163,8 +169,23 @@ public sealed partial class ControlNode
         }
     }
 
-    private void InstallFull(byte[] snapshot, List<ControlEffect> effects)
+    /// <summary>Only a member's word stops this node. If the cluster does have it, a member will send it too.</summary>
+    private static void NoteUnsupported(PeerIdentity from, string what, List<ControlEffect> effects) =>
+        Note(ControlEvent.Unsupported, $"ignored {what} from {from.Node}, which is not a known member", effects);
+
+    private void InstallFull(PeerIdentity from, byte[] snapshot, List<ControlEffect> effects)
     {
+        if (Unsupported.InSnapshot(snapshot) is { } what)
+        {
+            if (_machine.Topology.Find(from.Node) is not null)
+            {
+                throw new UnknownFormat($"The topology from member {from.Node} has {what}");
+            }
+
+            NoteUnsupported(from, what, effects);
+            return;
+        }
+
         var machine = new TopologyMachine();
         if (!machine.TryRestore(snapshot)
             || machine.Topology.ClusterId != _identity.Cluster

@@ -26,7 +26,7 @@ public sealed partial class ControlNode
                 TakeInvitation(from, invite, effects);
                 return true;
             case ControlMessage.Accepted accepted:
-                AcceptJoin(accepted, effects);
+                AcceptJoin(from, accepted, effects);
                 return true;
             case ControlMessage.Declined declined:
                 AcceptRefusal(from, declined, effects);

@@ -179,11 +179,16 @@ public sealed partial class ControlNode
         }
     }
 
-    private void AcceptJoin(ControlMessage.Accepted accepted, List<ControlEffect> effects)
+    private void AcceptJoin(PeerIdentity from, ControlMessage.Accepted accepted, List<ControlEffect> effects)
     {
         if (_offer is not { Sent: true } offer || offer.Kept.Join != accepted.Join)
         {
             return;
+        }
+
+        if (from.Node == offer.Kept.TargetId)
+        {
+            RequireSupported($"The cluster that this node joins at {offer.Kept.Target}", accepted.Snapshot);
         }
 
         var machine = new TopologyMachine();

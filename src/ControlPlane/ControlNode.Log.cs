@@ -63,6 +63,7 @@ public sealed partial class ControlNode
     {
         if (restore.SavedTopology is { } saved)
         {
+            RequireSupported("The file 'topology'", saved);
             var copy = new TopologyMachine();
             if (copy.TryRestore(saved) && copy.Topology.ClusterId == _identity.Cluster)
             {
@@ -76,13 +77,22 @@ public sealed partial class ControlNode
         }
     }
 
+    private static void RequireSupported(string where, ReadOnlySpan<byte> snapshot)
+    {
+        if (Unsupported.InSnapshot(snapshot) is { } what)
+        {
+            throw new UnknownFormat($"{where} has {what}");
+        }
+    }
+
     private void RestoreSnapshot(ReadOnlySpan<byte> data)
     {
+        RequireSupported("The Raft snapshot", data);
         var machine = new TopologyMachine();
         if (!machine.TryRestore(data))
         {
             // The store has checked the bytes, so this is a snapshot of a later format, not damage.
-            throw new InvalidOperationException("The topology snapshot cannot be read: it was written by a later version.");
+            throw new UnknownFormat("The Raft snapshot has a topology of a later version");
         }
 
         _machine = machine;
@@ -139,6 +149,11 @@ public sealed partial class ControlNode
 
             foreach (var entry in ready.Committed)
             {
+                if (!Enum.IsDefined(entry.Kind))
+                {
+                    throw new UnknownFormat($"Entry {entry.Index} of the Raft log is of kind {(byte)entry.Kind}");
+                }
+
                 _appliedTerm = entry.Term;
                 ApplyEntry(entry.Index, entry.Kind == EntryKind.Command ? entry.Data : default, effects);
                 if (!ReferenceEquals(raft, _raft))
@@ -198,8 +213,13 @@ public sealed partial class ControlNode
             return; // Seen already by the other way. A gap cannot come from Raft, and deltas are checked before.
         }
 
+        if (Unsupported.InEntry(data.Span, out var command) is { } what)
+        {
+            throw new UnknownFormat($"Entry {index} of the topology log has {what}");
+        }
+
         _window.Add(new Delta(index, data.ToArray()));
-        if (data.IsEmpty || !TopologyCommandCodec.TryDecode(data.Span, out var command))
+        if (command is null)
         {
             _machine.Skip(index);
             return;
@@ -352,5 +372,5 @@ public sealed partial class ControlNode
     private static Configuration ConfigurationOf(StoredSnapshot snapshot) =>
         ConfigurationCodec.TryDecode(snapshot.Configuration.Span, out var configuration)
             ? configuration
-            : throw new InvalidOperationException("The snapshot's configuration cannot be read: it was written by a later version.");
+            : throw new UnknownFormat("The Raft snapshot has a configuration of a later version");
 }

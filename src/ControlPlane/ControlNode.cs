@@ -220,7 +220,7 @@ public sealed partial class ControlNode
                 AnswerPull(from, pull.Version, effects);
                 break;
             case ControlMessage.Full full:
-                InstallFull(full.Snapshot, effects);
+                InstallFull(from, full.Snapshot, effects);
                 break;
             case ControlMessage.Expelled expelled:
                 AcceptExpulsion(expelled, effects);

@@ -65,8 +65,10 @@ public sealed class ControlStore : IDisposable
             case AtomicFileResult.Found found when Identity.Decode(found.Content.Span) is { } kept:
                 identity = kept with { BootEpoch = kept.BootEpoch + 1 };
                 break;
-            case AtomicFileResult.Found:
-                return new ControlOpenResult.Refused($"The file '{IdentityFile}' was written by another version of this program.");
+            case AtomicFileResult.Found other:
+                var format = new ByteReader(other.Content.Span).Byte();
+                return new ControlOpenResult.Refused(
+                    UnknownFormat.Refusal($"The file '{IdentityFile}' is from another version, in format {format}"));
             case AtomicFileResult.Corrupt corrupt:
                 return new ControlOpenResult.Refused(corrupt.Refusal);
             default:
@@ -81,6 +83,8 @@ public sealed class ControlStore : IDisposable
                 + "Use the name it was created under, or another data_dir.");
         }
 
+        // A damaged copy of the topology is only a lost cache: the log has it, or one of the identity's contacts.
+        var saved = AtomicFile.Read(disk, TopologyFile) is AtomicFileResult.Found copy ? copy.Content.ToArray() : null;
         var store = new ControlStore(disk);
         store.SaveIdentity(identity);
         RaftRecovery? recovery = null;
@@ -99,8 +103,6 @@ public sealed class ControlStore : IDisposable
             }
         }
 
-        // A damaged copy of the topology is only a lost cache: the log has it, or one of the identity's contacts.
-        var saved = AtomicFile.Read(disk, TopologyFile) is AtomicFileResult.Found copy ? copy.Content.ToArray() : null;
         return new ControlOpenResult.Opened(store, new ControlRestore(identity, recovery, saved));
     }
 

@@ -81,6 +81,10 @@ public sealed class NodeHost : IAsyncDisposable
             // A full disk, for one: starting writes too.
             failure = StartFailure.Failed($"data_dir '{config.DataDir}' cannot be used: {error.Message}");
         }
+        catch (UnknownFormat unknown)
+        {
+            failure = StartFailure.Failed($"data_dir '{config.DataDir}': {unknown.Message}");
+        }
 
         var host = new NodeHost(log, stops, place?.Cluster!) { StopRequested = stopRequested.Task };
         if (failure is not null)
@@ -145,7 +149,7 @@ public sealed class NodeHost : IAsyncDisposable
         // The control plane's core, and the source through which the key-value leaf sees it.
         var endpoints = EndpointsOf(config);
         var core = new ControlNode(ControlOf(config, time), restore, endpoints, config.Zone, random.Fork(), TimeSpan.Zero);
-        var agreed = config.AppendOnly ? core.Topology : ControlRecovery.TopologyOf(restore); // the log may be newer than the copy that the core starts from
+        var agreed = ControlRecovery.TopologyOf(restore); // replays the log, so an unknown entry refuses the start
         if (config.ProblemWith(agreed.SettingOf("replication_ack")) is { } problem)
         {
             return (null, StartFailure.Configuration(problem));
@@ -260,6 +264,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         stops.Push(Stop(transport.Dispose));
+        transport.Unreadable = (what, peer) => NodeLog.PeerUnreadable(log, what, peer?.ToString());
         var binding = SwimSockets.Bind(bind, config.SwimPort);
         if (binding is not SwimBinding.Bound { Sockets: var sockets })
         {
@@ -290,6 +295,12 @@ public sealed class NodeHost : IAsyncDisposable
     /// <summary>After a failed write or sync nobody knows what the disk holds: nothing more may be acknowledged.</summary>
     internal static void StopAtOnce(ILogger log, Exception error)
     {
+        if (error is UnknownFormat)
+        {
+            NodeLog.Unsupported(log, error.Message);
+            Environment.FailFast($"trefoil: {error.Message}");
+        }
+
         NodeLog.DiskFailed(log, error.Message);
         Environment.FailFast($"trefoil: disk failure: {error.Message}");
     }

@@ -129,4 +129,11 @@ internal static partial class NodeLog
 
     [LoggerMessage(32, LogLevel.Warning, "placement: {Advice}")]
     public static partial void PlacementAdvice(ILogger log, string advice);
+
+    [LoggerMessage(33, LogLevel.Critical, "stopping: {Reason}")]
+    public static partial void Unsupported(ILogger log, string reason);
+
+    [LoggerMessage(34, LogLevel.Warning,
+        "cannot read {What} from {Peer}: connection closed. If that node runs a newer release, upgrade this one")]
+    public static partial void PeerUnreadable(ILogger log, string what, string? peer);
 }

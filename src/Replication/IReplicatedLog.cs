@@ -45,6 +45,9 @@ public interface IReplicatedLog
     /// <returns>False if this version does not know this kind of record: the copy can follow no further.</returns>
     bool Append(ulong lsn, ReadOnlySpan<byte> record);
 
+    /// <summary>What was unknown in the last record that <see cref="Append"/> refused.</summary>
+    internal string Refused => "a kind";
+
     /// <summary>Replica: hands what was appended to the kernel; afterwards <see cref="LastLsn"/> is the last one appended.</summary>
     void Commit();
 

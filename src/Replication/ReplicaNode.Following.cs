@@ -210,7 +210,9 @@ public sealed partial class ReplicaNode
         if (!_log.Append(follow.NextLsn, record))
         {
             _stuck = true;
-            effects.Add(new ReplicaEffect.Fatal($"record {follow.NextLsn} is of a kind that this version does not know"));
+            effects.Add(new ReplicaEffect.Fatal(
+                $"record {follow.NextLsn} has {_log.Refused}, which this version does not know. "
+                + "Upgrade Trefoil on this node"));
             return;
         }
 

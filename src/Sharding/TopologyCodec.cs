@@ -30,6 +30,8 @@ internal static class TopologyCodec
     /// <summary>As <see cref="FormatWithRanges"/>, then who keeps time series, and their shards.</summary>
     private const byte FormatWithTimeSeries = 6;
 
+    public const byte NewestFormat = FormatWithTimeSeries;
+
     public static void Write(ByteWriter writer, Topology topology)
     {
         var hasTimeSeries = TimeSeriesCodec.IsNeeded(topology);
@@ -84,7 +86,7 @@ internal static class TopologyCodec
     {
         topology = null;
         var format = reader.Byte();
-        if (format is < Format or > FormatWithTimeSeries)
+        if (format is < Format or > NewestFormat)
         {
             reader.Fail();
             return false;

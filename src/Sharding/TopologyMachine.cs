@@ -14,7 +14,7 @@ public sealed class TopologyMachine
     /// <summary>Most proposers remembered; beyond it the one silent for longest is forgotten.</summary>
     public const int MaxProposers = 4096;
 
-    private const byte Format = 1;
+    internal const byte Format = 1;
     private SortedDictionary<NodeId, RequestWindow> _windows = [];
 
     /// <summary>The snapshot after the last entry.</summary>

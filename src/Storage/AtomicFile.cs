@@ -49,6 +49,7 @@ public static class AtomicFile
     }
 
     /// <summary>Reads the file back and checks it.</summary>
+    /// <exception cref="InvalidOperationException">A newer release wrote it.</exception>
     public static AtomicFileResult Read(IDisk disk, string path)
     {
         if (!disk.Exists(path))
@@ -59,6 +60,11 @@ public static class AtomicFile
         using var file = disk.Open(path, create: false);
         var bytes = new byte[Math.Min(file.Length, Array.MaxLength)];
         var count = file.Read(0, bytes);
+        if (FormatTag.Newer(bytes.AsSpan(0, count), "TAF1"u8) is { } tag)
+        {
+            throw new UnknownFormat($"The file '{path}' has format {tag}");
+        }
+
         if (count < HeaderSize
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic
             || BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(8)) != count - HeaderSize

@@ -52,6 +52,12 @@ internal sealed class BallotFile : IDisposable
         for (ulong which = 0; which < 2; which++)
         {
             var count = ballot._file.Read(OffsetOf(which), slot);
+            if (FormatTag.Newer(slot[..count], "TBL1"u8) is { } tag)
+            {
+                ballot.Dispose();
+                throw new UnknownFormat($"The ballot file '{path}' has format {tag}");
+            }
+
             if (count < SlotSize
                 || BinaryPrimitives.ReadUInt32LittleEndian(slot) != Magic
                 || BinaryPrimitives.ReadUInt32LittleEndian(slot[4..]) != Crc32C.Of(slot[8..]))

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.Primitives;
 
 namespace Trefoil.Storage;
 
@@ -36,7 +37,7 @@ internal sealed class RaftLogReplay
     {
         if (_malformed)
         {
-            return "The Raft log has a valid checksum and an entry without a term: it was written by another version.";
+            return UnknownFormat.Refusal("The Raft log has an entry without a term, from another version");
         }
 
         var start = snapshot?.Index ?? 0;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.Primitives;
 
 namespace Trefoil.Storage;
 
@@ -68,7 +69,17 @@ public sealed class RaftStore : IDisposable
             hasBallot = true;
         }
 
-        var ballot = hasBallot ? BallotFile.Open(disk, ballotPath) : null;
+        BallotFile? ballot;
+        try
+        {
+            ballot = hasBallot ? BallotFile.Open(disk, ballotPath) : null;
+        }
+        catch (UnknownFormat unknown)
+        {
+            wal.Dispose();
+            return new RaftOpenResult.Refused(unknown.Message);
+        }
+
         refusal = ballot is null
             ? $"The ballot file '{ballotPath}' is {(hasBallot ? "corrupt in both slots" : "missing although the log is there")}: "
                 + "without its vote this node could vote twice. Remove the directory and join the cluster again as a new node."

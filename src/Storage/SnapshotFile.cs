@@ -30,7 +30,7 @@ internal static class SnapshotFile
                 var data = reader.Bytes(int.MaxValue).ToArray();
                 return reader.Ended
                     ? (new StoredSnapshot(index, term, configuration, data), null)
-                    : (null, $"The snapshot '{path}' has a valid checksum and an unknown layout: it was written by another version.");
+                    : (null, UnknownFormat.Refusal($"The snapshot '{path}' has the layout of another version"));
             default:
                 return (null, null);
         }

@@ -53,6 +53,11 @@ internal sealed class WalReplay(IDisk disk, string directory, WalVisitor visitor
             var last = i == names.Count - 1;
             if (!SegmentHeader.TryRead(reader.Peek(0, SegmentHeader.Size), out var header))
             {
+                if (FormatTag.Newer(reader.Peek(0, SegmentHeader.Size), "TFRWAL01"u8) is { } tag)
+                {
+                    return UnknownFormat.Refusal($"The log file '{directory}/{names[i]}' has format {tag}");
+                }
+
                 if (last && reader.Length <= SegmentHeader.Size && (i > 0 || names[i] == WalSegment.NameOf(1)))
                 {
                     // Its header is synced before a group follows it: the crash hit the creation, and it holds no record.
@@ -106,6 +111,12 @@ internal sealed class WalReplay(IDisk disk, string directory, WalVisitor visitor
         while (offset < reader.Length)
         {
             var whole = GroupHeader.TryRead(reader.Peek(offset, GroupHeader.Size), Salt, out var header, out var crc);
+            if (whole && !Enum.IsDefined(header.Kind))
+            {
+                return UnknownFormat.Refusal(
+                    $"The log file '{directory}/{name}' has group kind {(uint)header.Kind} at offset {offset}");
+            }
+
             var body = offset + GroupHeader.Size;
             if (!whole || !Fits(header) || header.BodyLength > reader.Length - body
                 || !IsWhole(header, reader.Peek(body, header.BodyLength)))

@@ -69,8 +69,9 @@ public sealed class AssertionStore : IDisposable
         var staged = new StagedRecords(ordered);
         if (staged.Load() is var format and not StoreCounts.Format)
         {
-            return new StoreOpenResult.Refused(
-                $"The assertion store is in format {format}, and this version reads format {StoreCounts.Format} only. Start the version that wrote it, save its claims "
+            return new StoreOpenResult.Refused(format > StoreCounts.Format
+                ? UnknownFormat.Refusal($"The assertion store is in format {format}")
+                : $"The assertion store is in format {format}, and this version reads format {StoreCounts.Format} only. Start the version that wrote it, save its claims "
                 + "with 'trefoil assert export', then start this version with an empty data directory and 'trefoil assert import' them.");
         }
 

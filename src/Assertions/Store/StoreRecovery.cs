@@ -91,7 +91,9 @@ internal sealed class StoreRecovery(IDisk disk, string directory, IOrderedStore 
 
         if (step != WalStep.Record || AssertionStore.Decode(bytes) is not { } record)
         {
-            _refusal = $"Record {lsn} of the log in '{directory}' is none that this version knows. It was written by a newer version, or is not this store's log.";
+            _refusal = $"Record {lsn} of the log in '{directory}' is none that this version knows. "
+                + $"It begins with 0x{Convert.ToHexString(bytes[..Math.Min(bytes.Length, 2)])}. "
+                + "It was written by a newer version, or is not this store's log. Upgrade Trefoil on this node.";
             return;
         }
 

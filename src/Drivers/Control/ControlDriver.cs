@@ -24,7 +24,7 @@ public sealed record ControlCallbacks
     /// <summary>An event for the log.</summary>
     public required Action<ControlEvent, string> Note { get; init; }
 
-    /// <summary>The disk failed: nothing may go on. Must not return.</summary>
+    /// <summary>The disk failed, or a committed entry is unknown: nothing may go on. Must not return.</summary>
     public required Action<Exception> Fatal { get; init; }
 
     /// <summary>The loop was late by this much: an observable fact, not a mystery in someone else's timeout.</summary>
@@ -175,9 +175,9 @@ public sealed class ControlDriver : IDisposable
                 }
             }
         }
-        catch (IOException failure)
+        catch (Exception failure) when (failure is IOException or UnknownFormat)
         {
-            // A failed sync, or no room: what was to be durable is not.
+            // What was to be durable is not, or the cluster has committed something that this release cannot apply.
             _callbacks.Fatal(failure);
         }
     }

@@ -52,6 +52,7 @@ public sealed class PeerTransport : IDisposable
     private readonly ConcurrentDictionary<HostPort, PeerLink> _links = new();
     private readonly ConcurrentDictionary<HostPort, PeerLink> _bulkLinks = new();
     private readonly ConcurrentDictionary<Socket, bool> _inbound = new();
+    private readonly ConcurrentDictionary<string, bool> _reported = new(); // at most 256 versions and 256 kinds
     private volatile bool _stopped;
 
     private PeerTransport(
@@ -77,6 +78,9 @@ public sealed class PeerTransport : IDisposable
 
     /// <summary>Takes over connections that begin with HTTP/2, of which nothing has been read; null: they are closed.</summary>
     public Action<Socket>? Http2Accepted { get; set; }
+
+    /// <summary>Told the name of each envelope version and message kind that cannot be read, once per name.</summary>
+    internal Action<string, EndPoint?>? Unreadable { get; set; }
 
     /// <summary>Binds the control port and starts to listen; null, and the reason, when the port is not to be had.</summary>
     /// <param name="clusterName">Frames of other names are dropped.</param>
@@ -224,6 +228,7 @@ public sealed class PeerTransport : IDisposable
                 {
                     if (!Take(frame))
                     {
+                        Report(frame, socket);
                         Interlocked.Increment(ref Counters.BadFrames);
                         return;
                     }
@@ -273,6 +278,24 @@ public sealed class PeerTransport : IDisposable
         }
 
         return first[..count].SequenceEqual(Http2);
+    }
+
+    /// <summary>Names a refused frame, unless its secret or cluster name was the reason.</summary>
+    private void Report(ReadOnlySpan<byte> frame, Socket socket)
+    {
+        if (Unreadable is not { } report || !_seal.TryOpen(frame, out var body) || body.IsEmpty)
+        {
+            return;
+        }
+
+        var name = body[0] != PeerEnvelope.Version ? $"envelope version {body[0]}"
+            : PeerEnvelope.Read(body, out var payload)?.ClusterName == _clusterName && !payload.IsEmpty
+                ? $"message kind {payload[0]}"
+                : null;
+        if (name is not null && _reported.TryAdd(name, true))
+        {
+            report(name, socket.RemoteEndPoint);
+        }
     }
 
     private bool Take(ReadOnlySpan<byte> frame)

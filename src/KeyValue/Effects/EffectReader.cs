@@ -31,6 +31,9 @@ internal ref struct EffectReader
     /// <summary>True once something did not fit.</summary>
     public bool Failed { get; private set; }
 
+    /// <summary>Names the place where reading stopped, for an error message.</summary>
+    public readonly string Place => Kind == default ? $"record type {Slot}" : $"effect kind {(byte)Kind}";
+
     /// <summary>Steps to the next effect; the arguments of the one before must have been read. False at the end or after a failure.</summary>
     public bool Next()
     {

@@ -14,7 +14,8 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
     private const int HeaderBytes = sizeof(ulong) + sizeof(int);
 
     private readonly ByteWriter?[] _batches = new ByteWriter?[workers.Count];
-    private ulong _refusedLsn = ulong.MaxValue;
+    private readonly Lock _refusing = new();
+    private (ulong Lsn, string What)? _refused;
 
     /// <summary>The epochs of the snapshot and of the records visited so far.</summary>
     public EpochHistory History { get; private set; } = snapshot.History;
@@ -24,9 +25,9 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
     public long Bytes { get; private set; }
 
     /// <summary>Why the log cannot be used, once <see cref="Finish"/> has returned; null if it can.</summary>
-    public string? Refusal => Volatile.Read(ref _refusedLsn) is var lsn and < ulong.MaxValue
-        ? $"{KeyStorageOptions.LogDirectory}: the record at LSN {lsn} is of a kind that this version does not know. "
-            + "It was written by a newer version: start that one."
+    public string? Refusal => _refused is var (lsn, what)
+        ? UnknownFormat.Refusal(
+            $"{KeyStorageOptions.LogDirectory}: the record at LSN {lsn} is from a newer version and has {what}")
         : null;
 
     public void Visit(WalStep step, ulong lsn, ReadOnlySpan<byte> record)
@@ -97,13 +98,12 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
 
     private void Apply(ulong lsn, ReadOnlySpan<byte> record)
     {
-        if (!keys.Apply(lsn, record))
+        if (!keys.Apply(lsn, record, out var effect))
         {
             // Of several the first is named: the later ones may only be unknown because of it.
-            var known = Volatile.Read(ref _refusedLsn);
-            while (lsn < known)
+            lock (_refusing)
             {
-                known = Interlocked.CompareExchange(ref _refusedLsn, lsn, known);
+                _refused = _refused?.Lsn < lsn ? _refused : (lsn, effect.Place);
             }
         }
     }

@@ -46,6 +46,7 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
     private List<(long Offset, int Slot, int At, int Length)> _sections = [];
     private int _nextWorker;
     private string? _sectionProblem;
+    private bool _isNewer;
 
     /// <summary>Loads the snapshot at <paramref name="path"/>, if there is one.</summary>
     public static SnapshotLoad Load(IDisk disk, string path, Keyspace keys, ReplayWorkers workers)
@@ -66,7 +67,9 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
         var lsn = reader._lsn == 0 && reader._keys > 0 ? 1 : reader._lsn;
         return new SnapshotLoad(
             reader._keys, file.Length, lsn, Math.Max(lsn, reader._lastLsn), reader._history, reader._shipped,
-            problem is null ? null : $"{path} is damaged: {problem}. Nothing was changed. Restore the file from a backup, or this node from a replica.");
+            problem is null ? null
+            : reader._isNewer ? UnknownFormat.Refusal($"{path} has {problem}")
+            : $"{path} is damaged: {problem}. Nothing was changed. Restore the file from a backup, or this node from a replica.");
     }
 
     private string? Read(ref RdbReader rdb)
@@ -79,7 +82,8 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
 
         if (version > RdbWriter.Version)
         {
-            return $"it is of version {version}, and the newest that can be read is {RdbWriter.Version}";
+            _isNewer = true;
+            return $"RDB version {version} (newer than {RdbWriter.Version})";
         }
 
         var expireAtMs = KeyedValue.NoExpiry;

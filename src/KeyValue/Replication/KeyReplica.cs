@@ -133,6 +133,8 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
         }
     }
 
+    string IReplicatedLog.Refused => _keys.Refused;
+
     /// <inheritdoc/>
     public void Commit() => Guarded(() =>
     {

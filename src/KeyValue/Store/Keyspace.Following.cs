@@ -67,13 +67,15 @@ public sealed partial class Keyspace
 
         if (effect.Failed)
         {
+            Refused = effect.Place;
             return false;
         }
 
         lock (Table(effect.Slot))
         {
-            if (!Apply(lsn, record))
+            if (!Apply(lsn, record, out effect))
             {
+                Refused = effect.Place;
                 return false;
             }
 
@@ -81,6 +83,9 @@ public sealed partial class Keyspace
             return true;
         }
     }
+
+    /// <summary>What was unknown in the last record that <see cref="Append"/> refused.</summary>
+    internal string Refused { get; private set; } = "";
 
     /// <summary>An empty store that notes accesses as this one does, to load something aside.</summary>
     internal Keyspace Another()

@@ -110,9 +110,12 @@ public sealed partial class Keyspace
     /// Makes the effects of one record true, unless its slot is already in a newer state (<see cref="SlotTable.LastLsn"/>). False if the record
     /// is of no format that this version knows.
     /// </summary>
-    internal bool Apply(ulong lsn, ReadOnlySpan<byte> record)
+    internal bool Apply(ulong lsn, ReadOnlySpan<byte> record) => Apply(lsn, record, out _);
+
+    /// <summary>The same; <paramref name="effect"/> is left at the effect that could not be applied.</summary>
+    internal bool Apply(ulong lsn, ReadOnlySpan<byte> record, out EffectReader effect)
     {
-        var effect = new EffectReader(record);
+        effect = new EffectReader(record);
         if (effect.IsClearAll)
         {
             ClearBefore(lsn);

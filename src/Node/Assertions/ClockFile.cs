@@ -36,6 +36,12 @@ internal sealed class ClockFile
             case AtomicFileResult.Found found:
                 var reader = new ByteReader(found.Content.Span);
                 bound = (long)reader.UInt64();
+                if (reader.Remaining > 0 && !reader.Failed)
+                {
+                    refusal = UnknownFormat.Refusal($"The file '{path}' has a layout of {found.Content.Length} bytes");
+                    return null;
+                }
+
                 if (!reader.Ended || bound is < 0 or > HybridTime.MaxPhysicalMs)
                 {
                     refusal = $"'{path}' in the data directory holds no bound of a clock: remove it only if the wall clock was never set back.";

@@ -77,23 +77,29 @@ public static class ClusterRecovery
             return (null, failure!.Message);
         }
 
-        using (directory)
+        try
         {
+            using var held = directory;
             if (ControlStore.ClusterNameOf(directory.Disk) is not { } name)
             {
                 return (null, $"'{path}' has no readable identity: no node has used it");
             }
 
             var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-            if (ControlStore.Open(directory.Disk, name, random) is not ControlOpenResult.Opened { Store: var store, Restore: var restore } opened)
+            var opened = ControlStore.Open(directory.Disk, name, random);
+            if (opened is not ControlOpenResult.Opened { Store: var store, Restore: var restore })
             {
-                return (null, $"'{path}' cannot be opened");
+                return (null, $"'{path}' cannot be opened: {((ControlOpenResult.Refused)opened).Refusal}");
             }
 
             using (store)
             {
                 return work(store, restore, random);
             }
+        }
+        catch (UnknownFormat unknown)
+        {
+            return (null, unknown.Message);
         }
     }
 

@@ -47,7 +47,8 @@ internal sealed class StoreRecovery(IDisk disk, string directory, IOrderedStore 
     {
         if (CatalogTables.Load(Records.Catalog, ordered) is var format and not CatalogTables.Format)
         {
-            return Refuse($"The store of time series is in format {format}, and this version reads format {CatalogTables.Format} only: start the version that wrote it.");
+            return Refuse($"The store of time series is in format {format}, and this version reads format "
+                + $"{CatalogTables.Format} only: start the version that wrote it. Upgrade Trefoil on this node.");
         }
 
         var limits = new WalOptions { SegmentBytes = options.SegmentBytes, Salt = options.Salt };
@@ -106,7 +107,9 @@ internal sealed class StoreRecovery(IDisk disk, string directory, IOrderedStore 
 
         if (step != WalStep.Record || !Records.TryReplay(lsn, record))
         {
-            _refusal = $"Record {lsn} of the log in '{directory}' is none that this version knows. It was written by a newer version, or is not this store's log.";
+            _refusal = $"Record {lsn} of the log in '{directory}' is none that this version knows. "
+                + $"It begins with 0x{Convert.ToHexString(record[..Math.Min(record.Length, 2)])}. "
+                + "It was written by a newer version, or is not this store's log. Upgrade Trefoil on this node.";
             return;
         }
 
