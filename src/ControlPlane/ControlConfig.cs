@@ -53,6 +53,9 @@ public sealed record ControlConfig
     /// <summary>Proposals of this node in flight at once; one more is refused at once. Half of what the machine remembers.</summary>
     public int MaxPending { get; init; } = 128;
 
+    /// <summary>The feature level of every cluster that this node founds.</summary>
+    internal int FoundingLevel { get; init; } = Sharding.FeatureLevel.First;
+
     /// <summary>Whether the first cluster that this node founds is managed.</summary>
     internal bool IsManaged { get; init; }
 

@@ -136,6 +136,7 @@ public sealed partial class ControlNode
         var record = new NodeRecord
         {
             Id = _identity.Node,
+            MemberId = FeatureLevel.Newest, // The cluster checks this level, then assigns the real member id.
             Endpoints = _endpoints,
             Zone = _zone,
             ShardId = self?.ShardId ?? _identity.Node,

@@ -35,7 +35,7 @@ public sealed partial class ControlNode
             ConfigEpoch = _keptEpoch,
         };
         _machine.Apply(1, new TopologyCommand.FoundCluster(NextRequest(), cluster, _identity.ClusterName, founder));
-        foreach (var command in first)
+        foreach (var command in FoundingLevel().Concat(first))
         {
             _machine.Apply(_machine.Topology.Version + 1, command with { Request = NextRequest() });
         }
@@ -58,6 +58,10 @@ public sealed partial class ControlNode
         effects.Add(new ControlEffect.Rebase(_identity.Node, cluster, []));
         Note(ControlEvent.Founded, $"cluster {cluster}", effects);
     }
+
+    private TopologyCommand[] FoundingLevel() => _config.FoundingLevel > FeatureLevel.Of(_machine.Topology)
+        ? [new TopologyCommand.SetSetting(default, FeatureLevel.Key, FeatureLevel.Text(_config.FoundingLevel))]
+        : [];
 
     private void RestoreTopology(ControlRestore restore)
     {

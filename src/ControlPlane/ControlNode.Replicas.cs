@@ -36,6 +36,7 @@ public sealed partial class ControlNode
         else if (_machine.Topology.SettingOf(PlacementSettings.Key) is null && _pending.Count == 0)
         {
             // The directory was used by a manual node that never had keys or peers.
+            first = _config.IsManaged ? [.. FoundingLevel(), .. first] : first;
             Array.ForEach(first, command => ProposeQuietly(command with { Request = NextRequest() }, effects));
         }
     }

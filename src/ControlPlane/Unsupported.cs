@@ -14,13 +14,19 @@ internal static class Unsupported
             return $"a command of kind {data[0]} with {data.Length} bytes";
         }
 
-        return null;
+        return command is TopologyCommand.SetSetting { Key: FeatureLevel.Key } set
+            ? InLevel(FeatureLevel.Parse(set.Value))
+            : null;
     }
 
     public static string? InSnapshot(ReadOnlySpan<byte> snapshot) => snapshot switch
     {
         [> TopologyMachine.Format and var format, ..] => $"snapshot format {format}",
         [TopologyMachine.Format, > TopologyCodec.NewestFormat and var format, ..] => $"topology format {format}",
+        _ when new TopologyMachine() is var machine && machine.TryRestore(snapshot) =>
+            InLevel(FeatureLevel.Of(machine.Topology)),
         _ => null,
     };
+
+    private static string? InLevel(int level) => level > FeatureLevel.Newest ? $"cluster feature level {level}" : null;
 }

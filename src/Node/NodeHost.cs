@@ -326,6 +326,7 @@ public sealed class NodeHost : IAsyncDisposable
     {
         Bootstrap = config.Bootstrap && !config.MustJoin,
         Settings = SettingsOf(config),
+        FoundingLevel = config.FeatureLevel,
         IsManaged = config.IsManaged,
         IsSharded = config.Sharded,
         StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),

@@ -94,7 +94,7 @@ internal static class TopologyRules
 
     private static (Topology, CommandResult) Add(Topology topology, TopologyCommand.AddNode add)
     {
-        if ((Problem(add.Record) ?? Malformed(add.Claims)) is { } problem)
+        if ((Problem(add.Record) ?? Malformed(add.Claims) ?? FeatureLevel.Problem(topology, add)) is { } problem)
         {
             return Refuse(topology, problem);
         }
@@ -282,7 +282,8 @@ internal static class TopologyRules
             return Refuse(topology, Refusals.InvalidMode);
         }
 
-        if ((RangeSettings.Problem(set.Key, set.Value) ?? PointSettings.Problem(set.Key, set.Value)) is { } problem)
+        if ((RangeSettings.Problem(set.Key, set.Value) ?? PointSettings.Problem(set.Key, set.Value)
+            ?? FeatureLevel.Problem(topology, set)) is { } problem)
         {
             return Refuse(topology, problem);
         }

@@ -18,6 +18,9 @@ internal static class ClusterCommand
             common.Looking("check", "Look for what is wrong, or will be when a node dies. Exits 1 if there is an error; warnings alone are success.", LookVerbs.CheckAsync),
             Create(common),
             Manage(common),
+            common.Changing(
+                "upgrade", "Raise the feature level once every node runs a new release. This ends rollback.", [],
+                (_, session, cancellation) => UpgradeVerb.RunAsync(session, cancellation)),
             Add(common),
             Remove(common),
             MoveCommands.Reshard(common),

@@ -72,5 +72,6 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
         new("cluster-id", Topology.ClusterId.ToString()),
         new("cluster-name", Topology.ClusterName),
         new("members", Topology.Nodes.Count.ToString(CultureInfo.InvariantCulture)),
+        new(FeatureLevel.RespName, FeatureLevel.Text(FeatureLevel.Newest)),
     ]);
 }

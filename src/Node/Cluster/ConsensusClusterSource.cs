@@ -216,6 +216,7 @@ public sealed class ConsensusClusterSource : IClusterSource
             new("rpc-port", Invariant(_endpoints.RpcPort)),
             new("swim-port", Invariant(_endpoints.SwimPort)),
             new("line-port", Invariant(_endpoints.LineProtocolPort)),
+            new(FeatureLevel.RespName, Invariant(FeatureLevel.Newest)),
             .. founding,
         ]);
     }

@@ -36,6 +36,8 @@ public static class ConfigKeys
         new ConfigKey.Flagged("sharded", "a new managed cluster has one shard of keys per three nodes, not one in all",
             c => c.Sharded, (c, v) => c with { Sharded = v }),
         ClusterNumber(PlacementSettings.ReplaceAfter),
+        new ConfigKey.Number(FeatureLevel.Key, "of a cluster that this node founds; 1 lets nodes of release 0.1.0 join",
+            FeatureLevel.First, FeatureLevel.Newest, c => c.FeatureLevel, (c, v) => c with { FeatureLevel = v }),
         new ConfigKey.Text("zone", "failure domain: copies and voters are spread over zones",
             c => c.Zone, (c, v) => c with { Zone = v }),
         new ConfigKey.Text("secret", "authenticates every packet between nodes (HMAC-SHA256); the same on all; empty: none",

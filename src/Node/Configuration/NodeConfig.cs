@@ -48,6 +48,9 @@ public sealed record NodeConfig
     /// <summary>With automatic placement: one shard of keys per three nodes, instead of a single shard.</summary>
     public bool Sharded { get; init; }
 
+    /// <summary>The feature level of a cluster that this node founds. At 1, nodes of release 0.1.0 can join.</summary>
+    public int FeatureLevel { get; init; } = Sharding.FeatureLevel.Newest;
+
     public string Zone { get; init; } = "";
 
     public string Secret { get; init; } = "";
@@ -118,6 +121,10 @@ public sealed record NodeConfig
     /// <summary>Why the placement settings cannot work; null if they can.</summary>
     internal string? PlacementProblem =>
         !IsManaged && Placement != PlacementSettings.Manual ? $"placement must be auto or manual, not '{Placement}'"
+        : FeatureLevel is < Sharding.FeatureLevel.First or > Sharding.FeatureLevel.Newest
+            ? $"feature_level must be from 1 to {Sharding.FeatureLevel.Newest}, not {FeatureLevel}"
+        : IsManaged && FeatureLevel < Sharding.FeatureLevel.ManagedPlacement
+            ? "placement = auto needs feature_level 2. Use 'trefoil serve' for a cluster with older nodes"
         : Sharded && !IsManaged ? "sharded = true needs placement = auto. Use 'trefoil start --sharded'"
         : IsManaged && ClusterFile.Length > 0
             ? "cluster_file is a static map, so placement cannot be auto. Use 'trefoil serve' or --placement manual"

@@ -28,6 +28,7 @@ public sealed class CommandLineTests
     [InlineData("cluster add")]
     [InlineData("cluster remove")]
     [InlineData("cluster manage")]
+    [InlineData("cluster upgrade")]
     [InlineData("cluster reshard")]
     [InlineData("cluster rebalance")]
     [InlineData("cluster drain")]

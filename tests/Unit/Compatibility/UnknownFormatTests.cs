@@ -23,6 +23,7 @@ public sealed class UnknownFormatTests : IDisposable
     {
         { [33, .. Setting("a", "b")[1..]], "kind 33" },
         { [.. Setting("a", "b"), 0], "kind 11" },
+        { Setting(FeatureLevel.Key, "3"), "feature level 3" },
     };
 
     public void Dispose() => _nodes.Dispose();

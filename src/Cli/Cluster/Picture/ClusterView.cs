@@ -14,6 +14,10 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
 
     public bool IsManaged => Best.IsManaged;
 
+    /// <summary>The cluster's feature level. It only rises, so the highest report is the current one.</summary>
+    public int Level => Reports.Append(Best)
+        .Max(report => FeatureLevel.Parse(report.Info.GetValueOrDefault(FeatureLevel.InfoField)));
+
     public bool IsSharded => Best.Info.GetValueOrDefault("cluster_sharded") == "1";
 
     public int AssignedSlots => Members.Sum(member => member.SlotCount);

@@ -26,6 +26,7 @@ internal static class ClusterText
                 .Append($", {Say.Some(view.Best.Voters.Count, "voter", "voters")}");
         }
 
+        text.Append($", feature level {view.Level}");
         text.Append("\n\n").Append(TextTable.Format(["PRIMARY", "HEALTH", "SLOTS", "SHARE", "KEYS", "REPLICAS"], [.. primaries.Select(primary => Shard(view, primary))]));
         if (view.RunningMigrations.ToList() is { Count: > 0 } running)
         {

@@ -23,9 +23,22 @@ internal static class ManagedVerbs
         ClusterSession session, bool? sharded, CancellationToken cancellation)
     {
         var (view, failure) = await session.LookSettledAsync(cancellation);
-        if (view is null || (failure = await UnfitAsync(session, view, cancellation)) is not null)
+        if (view is null)
         {
             return failure;
+        }
+
+        if (view.Level < FeatureLevel.ManagedPlacement)
+        {
+            return CliFailure.Failed(
+                $"automatic placement needs feature level {FeatureLevel.ManagedPlacement}, and the cluster is at "
+                + $"{view.Level}. Upgrade every node, then run `trefoil cluster upgrade`. Nothing was changed.");
+        }
+
+        if (view.Members.FirstOrDefault(member => member.Report is null) is { } silent)
+        {
+            return CliFailure.Unreachable(
+                $"{silent.Failure} Start it, or `trefoil cluster forget` it. Nothing was changed.");
         }
 
         var isSharded = sharded ?? view.IsSharded;
@@ -87,29 +100,6 @@ internal static class ManagedVerbs
         topology.IsDrained(node) || topology.Find(node) is null ? null
         : topology.RangesNeeding(node) is > 0 and var ranges ? $"{ranges} ranges of claims or points still need it"
         : "its shard still needs it";
-
-    /// <summary>A node of release 0.1.0 would acknowledge writes on one copy, so all must be known to be newer.</summary>
-    private static async Task<CliFailure?> UnfitAsync(
-        ClusterSession session, ClusterView view, CancellationToken cancellation)
-    {
-        foreach (var member in view.Members)
-        {
-            if (member.Report is null)
-            {
-                return CliFailure.Unreachable($"{member.Failure} Start it, or `trefoil cluster forget` it. Nothing was changed.");
-            }
-
-            string[] question = ["CONFIG", "GET", PlacementSettings.Key];
-            var reply = await session.Calls.LookAsync(member.Report.Asked, cancellation, question);
-            if (reply.Items is not { Count: > 0 })
-            {
-                return NodeCalls.FailureOf(reply, member.Address, question) ?? CliFailure.Failed(
-                    $"{member.Address} runs a version without automatic placement. Upgrade it. Nothing was changed.");
-            }
-        }
-
-        return null;
-    }
 
     private static async Task<CliFailure?> ReachAsync(
         ClusterSession session, ClusterView view, Goal goal, CancellationToken cancellation)

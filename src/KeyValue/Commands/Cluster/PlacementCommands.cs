@@ -10,7 +10,7 @@ internal static class PlacementCommands
     public static IEnumerable<ConfigParameter> Parameters =>
     [
         Translated(
-            ReplicationSettings.ForAll(Key, Key, topology => topology.IsManaged() ? Auto : Manual, Auto, Manual),
+            Gated(ReplicationSettings.ForAll(Key, Key, topology => topology.IsManaged() ? Auto : Manual, Auto, Manual)),
             (topology, value) => value != Auto ? Manual : topology.IsManaged() ? topology.SettingOf(Key)! : Converting),
         Translated(
             ReplicationSettings.ForAll(
@@ -42,6 +42,16 @@ internal static class PlacementCommands
             ClusterChanges.Propose(context, id => new TopologyCommand.SetSetting(id, DrainPrefix + node.Id, value));
         }
     }
+
+    /// <summary>A node below this level would ignore automatic placement and acknowledge writes on one copy.</summary>
+    private static ConfigParameter Gated(ConfigParameter placement) => placement with
+    {
+        Check = (server, word) => word.Equals(Auto, StringComparison.OrdinalIgnoreCase)
+            && FeatureLevel.Of(server.Cluster.Topology) < FeatureLevel.ManagedPlacement
+                ? $"automatic placement needs feature level {FeatureLevel.ManagedPlacement}. "
+                    + "Run 'trefoil cluster upgrade' first"
+                : placement.Check(server, word),
+    };
 
     /// <summary>A parameter whose stored value differs from the word that CONFIG SET takes.</summary>
     private static ConfigParameter Translated(ConfigParameter plain, Func<Topology, string, string> stored) =>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Trefoil.KeyValue.Commands.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
+using Trefoil.Sharding;
 using static Trefoil.KeyValue.Commands.Server.ConfigParameter;
 
 namespace Trefoil.KeyValue.Commands.Server;
@@ -16,7 +17,7 @@ internal static class ConfigTable
         All =
         [
             .. Acting(), .. MemoryParameters.All, .. DiagnosticParameters.All, .. ReplicationSettings.All,
-            .. MigrationSettings.All, .. RangeParameters.All, .. PlacementCommands.Parameters, .. Inert(),
+            .. MigrationSettings.All, .. RangeParameters.All, .. PlacementCommands.Parameters, Level(), .. Inert(),
         ];
         ByName = All.ToDictionary(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
     }
@@ -24,6 +25,11 @@ internal static class ConfigTable
     public static IReadOnlyList<ConfigParameter> All { get; }
 
     public static ConfigParameter? Find(string name) => ByName.GetValueOrDefault(name);
+
+    /// <summary>What <c>trefoil cluster upgrade</c> sets once it has checked every member.</summary>
+    private static ConfigParameter Level() => ReplicationSettings.ForAll(
+        FeatureLevel.RespName, FeatureLevel.Key, topology => FeatureLevel.Text(FeatureLevel.Of(topology)),
+        [.. Enumerable.Range(FeatureLevel.First, FeatureLevel.Newest).Select(FeatureLevel.Text)]);
 
     private static ConfigParameter[] Acting() =>
     [

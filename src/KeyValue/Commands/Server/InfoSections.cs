@@ -167,6 +167,11 @@ internal static class InfoSections
             text.Add("cluster_zone", zone);
         }
 
+        if (FeatureLevel.Of(server.Cluster.Topology) is > FeatureLevel.First and var level)
+        {
+            text.Add(FeatureLevel.InfoField, level);
+        }
+
         if (server.Cluster.Topology is var topology && topology.IsManaged())
         {
             text.Add("cluster_placement", PlacementSettings.Auto);

@@ -243,10 +243,10 @@ public sealed class MembershipVerbTests
     public async Task A_cluster_with_a_node_of_the_first_release_is_not_made_managed()
     {
         await using var cluster = ModelCluster.Formed("0-16383", ">1");
-        cluster.Instead = line => line == "CONFIG GET placement" ? "*0\r\n" : null;
 
         Assert.Equal(
-            (1, "trefoil: @1 runs a version without automatic placement. Upgrade it. Nothing was changed.\n"),
+            (1, "trefoil: automatic placement needs feature level 2, and the cluster is at 1. "
+                + "Upgrade every node, then run `trefoil cluster upgrade`. Nothing was changed.\n"),
             CodeAndError(await cluster.RunAsync("manage --node @1")));
         Assert.Empty(cluster.Changes);
     }

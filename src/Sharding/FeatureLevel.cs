@@ -1,0 +1,54 @@
+using System.Globalization;
+
+namespace Trefoil.Sharding;
+
+/// <summary>
+/// What the members of a cluster may emit. A new command, field, effect, format or topology rule takes a new level and
+/// is used only from that level on. The level is an ordinary cluster setting, which every release can apply.
+/// </summary>
+internal static class FeatureLevel
+{
+    /// <summary>The cluster setting and the configuration key.</summary>
+    public const string Key = "feature_level";
+
+    /// <summary>The CONFIG parameter, and the field of TREFOIL.PEER with the highest level a node supports.</summary>
+    public const string RespName = "feature-level";
+
+    /// <summary>The INFO field with the cluster's level. It is left out at <see cref="First"/>.</summary>
+    public const string InfoField = "cluster_feature_level";
+
+    /// <summary>Release 0.1.0, which neither advertises nor stores a level.</summary>
+    public const int First = 1;
+
+    public const int ManagedPlacement = 2;
+
+    /// <summary>The highest level that this build supports.</summary>
+    public const int Newest = ManagedPlacement;
+
+    public static int Of(Topology topology) => Parse(topology.SettingOf(Key));
+
+    /// <summary>An absent level is <see cref="First"/>.</summary>
+    public static int Parse(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var level) && level > First
+            ? level
+            : First;
+
+    public static string Text(int level) => level.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Refuses a change that lowers the level. It never refuses at level 1, just like release 0.1.0.</summary>
+    public static string? Problem(Topology topology, TopologyCommand.SetSetting set) =>
+        set.Key == Key && Parse(set.Value) < Of(topology)
+            ? $"ERR The cluster is at feature level {Of(topology)}, and a level cannot be lowered"
+            : null;
+
+    /// <summary>Refuses a node below the cluster's level. It never refuses at level 1.</summary>
+    /// <remarks>
+    /// A joining node has no member id yet and sends its level in that field. Release 0.1.0 sends 0 there and ignores
+    /// what it receives, so the command keeps its format.
+    /// </remarks>
+    public static string? Problem(Topology topology, TopologyCommand.AddNode add) =>
+        Math.Max(First, add.Record.MemberId) is var supported && supported < (ulong)Of(topology)
+            ? $"ERR The cluster is at feature level {Of(topology)}, but the joining node supports only level "
+                + $"{supported}. Upgrade Trefoil on that node"
+            : null;
+}

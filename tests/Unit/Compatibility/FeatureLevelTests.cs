@@ -1,0 +1,124 @@
+using Trefoil.ControlPlane;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Unit.Cli.Cluster;
+using Trefoil.Unit.ControlPlane;
+using Xunit;
+using static Trefoil.Unit.Compatibility.EmbeddedNodes;
+
+namespace Trefoil.Unit.Compatibility;
+
+public sealed class FeatureLevelTests : IDisposable
+{
+    private const string OldPeer = "*2\r\n$2\r\nid\r\n$1\r\na\r\n";
+    private const string NewPeer = "*2\r\n$13\r\nfeature-level\r\n$1\r\n2\r\n";
+    private readonly EmbeddedNodes _nodes = new();
+
+    public void Dispose() => _nodes.Dispose();
+
+    [Theory]
+    [InlineData("manual")]
+    [InlineData("auto")]
+    public async Task A_new_cluster_starts_at_the_newest_level_and_the_node_advertises_it(string placement)
+    {
+        var config = _nodes.Config("a") with { Placement = placement };
+        await using var host = await _nodes.StartAsync(config);
+
+        Assert.Contains("cluster_feature_level:2", (await SendAsync(config, "INFO cluster")).Text);
+        Assert.Contains(new("feature-level", "2"), host.Cluster.Describe().Fields);
+    }
+
+    [Fact]
+    public async Task Only_an_operator_raises_the_level_and_managed_placement_waits_for_it()
+    {
+        var config = _nodes.Config("a");
+        await (await _nodes.StartAsync(config with { FeatureLevel = 1 })).DisposeAsync();
+        await using var host = await _nodes.StartAsync(config);
+
+        Assert.Contains("trefoil cluster upgrade", (await SendAsync(config, "CONFIG SET placement auto")).Text);
+        Assert.True((await SendAsync(config, "CONFIG SET feature-level 3")).IsError);
+        Assert.Null(host.Cluster.Topology.SettingOf(FeatureLevel.Key));
+        Assert.Equal("OK", (await SendAsync(config, "CONFIG SET feature-level 2")).Text);
+        Assert.Equal("OK", (await SendAsync(config, "CONFIG SET placement auto")).Text);
+        Assert.Contains("cannot be lowered", (await SendAsync(config, "CONFIG SET feature-level 1")).Text);
+    }
+
+    [Theory]
+    [InlineData("auto", 1, "needs feature_level 2")]
+    [InlineData("manual", 3, "from 1 to 2")]
+    public async Task A_founding_level_that_cannot_work_is_refused(string placement, int level, string message) =>
+        Assert.Contains(
+            message,
+            await _nodes.RefusalAsync(_nodes.Config("a") with { Placement = placement, FeatureLevel = level }));
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void An_offer_of_release_0_1_0_is_accepted_only_at_level_1(int level)
+    {
+        var bench = ControlBench.Of(2, new ControlConfig { FoundingLevel = level });
+        var (id, cluster) = (ControlBench.IdOf(5), bench[1].Core.Identity.Cluster);
+        var record = new NodeRecord { Id = id, ShardId = id, Endpoints = new NodeEndpoints("10.0.0.6") };
+        var join = new TopologyCommand.AddNode(new RequestId(id, 1), record, []);
+
+        bench.Deliver(1, 5, ClusterId.None, new ControlMessage.Offer(
+            join.Request, "test", cluster, TopologyCommandCodec.Encode(join)));
+        bench.Run(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(level == 1 ? 3 : 2, bench[0].Core.Topology.Nodes.Count);
+        Assert.Equal(level == 2, bench[1].Sent.OfType<ControlMessage.Declined>().Any(declined =>
+            declined.Reason.Contains("level 2, but the joining node supports only level 1", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void A_node_does_not_start_on_a_level_above_its_own()
+    {
+        var core = new ControlBench().Start().Core;
+        var machine = TopologyMachine.From(core.Topology);
+        machine.Apply(core.Topology.Version + 1, new TopologyCommand.SetSetting(default, FeatureLevel.Key, "3"));
+
+        var stop = Assert.Throws<UnknownFormat>(
+            () => ControlRecovery.TopologyOf(new ControlRestore(core.Identity, null, machine.Snapshot())));
+
+        Assert.Contains("feature level 3", stop.Message);
+    }
+
+    [Fact]
+    public async Task Upgrade_changes_nothing_while_a_member_is_older()
+    {
+        await using var cluster = ModelCluster.Formed("0-16383", ">1");
+        var asked = 0;
+        cluster.Instead = line => line != "TREFOIL.PEER" ? null : ++asked == 1 ? NewPeer : OldPeer;
+
+        var upgrade = await cluster.RunAsync("upgrade --node @1");
+
+        Assert.Equal(1, upgrade.Code);
+        Assert.Contains("supports only feature level 1", upgrade.Error);
+        Assert.Empty(cluster.Changes);
+    }
+
+    [Fact]
+    public async Task Upgrade_raises_the_level_unless_it_is_a_dry_run()
+    {
+        await using var cluster = ModelCluster.Formed("0-16383", ">1");
+        var isRaised = false;
+        cluster.Instead = line => line switch
+        {
+            "TREFOIL.PEER" => NewPeer,
+            "CONFIG SET feature-level 2" => Raise(),
+            _ when isRaised && line.StartsWith("INFO", StringComparison.Ordinal) => "+cluster_feature_level:2\r\n",
+            _ => null,
+        };
+
+        Assert.Matches(@"""from"": 1,\s+""to"": 2", (await cluster.RunAsync("upgrade --node @1 --dry-run -o json")).Output);
+        Assert.False(isRaised);
+        Assert.Contains("done: the cluster is at feature level 2", (await cluster.RunAsync("upgrade --node @1")).Output);
+        Assert.Contains("nothing to do", (await cluster.RunAsync("upgrade --node @1")).Output);
+
+        string Raise()
+        {
+            isRaised = true;
+            return "+OK\r\n";
+        }
+    }
+}
