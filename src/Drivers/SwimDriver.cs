@@ -33,6 +33,8 @@ public sealed class SwimDriver : IDisposable
     private readonly SwimAddressBook _addresses;
     private readonly SwimStreams _streams;
     private readonly SwimDriverTally _tally = new();
+    private readonly Action<string, EndPoint?>? _unreadable;
+    private readonly HashSet<byte> _newerVersions = []; // of the receiver thread
     private readonly Thread _owner;
     private readonly Thread _receiver;
     private volatile SwimSnapshot _snapshot;
@@ -44,6 +46,7 @@ public sealed class SwimDriver : IDisposable
         (_core, _sockets, _onEvent, _time) = (core, sockets, onEvent, time);
         _start = time.GetTimestamp();
         _seal = new PacketSeal(config.Secret, "swim packet");
+        _unreadable = config.Unreadable;
         _inbox = new SwimInbox(config.InboxPackets, config.InboxCommands);
         _addresses = new SwimAddressBook(sockets.LocalEndPoint.AddressFamily, time);
         _snapshot = new SwimSnapshot(core.Members, core.Contacts, core.Counters with { });
@@ -229,6 +232,11 @@ public sealed class SwimDriver : IDisposable
         else if (!_inbox.TryPostPacket(new SwimInput.PacketReceived(AddressOf(from), payload.ToArray())))
         {
             _tally.InboxFull();
+        }
+        else if (payload is [(byte)'T', _, > SwimLimits.MaxProtocolVersion and var version, ..]
+            && _newerVersions.Add(version))
+        {
+            _unreadable?.Invoke($"SWIM version {version}", from); // The core counts and drops it.
         }
     }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Trefoil.Drivers;
 
 /// <summary>The limits of one SWIM driver, and its secret.</summary>
@@ -14,6 +16,9 @@ public sealed record SwimDriverConfig
 
     /// <summary>Streams served at once; further connections wait in the listener's backlog.</summary>
     public int MaxServedStreams { get; init => field = Positive(value); } = 16;
+
+    /// <summary>Told the name of each newer protocol version that a packet carries, once per version.</summary>
+    internal Action<string, EndPoint?>? Unreadable { get; init; }
 
     private static int Positive(int value)
     {

@@ -278,7 +278,8 @@ public sealed class NodeHost : IAsyncDisposable
             identity.Cluster, identity.BootEpoch, random.Fork());
         var health = new MemberHealth(log, source, time, config.ClusterName, input => control?.Post(input));
         var swim = SwimDriver.Start(
-            swimCore, sockets, new SwimDriverConfig { Secret = config.Secret }, health.Notice, time);
+            swimCore, sockets, new SwimDriverConfig { Secret = config.Secret, Unreadable = transport.Unreadable },
+            health.Notice, time);
         stops.Push(Stop(() => swim.Stop(TimeSpan.FromSeconds(1))));
         health.Watch(swim);
         var gossip = new SwimCommands(swim, source);

@@ -134,6 +134,6 @@ internal static partial class NodeLog
     public static partial void Unsupported(ILogger log, string reason);
 
     [LoggerMessage(34, LogLevel.Warning,
-        "cannot read {What} from {Peer}: connection closed. If that node runs a newer release, upgrade this one")]
+        "cannot read {What} from {Peer}: it was dropped. If that node runs a newer release, upgrade this one")]
     public static partial void PeerUnreadable(ILogger log, string what, string? peer);
 }

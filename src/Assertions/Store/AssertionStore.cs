@@ -71,7 +71,8 @@ public sealed class AssertionStore : IDisposable
         {
             return new StoreOpenResult.Refused(format > StoreCounts.Format
                 ? UnknownFormat.Refusal($"The assertion store is in format {format}")
-                : $"The assertion store is in format {format}, and this version reads format {StoreCounts.Format} only. Start the version that wrote it, save its claims "
+                : $"The assertion store is in format {format}, and this version reads format "
+                + $"{StoreCounts.Format} only. Start the version that wrote it, save its claims "
                 + "with 'trefoil assert export', then start this version with an empty data directory and 'trefoil assert import' them.");
         }
 

@@ -69,7 +69,8 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
             reader._keys, file.Length, lsn, Math.Max(lsn, reader._lastLsn), reader._history, reader._shipped,
             problem is null ? null
             : reader._isNewer ? UnknownFormat.Refusal($"{path} has {problem}")
-            : $"{path} is damaged: {problem}. Nothing was changed. Restore the file from a backup, or this node from a replica.");
+            : $"{path} is damaged: {problem}. Nothing was changed. "
+                + "Restore the file from a backup, or this node from a replica.");
     }
 
     private string? Read(ref RdbReader rdb)

@@ -110,9 +110,11 @@ public sealed class FeatureLevelTests : IDisposable
             _ => null,
         };
 
-        Assert.Matches(@"""from"": 1,\s+""to"": 2", (await cluster.RunAsync("upgrade --node @1 --dry-run -o json")).Output);
+        var plan = await cluster.RunAsync("upgrade --node @1 --dry-run -o json");
+        Assert.Matches(@"""from"": 1,\s+""to"": 2", plan.Output);
         Assert.False(isRaised);
-        Assert.Contains("done: the cluster is at feature level 2", (await cluster.RunAsync("upgrade --node @1")).Output);
+        Assert.Contains("done: the cluster is at feature level 2",
+            (await cluster.RunAsync("upgrade --node @1")).Output);
         Assert.Contains("nothing to do", (await cluster.RunAsync("upgrade --node @1")).Output);
 
         string Raise()

@@ -153,11 +153,25 @@ public sealed class UnknownFormatTests : IDisposable
         using var peer = new TcpClient(config.Bind, config.RpcPort);
         peer.Client.Send(frame);
 
-        await Eventually.True(
-            "the message is logged", () => _nodes.Lines.Any(line => line.Contains(name, StringComparison.Ordinal)),
-            TimeSpan.FromSeconds(3));
+        await LoggedAsync(name);
         Assert.Equal("PONG", (await EmbeddedNodes.SendAsync(config, "PING")).Text);
     }
+
+    [Fact]
+    public async Task An_unknown_gossip_version_is_logged()
+    {
+        var config = _nodes.Config("a");
+        await using var host = await _nodes.StartAsync(config);
+        using var peer = new UdpClient(config.Bind, config.SwimPort);
+
+        peer.Send(new PacketSeal("", "swim packet").Seal([(byte)'T', 0, 2, 2, 2]));
+
+        await LoggedAsync("SWIM version 2");
+    }
+
+    private Task LoggedAsync(string text) => Eventually.True(
+        $"'{text}' is logged", () => _nodes.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)),
+        EmbeddedNodes.Deadline);
 
     private static byte[] Setting(string key, string value) =>
         TopologyCommandCodec.Encode(new TopologyCommand.SetSetting(new RequestId(new NodeId(1, 2), 3), key, value));

@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Replication;
 using Trefoil.Storage;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -74,7 +75,9 @@ public sealed class FollowingTests
         using var copy = Copy.Open(new MemoryDisk());
         Assert.Throws<InvalidOperationException>(() => copy.Replica.Append(2, [1, 0, 5, 2, 65]));
         Assert.False(copy.Replica.Append(1, [1, 0, 200, 2, 65]));
+        Assert.Equal("effect kind 200", ((IReplicatedLog)copy.Replica).Refused);
         Assert.False(copy.Replica.Append(1, [253, 255]));
+        Assert.Equal("record type 65533", ((IReplicatedLog)copy.Replica).Refused);
         Assert.Equal(0UL, copy.Replica.LastLsn);
         copy.Lead(Cluster, 1);
         Assert.Throws<InvalidOperationException>(() => copy.Replica.Append(2, [1, 0, 5, 2, 65]));
