@@ -56,6 +56,9 @@ public sealed record ControlConfig
     /// <summary>The lease of a cluster that this node founds. Unless it is the default, it overrides <see cref="Lease"/>.</summary>
     internal int FoundingLeaseMs { get; init; } = ClusterLease.DefaultMs;
 
+    /// <summary>The feature level of every cluster that this node founds.</summary>
+    internal int FoundingLevel { get; init; } = Sharding.FeatureLevel.First;
+
     /// <summary>Whether the first cluster that this node founds is managed.</summary>
     internal bool IsManaged { get; init; }
 
