@@ -64,6 +64,7 @@ missing_packages() {
             python3-influxdb) /usr/bin/python3 -c 'import influxdb' ;;
             influxdb) command -v influxd ;;
             influxdb-client) command -v influx ;;
+            librocksdb7.8) PATH=$PATH:/usr/sbin:/sbin ldconfig -p | grep -F librocksdb.so.7.8 ;;
             prometheus) command -v promtool ;;
             *) false ;; # Without a line here it counts as missing even when it was installed, which nobody overlooks.
         esac >/dev/null 2>&1 || printf '%s\n' "$package"
@@ -201,11 +202,23 @@ use_launcher() {
 
 simulate() { ./trefoil sim "$@"; }
 
+# Release 0.1.0, from the history of this clone, for the rolling upgrade. It loads Debian 12's RocksDB.
+build_release() {
+    local folder=$PWD/artifacts/release-0.1.0
+    if [[ ! -d $folder ]]; then
+        mkdir -p "$folder"
+        git archive a30b49f4 | tar -x -C "$folder"
+    fi
+    "$folder/trefoil" --version
+    export TREFOIL_RELEASE=$folder/artifacts/launcher/current/trefoil
+}
+
 # First the tests that repeat, in full; then seeds nobody has seen, until the time is up.
 soak() {
     local project
-    need_packages "${interop_packages[@]}" shellcheck flake8 mypy
+    need_packages "${interop_packages[@]}" shellcheck flake8 mypy librocksdb7.8
     check_install
+    build_release
     build
     for project in "${test_projects[@]}"; do
         TREFOIL_SOAK=1 "artifacts/bin/$project/debug/Trefoil.$project" -noLogo -noColor -trait Soak=yes -trait Soak=only

@@ -1,5 +1,7 @@
 using Trefoil.Consensus;
+using Trefoil.ControlPlane;
 using Trefoil.Membership;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Configuration;
 
@@ -15,6 +17,8 @@ internal static class Timing
         : config.LeaseMs < 3L * config.ElectionTimeoutMs
             ? $"lease_ms ({config.LeaseMs}) must be at least three times election_timeout_ms "
                 + $"({config.ElectionTimeoutMs}), or every Raft election would stop all primaries"
+        : config.LeaseMs != ClusterLease.DefaultMs && config.FeatureLevel == FeatureLevel.First
+            ? "lease_ms needs feature_level 2: nodes of release 0.1.0 always use 1500"
         : config.SwimSuspicionTimeoutMs > 0 && SuspicionIntervals(config) is < 1 or > MaxSuspicionIntervals
             ? $"swim_suspicion_timeout_ms ({config.SwimSuspicionTimeoutMs}) must be 1 to {MaxSuspicionIntervals} "
                 + $"times the probe interval ({Probing(config).ProbeInterval.TotalMilliseconds} ms)"

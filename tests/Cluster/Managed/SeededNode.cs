@@ -17,6 +17,9 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public int Port => port;
 
+    /// <summary>The executable of the next start.</summary>
+    public string Program { get; set; } = Tool.Trefoil;
+
     public string Api => $"http://127.0.0.1:{_ports[0]}";
 
     public string Influx => $"http://127.0.0.1:{_ports[1]}";
@@ -30,7 +33,7 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     public void Start()
     {
         _log.Clear();
-        _process = Tool.Start(Tool.Trefoil,
+        _process = Tool.Start(Program,
         [
             .. arguments, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
             "--line-protocol-port", $"{_ports[1]}", "--rpc-port", $"{_ports[2]}", "--swim-port", $"{_ports[3]}",
@@ -44,6 +47,13 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     public Task LogsAsync(string text) => Eventually.See(
         $"the log of {port}", text, () => Task.FromResult(Log), log => log.Contains(text, StringComparison.Ordinal),
         SeededNodes.Deadline);
+
+    public async Task StopAsync()
+    {
+        await Tool.SignalAsync(_process!.Id, "-TERM");
+        await _process.WaitForExitAsync().WaitAsync(SeededNodes.Deadline);
+        Dispose();
+    }
 
     /// <summary>SIGKILL, then the disk is deleted.</summary>
     public void Destroy()

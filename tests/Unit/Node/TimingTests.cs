@@ -33,6 +33,10 @@ public sealed class TimingTests
             }.Select(time => time.TotalMilliseconds));
     }
 
+    [Fact]
+    public void A_cluster_that_admits_the_first_release_keeps_its_lease() =>
+        Assert.StartsWith("lease_ms needs feature_level 2", Timing.Problem(new() { LeaseMs = 3000, FeatureLevel = 1 }));
+
     [Theory]
     [InlineData(1500, 501, 0, "lease_ms (1500) must be at least three times election_timeout_ms (501)")]
     [InlineData(1500, 0, 0, "election_timeout_ms must be at least 30")]

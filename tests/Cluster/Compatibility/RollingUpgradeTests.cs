@@ -1,0 +1,58 @@
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
+using Xunit;
+using static Trefoil.Cluster.Managed.SeededNodes;
+
+namespace Trefoil.Cluster.Compatibility;
+
+/// <summary>Runs against the build of release 0.1.0 that <c>./build.sh soak</c> names in TREFOIL_RELEASE.</summary>
+[Interop]
+[Trait(Soak.Trait, Soak.Only)]
+public sealed class RollingUpgradeTests
+{
+    [Fact]
+    public async Task An_upgrade_a_rollback_and_a_final_upgrade_under_load_lose_nothing()
+    {
+        var release = Environment.GetEnvironmentVariable("TREFOIL_RELEASE");
+        Assert.SkipWhen(release is null, "TREFOIL_RELEASE names no executable of release 0.1.0");
+        using var nodes = new SeededNodes("serve", 3, seeds: 0, "--replication-mode", "quorum");
+        nodes.All.ForEach(node => node.Program = release);
+        await StartAsync(nodes.All);
+        string[] addresses = [.. nodes.All.Select(node => $"127.0.0.1:{node.Port}")];
+        (await Tool.RunAsync(release, ["cluster", "create", .. addresses, "--replicas", "2"])).Ok();
+        (await nodes[0].InfluxAsync("CREATE DATABASE d")).Ok();
+        await using var redis = await WriteLedger.ConnectAsync(nodes.All);
+        var ledger = new WriteLedger(redis.GetDatabase());
+
+        foreach (var program in new[] { Tool.Trefoil, release, Tool.Trefoil })
+        {
+            foreach (var node in nodes.All)
+            {
+                await ReplaceAsync(node, program);
+                var isUpgraded = nodes.All.TrueForAll(each => each.Program == Tool.Trefoil);
+                Assert.Equal(isUpgraded ? 0 : 1, (await UpgradeAsync("--dry-run")).ExitCode);
+            }
+        }
+
+        Assert.EndsWith("feature level 2\n", (await UpgradeAsync()).Ok().Output);
+        await ReplaceAsync(nodes[0], Tool.Trefoil);
+
+        Task<ToolResult> UpgradeAsync(params string[] flags) =>
+            Tool.TrefoilAsync(["cluster", "upgrade", "--node", addresses[0], .. flags]);
+
+        async Task ReplaceAsync(SeededNode node, string program)
+        {
+            using var stop = new CancellationTokenSource();
+            var (writing, enough) = (ledger.RunAsync(nodes.All, stop.Token), ledger.Fewest + 5);
+            await Eventually.See("load", "writes", () => Task.FromResult(ledger), _ => ledger.Fewest >= enough, Deadline);
+            await node.StopAsync();
+            node.Program = program;
+            await StartAsync(node);
+            await nodes.ShardsAsync(1);
+            await stop.CancelAsync();
+            await writing;
+            await Task.WhenAll(nodes.All.Select(each =>
+                Eventually.Equals($"node {each.Port}", "", () => ledger.ProblemAsync(each), Deadline)));
+        }
+    }
+}
