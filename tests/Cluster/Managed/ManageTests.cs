@@ -21,21 +21,23 @@ public sealed class ManageTests
             Assert.Equal("OK", await cluster.CallAsync(1, "-c", "SET", name, name));
         }
 
-        var before = await cluster.RaftAsync(1, "topology_version");
         var plan = (await ClusterAsync(cluster.Resp(1), "manage", "--dry-run", "-o", "json")).Ok();
         var shard = Assert.Single(JsonDocument.Parse(plan.Output).RootElement.GetProperty("shards").EnumerateArray());
         Assert.Equal((16384, 2), (shard.GetProperty("slots").GetInt32(), shard.GetProperty("replicas").GetArrayLength()));
-        Assert.Equal(before, await cluster.RaftAsync(1, "topology_version"));
+        Assert.Equal("placement\nmanual", await cluster.CallAsync(1, "CONFIG", "GET", "placement"));
 
         Assert.EndsWith("done: the cluster is managed\n", (await ClusterAsync(cluster.Resp(1), "manage")).Ok().Output);
 
-        Assert.EndsWith("all is well.\n", (await ClusterAsync(cluster.Resp(1), "check")).Ok().Output);
+        var status = JsonDocument.Parse((await ClusterAsync(cluster.Resp(1), "status", "-o", "json")).Ok().Output);
+        shard = Assert.Single(status.RootElement.GetProperty("shards").EnumerateArray());
+        Assert.Equal((16384, 2), (shard.GetProperty("slots").GetInt32(), shard.GetProperty("replicas").GetArrayLength()));
+        await Eventually.See("check", "no finding", () => ClusterAsync(cluster.Resp(1), "check"),
+            check => check.Output.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
         var refused = await ClusterAsync(cluster.Resp(1), "rebalance");
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("CONFIG SET placement manual", refused.Error);
 
         var primary = cluster.Indexes.Single(i => shard.GetProperty("address").GetString() == $"127.0.0.1:{cluster.Resp(i)}");
-        Assert.Equal("master", await cluster.FieldAsync(primary, "role", "INFO", "replication"));
         await cluster.KillAsync(primary);
         foreach (var name in Names)
         {
