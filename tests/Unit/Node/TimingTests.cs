@@ -37,6 +37,20 @@ public sealed class TimingTests
     public void A_cluster_that_admits_the_first_release_keeps_its_lease() =>
         Assert.StartsWith("lease_ms needs feature_level 2", Timing.Problem(new() { LeaseMs = 3000, FeatureLevel = 1 }));
 
+    [Fact]
+    public void A_static_cluster_refuses_timing_that_it_would_ignore()
+    {
+        var plain = new NodeConfig { ClusterFile = "cluster.toml" };
+        NodeConfig[] tuned =
+        [
+            plain with { LeaseMs = 3000 }, plain with { ElectionTimeoutMs = 200 },
+            plain with { SwimProbeIntervalMs = 500 }, plain with { SwimSuspicionTimeoutMs = 2000 },
+        ];
+
+        Assert.Null(Timing.Problem(plain));
+        Assert.All(tuned, config => Assert.StartsWith("a node with cluster_file runs neither", Timing.Problem(config)));
+    }
+
     [Theory]
     [InlineData(1500, 501, 0, "lease_ms (1500) must be at least three times election_timeout_ms (501)")]
     [InlineData(1500, 0, 0, "election_timeout_ms must be at least 30")]
