@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Versioning;
 using Xunit;
 
-// Most scenarios wait for timers most of the time, so three classes run at once. See Exclusive for the others.
+// Three classes run at once, except those in the Exclusive collection.
 [assembly: CollectionBehavior(MaxParallelThreads = 3)]
 
 // Signals, /proc and the tools that the scenarios drive.
