@@ -53,6 +53,13 @@ public sealed partial class Connection
             }
         }
 
+        if (_needed > releasedLsn && server.Store.Log is { IsFollowing: true } log)
+        {
+            // A snapshot may have replaced the log with a shorter one, which never reaches the old LSN while idle.
+            _needed = Math.Min(_needed, Math.Max(log.LastLsn, log.ConsistentLsn));
+            _held.Lsn = Math.Min(_held.Lsn, _needed);
+        }
+
         if (_needed <= releasedLsn)
         {
             _held = default;

@@ -298,6 +298,8 @@ internal sealed partial class KeyLog
             Release();
             TellReleased();
         }
+
+        Released();
     }
 
     /// <summary>The next record is an epoch's. Repeated in the same epoch it begins nothing.</summary>

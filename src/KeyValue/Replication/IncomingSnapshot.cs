@@ -98,6 +98,7 @@ internal sealed class IncomingSnapshot(
         storage.Snapshots.Replace(load.Bytes, () =>
         {
             SnapshotFiles.Publish(storage.Disk, SnapshotFiles.Receiving, SnapshotFiles.Incoming);
+            storage.Log.ConsistentLsn = Math.Max(storage.Log.ConsistentLsn, load.LastLsn); // before its keys are visible
             keys.Adopt(aside);
             storage.Log.Reset(load.Lsn, load.LastLsn, load.History);
             if (!storage.Log.IsWritten)

@@ -70,6 +70,28 @@ public sealed class FollowingTests
     }
 
     [Fact]
+    public void A_reply_that_waits_for_a_record_leaves_when_a_snapshot_replaces_the_log_with_a_shorter_one()
+    {
+        using var primary = Copy.Open(new MemoryDisk());
+        using var replica = Copy.Open(new MemoryDisk());
+        primary.Lead(Cluster, 9);
+        replica.Lead(Cluster, 1);
+        replica.Session.Send(string.Concat(Enumerable.Repeat("INCR k\r\n", 100)));
+        replica.Server.CommitLog();
+        replica.Replica.Follow();
+        var (reader, isWoken) = (replica.Session.Another(), false);
+        reader.Client.Output.Integer(1);
+        reader.Client.DependsOn(replica.Keys.LastLsn, term: 0);
+        replica.Log.Released = () => isWoken = true;
+
+        new Pipe(new Prng(1)) { IsBad = false }.CatchUp(primary, replica);
+
+        Assert.InRange(replica.Keys.LastLsn, 1UL, 99UL);
+        Assert.Equal(":1\r\n".Length, reader.Client.Sendable(replica.Server));
+        Assert.True(isWoken);
+    }
+
+    [Fact]
     public void A_record_that_is_not_the_next_one_and_one_of_an_unknown_kind_are_not_taken()
     {
         using var copy = Copy.Open(new MemoryDisk());
