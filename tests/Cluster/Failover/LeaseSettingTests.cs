@@ -16,6 +16,9 @@ public sealed class LeaseSettingTests
         var deadline = TimeSpan.FromSeconds(60);
         await Eventually.Equals("the shard serves", "OK", () => cluster.CallAsync(1, "-c", "SET", "a", "1"), deadline);
         await Eventually.Equals("replicas", "3", () => cluster.FieldAsync(1, "replica_set_size", "INFO"), deadline);
+        await Eventually.See(
+            "the warning", "the cluster's lease", () => File.ReadAllTextAsync(Path.Combine(cluster.NodeDirectory(1), "log")),
+            log => log.Contains("this one has 6000", StringComparison.Ordinal), deadline);
         var roles = await Task.WhenAll(cluster.Indexes.Select(node => cluster.FieldAsync(node, "role", "INFO")));
         var primary = Array.IndexOf(roles, "master") + 1;
 
@@ -25,6 +28,5 @@ public sealed class LeaseSettingTests
         await Eventually.Equals("failover", "1", () => cluster.CallAsync((primary % 3) + 1, "-c", "GET", "a"), deadline);
 
         Assert.True(clock.Elapsed > TimeSpan.FromSeconds(3), $"promoted after {clock.Elapsed}");
-        Assert.Contains("this one has 6000", File.ReadAllText(Path.Combine(cluster.NodeDirectory(1), "log")));
     }
 }
