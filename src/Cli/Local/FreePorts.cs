@@ -48,7 +48,7 @@ internal static class FreePorts
     }
 
     // Outside Linux, binding to loopback succeeds beside a server on all addresses, and would take its local clients.
-    private static bool IsFree(int port, SocketType type) =>
+    internal static bool IsFree(int port, SocketType type) =>
         CanBind(IPAddress.Loopback, port, type) && (OperatingSystem.IsLinux() || CanBind(IPAddress.Any, port, type));
 
     private static bool CanBind(IPAddress address, int port, SocketType type)

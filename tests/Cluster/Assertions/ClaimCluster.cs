@@ -20,7 +20,7 @@ internal sealed class ClaimCluster : IAsyncDisposable
     public LocalCluster Nodes { get; }
 
     /// <summary>Starts nodes, each of which knows of the others what the cluster agreed on.</summary>
-    public static async Task<ClaimCluster> UpAsync(int nodes, params string[] more) => new(await LocalCluster.UpAsync(nodes, ["--set", "assertions=true", .. more]));
+    public static async Task<ClaimCluster> UpAsync(int nodes, params string[] more) => new(await LocalCluster.WithAllModelsAsync(nodes, ["--set", "assertions=true", .. more]));
 
     public int Api(int node) => Nodes.BasePort + 100 + node;
 

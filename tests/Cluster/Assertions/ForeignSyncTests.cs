@@ -11,7 +11,7 @@ public sealed class ForeignSyncTests
     [Fact]
     public async Task A_client_that_python_generates_from_the_field_table_calls_all_five()
     {
-        await using var cluster = await LocalCluster.UpAsync(1);
+        await using var cluster = await LocalCluster.WithAllModelsAsync(1);
 
         var said = await SaidAsync(cluster.Rpc(1), Claims("a", 3));
 

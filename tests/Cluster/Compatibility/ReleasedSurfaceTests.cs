@@ -62,7 +62,7 @@ public sealed class ReleasedSurfaceTests
 
     private static async Task<List<string>> OfNodeAsync()
     {
-        await using var node = await LocalCluster.UpAsync(1, "--set", "gateway=true");
+        await using var node = await LocalCluster.WithAllModelsAsync(1, "--set", "gateway=true");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var (api, gateway, points) = (Url(101), Url(201), Url(501));
         await Eventually.See("start", "a ready gateway", () => StatusAsync("GET", $"{gateway}/readyz"),

@@ -38,8 +38,9 @@ public sealed class ReplicaConversationTests
     public async Task Primaries_and_replicas_answer_as_those_of_redis_do()
     {
         await using var redis = await RedisCluster.UpAsync();
-        await using var ours = await TrefoilCluster.UpAsync("asynchronous");
+        await using var ours = await TrefoilCluster.UpAsync("asynchronous", more: LocalCluster.Steady);
         await ours.ReplicasSyncedAsync();
+        await RoleAndInfoHaveTheShapeOfRedisAsync(redis, ours);
         var differences = new List<string>();
         foreach (var (toReplica, words) in new[] { (false, ToThePrimary), (true, ToTheReplica) })
         {
@@ -51,12 +52,8 @@ public sealed class ReplicaConversationTests
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    [Fact]
-    public async Task ROLE_and_INFO_have_the_shape_and_the_fields_of_redis()
+    private static async Task RoleAndInfoHaveTheShapeOfRedisAsync(RedisCluster redis, TrefoilCluster ours)
     {
-        await using var redis = await RedisCluster.UpAsync();
-        await using var ours = await TrefoilCluster.UpAsync("asynchronous");
-        await ours.ReplicasSyncedAsync();
         await redis.ReplicasListedAsync();
         foreach (var replica in new[] { false, true })
         {

@@ -15,13 +15,15 @@ public sealed class FailoverBench
 
     private static int Rounds => int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_BENCH_ROUNDS"), out var rounds) ? rounds : 6;
 
-    [Fact(Explicit = true)]
-    public async Task Primaries_killed_in_turn()
+    [Theory(Explicit = true)]
+    [InlineData("kill -9")]
+    [InlineData("CLUSTER FAILOVER")]
+    public async Task Primaries_replaced_in_turn(string how)
     {
-        Row("kill -9", "outage median / max, ms", "other shards at most, ms", "errors there", "acknowledged", "lost");
-        await KillAsync(await RedisCluster.UpAsync());
-        await KillAsync(await TrefoilCluster.UpAsync("asynchronous"));
-        await KillAsync(await TrefoilCluster.UpAsync("quorum"));
+        Row(how, "outage median / max, ms", "other shards at most, ms", "errors there", "acknowledged", "lost");
+        await ReplaceAsync(await RedisCluster.UpAsync(), how);
+        await ReplaceAsync(await TrefoilCluster.UpAsync("asynchronous"), how);
+        await ReplaceAsync(await TrefoilCluster.UpAsync("quorum"), how);
     }
 
     [Fact(Explicit = true)]
@@ -33,11 +35,12 @@ public sealed class FailoverBench
         await IsolateAsync(await NetworkCluster.UpAsync("quorum"));
     }
 
-    private static async Task KillAsync(IFailoverCluster cluster)
+    private static async Task ReplaceAsync(IFailoverCluster cluster, string how)
     {
         await using var owned = cluster;
         using var load = new FailoverLoad(cluster, new LoadOptions());
-        var figures = await new KillRounds(cluster, load).KillAsync(Rounds, _ => { });
+        var rounds = new KillRounds(cluster, load);
+        var figures = await (how == "kill -9" ? rounds.KillAsync(Rounds, _ => { }) : rounds.HandOverAsync(Rounds, _ => { }));
         await load.StopAsync();
         var found = load.Verify();
         Row(

@@ -3,6 +3,7 @@ using System.Globalization;
 using Trefoil.Cluster.Failover.Clusters;
 using Trefoil.Cluster.Failover.Load;
 using Trefoil.Cluster.Harness;
+using Xunit;
 
 namespace Trefoil.Cluster.Failover;
 
@@ -51,6 +52,28 @@ internal sealed class KillRounds(IFailoverCluster cluster, FailoverLoad load)
         return figures;
     }
 
+    /// <summary>CLUSTER FAILOVER on a replica of each shard in turn.</summary>
+    public async Task<IReadOnlyList<FaultFigures>> HandOverAsync(int rounds, Action<string> print)
+    {
+        var figures = new List<FaultFigures>();
+        for (var round = 0; round < rounds; round++)
+        {
+            var shard = load.Shards[round % load.Shards.Count];
+            figures.Add(await MeasureAsync(shard, async primary =>
+            {
+                var replica = cluster.ReplicaOf(primary);
+                await AskForFailoverAsync(replica, print);
+                await Eventually.See(
+                    "the replica takes over", $"node {replica}",
+                    () => Task.FromResult(cluster.NodeAt(shard.LastAcknowledger!.Value)), node => node == replica, Deadline);
+            }));
+            print(figures[^1].ToString());
+            await cluster.ReplicasSyncedAsync();
+        }
+
+        return figures;
+    }
+
     /// <summary>Does something to whoever is the shard's primary, and returns once the shard and the others acknowledge writes again.</summary>
     public async Task<FaultFigures> MeasureAsync(ShardHistory shard, Func<int, Task> fault)
     {
@@ -74,5 +97,16 @@ internal sealed class KillRounds(IFailoverCluster cluster, FailoverLoad load)
         await Eventually.See(
             $"shard {shard.Shard} is back", $"{WritesToBeBack} acknowledged writes", () => Task.FromResult(shard.AcknowledgedSince(since)),
             seen => seen >= WritesToBeBack, Deadline);
+    }
+
+    /// <summary>On a busy machine an election may come first; the operator is told so, and asks again.</summary>
+    private async Task AskForFailoverAsync(int replica, Action<string> print)
+    {
+        for (var attempt = 1; cluster.Say(replica, "CLUSTER", "FAILOVER") is var answer and not "OK"; attempt++)
+        {
+            print($"refused: {answer}");
+            Assert.True(attempt < 3 && answer == "ERR another epoch began first", answer);
+            await cluster.ReplicasSyncedAsync();
+        }
     }
 }

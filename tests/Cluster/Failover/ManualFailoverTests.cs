@@ -18,21 +18,8 @@ public sealed class ManualFailoverTests
     {
         await using var cluster = await TrefoilCluster.UpAsync(mode);
         using var load = new FailoverLoad(cluster, new LoadOptions { Pause = TimeSpan.FromMilliseconds(4) });
-        var figures = new List<FaultFigures>();
-        for (var round = 0; round < Soak.Times(4, 20); round++)
-        {
-            var shard = load.Shards[round % load.Shards.Count];
-            figures.Add(await new KillRounds(cluster, load).MeasureAsync(shard, async primary =>
-            {
-                var replica = cluster.ReplicaOf(primary);
-                await AskAsync(cluster, replica);
-                await Eventually.See(
-                    "the replica takes over", $"node {replica}", () => Task.FromResult(cluster.NodeAt(shard.LastAcknowledger!.Value)),
-                    node => node == replica, TimeSpan.FromSeconds(20));
-            }));
-            Print(figures[^1].ToString());
-            await cluster.ReplicasSyncedAsync();
-        }
+
+        var figures = await new KillRounds(cluster, load).HandOverAsync(Soak.Times(4, 20), Print);
 
         Print($"{cluster.Name}, CLUSTER FAILOVER: {FaultFigures.Summary(figures)}");
         await NothingIsLostAsync(load);
@@ -41,7 +28,7 @@ public sealed class ManualFailoverTests
     [Fact]
     public async Task What_makes_no_sense_is_refused_in_the_words_of_redis_and_changes_nothing()
     {
-        await using var cluster = await TrefoilCluster.UpAsync("quorum");
+        await using var cluster = await TrefoilCluster.UpAsync("quorum", more: LocalCluster.Steady);
         var view = cluster.View(1);
         var before = Picture(cluster);
         string Id(int node) => view.Single(n => n.Address == cluster.At(node)).Id;
@@ -75,17 +62,6 @@ public sealed class ManualFailoverTests
         Print($"after {Stopwatch.GetElapsedTime(began).TotalMilliseconds:0} ms: {answer}");
         Assert.Contains("trefoil cluster recover --unsafe", answer, StringComparison.Ordinal);
         Assert.Equal("slave", cluster.Field(replica, "replication", "role"));
-    }
-
-    /// <summary>On a busy machine an election may come first; then the operator is told so, and asks again once the replica counts again.</summary>
-    private static async Task AskAsync(TrefoilCluster cluster, int replica)
-    {
-        for (var attempt = 1; cluster.Say(replica, "CLUSTER", "FAILOVER") is var answer and not "OK"; attempt++)
-        {
-            Print($"refused: {answer}");
-            Assert.True(attempt < 3 && answer == "ERR another epoch began first", answer);
-            await cluster.ReplicasSyncedAsync();
-        }
     }
 
     /// <summary>Who has which role, primary and slots, as every node shows it.</summary>

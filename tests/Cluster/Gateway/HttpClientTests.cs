@@ -16,7 +16,7 @@ public sealed class HttpClientTests
     [Fact]
     public async Task A_node_that_is_killed_costs_no_request_that_may_be_made_twice()
     {
-        await using var cluster = await LocalCluster.UpAsync(3, "--set", "assertions=true", "--set", "gateway=true");
+        await using var cluster = await LocalCluster.WithAllModelsAsync(3, "--set", "assertions=true", "--set", "gateway=true");
         using var gateway = await GatewayProcess.StartAsync(cluster);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{gateway.HttpPort}") };
         await Eventually.See("the gateway knows the cluster", "OK", () => StatusAsync(http, "/readyz"), status => status == HttpStatusCode.OK, TimeSpan.FromSeconds(20));

@@ -4,6 +4,7 @@ using Xunit;
 
 // Three classes run at once, except those in the Exclusive collection.
 [assembly: CollectionBehavior(MaxParallelThreads = 3)]
+[assembly: TestCollectionOrderer(typeof(Trefoil.Cluster.Harness.LongestFirst))]
 
 // Signals, /proc and the tools that the scenarios drive.
 [assembly: SupportedOSPlatform("linux")]

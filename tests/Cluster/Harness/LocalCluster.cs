@@ -22,8 +22,17 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     public IEnumerable<int> Indexes => Enumerable.Range(1, _nodes);
 
+    /// <summary>For tests without failover: a busy machine must not cause elections or lapsed leases.</summary>
+    public static string[] Steady { get; } = ["--set", "lease_ms=15000", "--set", "election_timeout_ms=2000"];
+
+    /// <summary>Nodes that serve only keys, which halves their start-up. Soak and benchmarks run all models.</summary>
+    public static Task<LocalCluster> UpAsync(int nodes, params string[] more) =>
+        Soak.IsOn || TestContext.Current.TestCase is { Explicit: true }
+            ? WithAllModelsAsync(nodes, more)
+            : WithAllModelsAsync(nodes, ["--set", "assertions=false", "--set", "timeseries=false", .. more]);
+
     /// <summary>Runs <c>local up</c> and returns when it does.</summary>
-    public static async Task<LocalCluster> UpAsync(int nodes, params string[] more)
+    public static async Task<LocalCluster> WithAllModelsAsync(int nodes, params string[] more)
     {
         var directory = System.IO.Directory.CreateTempSubdirectory("trefoil-test-").FullName;
         var cluster = new LocalCluster(directory, nodes, Ports.TakeBase(nodes));

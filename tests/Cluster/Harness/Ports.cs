@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Trefoil.Cli.Local;
 
@@ -22,7 +21,7 @@ internal static class Ports
     /// <summary>The first of so many consecutive ports.</summary>
     public static int Take(int count = 1) => Enumerable.Range(0, Singles)
         .Select(_ => FirstSingle + ((Interlocked.Add(ref _single, count) - count) % Singles))
-        .First(first => Enumerable.Range(first, count).All(IsFree));
+        .First(first => Enumerable.Range(first, count).All(port => FreePorts.IsFree(port, SocketType.Stream)));
 
     /// <summary>A base port for <c>trefoil local up</c>.</summary>
     public static int TakeBase(int nodes)
@@ -31,19 +30,5 @@ internal static class Ports
         return Enumerable.Range(0, Bases).Select(_ => Interlocked.Increment(ref _base) % Bases)
             .Select(index => FirstBase + (index / 10 * 600) + (index % 10 * 10))
             .First(candidate => FreePorts.FirstTaken(candidate, nodes) is null);
-    }
-
-    private static bool IsFree(int port)
-    {
-        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            probe.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
     }
 }

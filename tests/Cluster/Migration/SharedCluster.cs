@@ -1,4 +1,5 @@
 using Trefoil.Cluster.Failover.Clusters;
+using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Migration.Load;
 using Xunit;
 
@@ -12,7 +13,7 @@ public sealed class SharedCluster : IAsyncLifetime
     /// <inheritdoc/>
     public async ValueTask InitializeAsync()
     {
-        Cluster = await TrefoilCluster.UpAsync("quorum");
+        Cluster = await TrefoilCluster.UpAsync("quorum", more: LocalCluster.Steady);
         await Cluster.ReplicasSyncedAsync();
     }
 

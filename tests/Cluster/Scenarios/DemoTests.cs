@@ -50,7 +50,8 @@ public sealed class DemoTests
     [InlineData("-KILL", 137)]
     public async Task A_demo_that_ends_takes_its_nodes_with_it(string signal, int exitCode)
     {
-        using var demo = Tool.Start(Tool.Trefoil, "demo", "--nodes", "2");
+        // A test run that a script put in the background would pass on its ignored SIGINT.
+        using var demo = Tool.Start("env", "--default-signal=INT", Tool.Trefoil, "demo", "--nodes", "2");
         var (directory, pids) = await ReadUntilCompleteAsync(demo);
         Assert.Equal(2, pids.Count);
 

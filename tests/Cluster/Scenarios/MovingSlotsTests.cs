@@ -14,7 +14,7 @@ public sealed class MovingSlotsTests
 {
     private const int Writers = 2;
 
-    /// <summary>A test run gives the fourth node a fifth of a full share of 20 000 keys, soak a whole one of 200 000: redis-cli moves slots one by one.</summary>
+    /// <summary>A test run gives the fourth node a sixteenth of a full share of 20 000 keys, soak a whole one of 200 000: redis-cli moves slots one by one.</summary>
     [Fact]
     [Trait(Soak.Trait, "yes")]
     public async Task A_cluster_grows_and_shrinks_under_load_and_keeps_every_key()
@@ -29,8 +29,8 @@ public sealed class MovingSlotsTests
             (await ClusterAsync("add-node", At(cluster, 4), At(cluster, 1))).Ok();
             var added = await cluster.CallAsync(4, "cluster", "myid");
             await Eventually.Equals("all nodes know four", "4 4 4 4", () => KnownAsync(cluster), TimeSpan.FromSeconds(20));
-            await Timed("reshard 500 slots", async () => (await ReshardAsync(cluster, await cluster.CallAsync(1, "cluster", "myid"), added, 500)).Ok());
-            var (weight, share) = Soak.IsOn ? ("1", 4096) : ("0.2", 1024);
+            await Timed("reshard", async () => (await ReshardAsync(cluster, await cluster.CallAsync(1, "cluster", "myid"), added, Soak.Times(100, 500))).Ok());
+            var (weight, share) = Soak.IsOn ? ("1", 4096) : ("0.04762", 256);
             await Timed("rebalance", async () => (await ClusterAsync("rebalance", At(cluster, 1), "--cluster-weight", $"{added}={weight}")).Ok());
             Assert.Equal($"{share}", await SlotsAsync(cluster, 4));
             Assert.True(Keys(await cluster.CallAsync(4, "dbsize")) > data.Keys * share / 20_000, "the new node has no share of the keys");

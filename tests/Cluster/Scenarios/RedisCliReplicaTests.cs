@@ -14,7 +14,7 @@ public sealed class RedisCliReplicaTests
     [Fact]
     public async Task Redis_cli_creates_a_cluster_with_replicas_and_adds_and_removes_some()
     {
-        await using var cluster = await LocalCluster.UpAsync(7, "--alone");
+        await using var cluster = await LocalCluster.UpAsync(7, ["--alone", .. LocalCluster.Steady]);
         var create = await ClusterAsync("create", [.. Enumerable.Range(1, 6).Select(n => At(cluster, n)), "--cluster-replicas", "1", "--cluster-yes"]);
         Assert.Contains("[OK] All 16384 slots covered.", create.Ok().Output, StringComparison.Ordinal);
         await CheckSeesAsync(cluster, masters: 3, replicas: 3);
@@ -48,17 +48,19 @@ public sealed class RedisCliReplicaTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task An_emptied_primary_leaves_and_its_replica_follows_another()
     {
-        await using var cluster = await LocalCluster.UpAsync(6, "--replicas", "1");
+        await using var cluster = await LocalCluster.UpAsync(6, ["--replicas", "1", .. LocalCluster.Steady]);
         await LoadAsync(cluster, keys: 200);
         var shards = await ShardsAsync(cluster, 1);
         var (gone, orphans) = shards.Last();
         var heir = shards.First().Key;
         var all = await cluster.CallAsync(gone, "cluster", "countkeysinslot", "0");
         Assert.True(int.TryParse(all, CultureInfo.InvariantCulture, out _), all);
-        await MoveAllButAsync(400, cluster, gone, heir);
-        (await ReshardAsync(cluster, await IdAsync(cluster, gone), await IdAsync(cluster, heir), 400)).Ok();
+        var left = Soak.Times(100, 400);
+        await MoveAllButAsync(left, cluster, gone, heir);
+        (await ReshardAsync(cluster, await IdAsync(cluster, gone), await IdAsync(cluster, heir), left)).Ok();
         (await ClusterAsync("del-node", At(cluster, heir), await IdAsync(cluster, gone))).Ok();
         await Eventually.Equals("the removed primary is alone", "1", () => cluster.FieldAsync(gone, "cluster_known_nodes", "cluster", "info"), Deadline);
         await SyncedAsync(cluster, orphans);
@@ -70,7 +72,7 @@ public sealed class RedisCliReplicaTests
     [Fact]
     public async Task Fix_gives_slots_to_primaries_and_not_to_replicas()
     {
-        await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1");
+        await using var cluster = await LocalCluster.UpAsync(4, ["--replicas", "1", .. LocalCluster.Steady]);
         await LoadAsync(cluster, keys: 50);
         var primary = (await ShardsAsync(cluster, 1)).Keys.First();
         Assert.Equal("OK", await cluster.CallAsync(primary, "cluster", "delslotsrange", "100", "120"));

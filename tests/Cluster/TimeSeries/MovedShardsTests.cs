@@ -31,7 +31,7 @@ public sealed class MovedShardsTests
     private async Task MoveAsync(bool returns)
     {
         var clock = Stopwatch.StartNew();
-        await using var cluster = await LocalCluster.UpAsync(Copies, "--set", "timeseries=true", "--set", "assertions=false", "--set", $"timeseries_shards={Shards}");
+        await using var cluster = await LocalCluster.WithAllModelsAsync(Copies, "--set", "timeseries=true", "--set", "assertions=false", "--set", $"timeseries_shards={Shards}");
         Assert.Equal("OK", await cluster.CallAsync(1, "CONFIG", "SET", "timeseries-replace-after", "1"));
         List<InfluxClient> clients = [.. cluster.Indexes.Select(node => new InfluxClient(cluster.BasePort + 500 + node))];
         Assert.DoesNotContain("error", await clients[0].QueryAsync("CREATE DATABASE k"), StringComparison.Ordinal);
