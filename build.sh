@@ -103,7 +103,10 @@ install_packages() (
 )
 
 # Debug for its assertions, but optimized: the tests take half the time. The compiler does not live long enough for profiles to pay.
-build() { DOTNET_TieredPGO=0 dotnet build Trefoil.slnx --configuration Debug -p:Optimize=true --verbosity quiet --nologo -warnaserror; }
+build() {
+    DOTNET_TieredPGO=0 dotnet build Trefoil.slnx --configuration Debug -p:Optimize=true --verbosity quiet --nologo \
+        -warnaserror "$@"
+}
 
 check() {
     need_sdk
@@ -178,7 +181,7 @@ run_test_projects() {
     need_sdk
     if [[ $tier == interop && " ${projects[*]} " == *" Cluster "* ]]; then need_packages "${interop_packages[@]}"; fi
     mkdir -p artifacts/tests
-    if build; then
+    if build -p:RunAnalyzers=false; then # half the time; 'check' runs them
         for project in "${projects[@]}"; do
             if [[ $project == Cluster ]]; then use_launcher; fi
             run_tests "$project"

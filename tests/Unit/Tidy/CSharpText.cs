@@ -113,7 +113,7 @@ internal static class CSharpText
             return End(s, s.IndexOf('\'', s[i + 1] == '\\' ? i + 3 : i + 2), 1);
         }
 
-        var prefix = s[i..].TakeWhile(c => c is '$' or '@').Count();
+        var prefix = s.Length - i - s.AsSpan(i).TrimStart("$@").Length;
         return i + prefix < s.Length && s[i + prefix] == '"' ? EndOfString(s, i, prefix) : i;
     }
 
@@ -121,7 +121,7 @@ internal static class CSharpText
     {
         var (dollars, verbatim) = (s[i..(i + prefix)].Count(c => c == '$'), s[i..(i + prefix)].Contains('@', StringComparison.Ordinal));
         var open = i + prefix;
-        var quotes = s[open..].TakeWhile(c => c == '"').Count();
+        var quotes = s.Length - open - s.AsSpan(open).TrimStart('"').Length;
         if (quotes >= 3)
         {
             return End(s, s.IndexOf(new string('"', quotes), open + quotes, StringComparison.Ordinal), quotes);
