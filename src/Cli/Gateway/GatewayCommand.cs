@@ -16,7 +16,8 @@ internal static class GatewayCommand
         var flags = new ConfigFlags(command, "The gateway's", ConfigKeys.OfGateway);
         command.Options.Add(stopWithStdin);
         command.Does((parsed, cancellation) => flags.Load(parsed, out var failure) is { } config
-            ? RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation)
+            ? ServeRun.UntilSignalAsync(
+                () => RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation), cancellation)
             : Task.FromResult(failure));
         return command;
     }

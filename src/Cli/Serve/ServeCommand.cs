@@ -22,7 +22,8 @@ internal static class ServeCommand
         var flags = new ConfigFlags(command, "The node's", ConfigKeys.All, defaults);
         command.Options.Add(stopWithStdin);
         command.Does((parsed, cancellation) => flags.Load(parsed, out var failure) is { } config
-            ? ServeRun.RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation)
+            ? ServeRun.UntilSignalAsync(
+                () => ServeRun.RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation), cancellation)
             : Task.FromResult(failure));
         return command;
     }

@@ -7,6 +7,20 @@ namespace Trefoil.Cli.Serve;
 /// <summary>The life of a node's process: start, log to stdout, wait, stop in good order.</summary>
 internal static class ServeRun
 {
+    /// <summary>Runs a server. A signal stops it with exit code 0, during its start too.</summary>
+    public static async Task<CliFailure?> UntilSignalAsync(Func<Task<CliFailure?>> run, CancellationToken cancellation)
+    {
+        try
+        {
+            // System.CommandLine installs its signal handlers only once this method has returned its task.
+            return await Task.Run(run, cancellation);
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
     public static async Task<CliFailure?> RunAsync(NodeConfig config, bool stopWithStdin, TimeProvider time, CancellationToken cancellation)
     {
         using var logs = Logs(config.LogLevel);

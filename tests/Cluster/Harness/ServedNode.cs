@@ -108,6 +108,15 @@ internal sealed class ServedNode : IDisposable
         await KillAsync();
     }
 
+    /// <summary>Starts the process and sends SIGTERM with the first line that it logs; returns its exit code.</summary>
+    public async Task<int> StartAndStopAsync()
+    {
+        _process = Tool.Start(Tool.Trefoil, _options);
+        await _process.StandardOutput.ReadLineAsync();
+        Assert.True(Cli.Processes.Signals.Terminate(_process.Id));
+        return await EndedAsync();
+    }
+
     /// <summary>What the process that was stopped last had logged after it served.</summary>
     public Task<string> RestOfLogAsync() => _rest;
 

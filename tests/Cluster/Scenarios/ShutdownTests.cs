@@ -30,6 +30,14 @@ public sealed class ShutdownTests
     }
 
     [Fact]
+    public async Task SIGTERM_during_the_start_is_an_orderly_stop()
+    {
+        using var node = ServedNode.Create();
+
+        Assert.Equal(0, await node.StartAndStopAsync());
+    }
+
+    [Fact]
     public async Task A_limit_of_memory_is_known_to_the_collector_and_survives_a_restart()
     {
         using var node = ServedNode.Create("--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru");
