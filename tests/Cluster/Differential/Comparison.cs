@@ -14,7 +14,7 @@ namespace Trefoil.Cluster.Differential;
 /// <item>LPOS with the one RANK that has no opposite: Redis 7.0 overflows, later ones refuse it, as we do.</item>
 /// <item>OBJECT ENCODING of a sorted set that was sorted: SORT makes Redis unpack it for good, here it stays as it was. OBJECT REFCOUNT of a
 /// small integer that was copied: Redis says 1, here it is still one of the shared ones.</item>
-/// <item>MEMORY USAGE is what a key takes here. What the doctors of LATENCY and MEMORY say is said in our words.</item>
+/// <item>MEMORY USAGE is what a key takes here. What HELP and the doctors of LATENCY and MEMORY say is said in our words.</item>
 /// <item>COMMAND GETKEYS where a count of keys is no number: Redis falls back to reading its first digits, here the arguments are invalid.</item>
 /// <item>BITFIELD with OVERFLOW SAT that sets a signed field to one of the lowest 64-bit numbers: Redis overflows and stores the field's highest.</item>
 /// <item>Ranges by member of a sorted set with different scores: Redis leaves them open.</item>
@@ -40,6 +40,7 @@ internal static class Comparison
 
         return command[0].ToUpperInvariant() switch
         {
+            _ when command is [_, "HELP"] && expected[0] == '*' => Subcommands(expected).SequenceEqual(Subcommands(actual)),
             "TTL" or "PTTL" or "EXPIRETIME" or "PEXPIRETIME" => CloseInTime(expected, actual),
             "SCAN" when !IsWholeWalk(command) => SameShape(expected, actual),
             "KEYS" or "SCAN" => SameElements(expected, actual),
@@ -56,6 +57,10 @@ internal static class Comparison
             _ => false,
         };
     }
+
+    /// <summary>The names that a HELP reply lists: the first words of its unindented lines, after the heading.</summary>
+    private static IEnumerable<string> Subcommands(byte[] help) =>
+        Text(help).Split("\r\n+")[2..].Select(line => line.Split(' ')[0]).Where(name => name != "").Order(StringComparer.Ordinal);
 
     private static bool IsSet(string key) => key.StartsWith($"{Words.Tag}e", StringComparison.Ordinal);
 

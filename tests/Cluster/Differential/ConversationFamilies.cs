@@ -49,7 +49,7 @@ internal static class ConversationFamilies
             14 or 15 => ["SPUBLISH", Shard(), words.Value()],
             16 => ["PUBSUB", words.Pick("CHANNELS", "SHARDCHANNELS", "channels"), .. words.Below(3) switch { 0 => [], 1 => [Pattern()], _ => words.Chance(0.1) ? new[] { "a", "b" } : ["c1"] }],
             17 => ["PUBSUB", words.Pick("NUMSUB", "SHARDNUMSUB"), .. words.Chance(0.2) ? [] : Many(words, words.Chance(0.5) ? Channel : Shard)],
-            18 => ["PUBSUB", words.Pick("NUMPAT", "NUMPAT", "HELP", "NOPE")],
+            18 => ["PUBSUB", words.Pick("NUMPAT", "NUMPAT", "numpat", "NOPE")],
             19 => words.Chance(0.3) ? ["RESET"] : words.Chance(0.3) ? ["PING", words.Value()] : ["PING"],
             20 => words.Chance(0.5) ? ["HELLO", words.Pick("2", "3")] : ["CLIENT", "REPLY", words.Pick("ON", "ON", "ON", "OFF", "SKIP")],
             21 => ["MULTI"],

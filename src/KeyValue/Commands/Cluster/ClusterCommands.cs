@@ -27,7 +27,7 @@ internal static class ClusterCommands
         new("cluster|getkeysinslot", GetKeysInSlot),
         new("cluster|count-failure-reports", CountFailureReports),
         new("cluster|saveconfig", context => context.Reply.Ok()),
-        new("cluster|help", context => HelpText.Write(context, ClusterHelp.Lines)),
+        new("cluster|help", HelpText.Subcommands),
         new("trefoil.drain", PlacementCommands.Drain),
         new("trefoil.peer", Peer),
         new("trefoil.topology", TopologySince),
@@ -137,42 +137,4 @@ internal static class ClusterCommands
         context.Reply.Error("ERR value is not an integer or out of range"u8);
         return null;
     }
-}
-
-/// <summary>CLUSTER HELP.</summary>
-internal static class ClusterHelp
-{
-    public static readonly string[] Lines =
-    [
-        "CLUSTER <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "ADDSLOTS <slot> [<slot> ...]", "    Assign slots to current node.",
-        "ADDSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]", "    Assign slots which are between <start-slot> and <end-slot> to current node.",
-        "BUMPEPOCH", "    Advance the cluster config epoch.",
-        "CANCELSLOTMIGRATIONS", "    End all migrations of slots away from this node that have not completed.",
-        "COUNT-FAILURE-REPORTS <node-id>", "    Return number of failure reports for <node-id>.",
-        "COUNTKEYSINSLOT <slot>", "    Return the number of keys in <slot>.",
-        "DELSLOTS <slot> [<slot> ...]", "    Delete slots information from current node.",
-        "DELSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]", "    Delete slots information which are between <start-slot> and <end-slot> from current node.",
-        "FORGET <node-id>", "    Remove a node from the cluster.",
-        "GETKEYSINSLOT <slot> <count>", "    Return key names stored by current node in a slot.",
-        "GETSLOTMIGRATIONS", "    Return the running and the recent migrations of slots from and to this node.",
-        "FLUSHSLOTS", "    Delete current node own slots information.",
-        "INFO", "    Return information about the cluster.",
-        "KEYSLOT <key>", "    Return the hash slot for <key>.",
-        "MEET <ip> <port> [<bus-port>]", "    Connect nodes into a working cluster.",
-        "MIGRATESLOTS SLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...] NODE <node-id> [SLOTSRANGE ... NODE <node-id> ...]",
-        "    Move slots of this node with their keys to other nodes, each group at once.",
-        "MYID", "    Return the node id.",
-        "MYSHARDID", "    Return the node's shard id.",
-        "NODES", "    Return cluster configuration seen by node. Output format:", "    <id> <ip:port> <flags> <master> <pings> <pongs> <epoch> <link> <slot> ...",
-        "RESET [HARD|SOFT]", "    Reset current node (default: soft).",
-        "SET-CONFIG-EPOCH <epoch>", "    Set config epoch of current node.",
-        "SETSLOT <slot> (IMPORTING <node-id>|MIGRATING <node-id>|STABLE|NODE <node-id>)", "    Set slot state.",
-        "REPLICAS <node-id>", "    Return <node-id> replicas.",
-        "SAVECONFIG", "    Force saving cluster configuration on disk.",
-        "SLOTS", "    Return information about slots range mappings. Each range is made of:", "    start, end, master and replicas IP addresses, ports and ids",
-        "SHARDS", "    Return information about slot range mappings and the nodes associated with them.",
-        "LINKS", "    Return information about all network links between this node and its peers.", "    Output format is an array where each array element is a map containing attributes of a link",
-        "HELP", "    Prints this help.",
-    ];
 }

@@ -10,23 +10,11 @@ internal static class ObjectCommands
     /// <summary>Integers below this are shared objects in Redis, whose count of references is the highest there is.</summary>
     private const long SharedIntegers = 10_000;
 
-    private static readonly string[] Help =
-    [
-        "OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "ENCODING <key>", "    Return the kind of internal representation used in order to store the value", "    associated with a <key>.",
-        "FREQ <key>", "    Return the access frequency index of the <key>. The returned integer is",
-        "    proportional to the logarithm of the recent access frequency of the key.",
-        "IDLETIME <key>", "    Return the idle time of the <key>, that is the approximated number of",
-        "    seconds elapsed since the last access to the key.",
-        "REFCOUNT <key>", "    Return the number of references of the value associated with the specified", "    <key>.",
-        "HELP", "    Prints this help.",
-    ];
-
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("object|encoding", Encoding),
         new("object|refcount", References),
-        new("object|help", context => HelpText.Write(context, Help)),
+        new("object|help", HelpText.Subcommands),
     ];
 
     /// <summary>What Redis 7.0 calls this form of a value, which exists.</summary>

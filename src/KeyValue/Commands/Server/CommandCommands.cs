@@ -7,21 +7,6 @@ namespace Trefoil.KeyValue.Commands.Server;
 /// <summary>COMMAND and its subcommands: the table, shown.</summary>
 internal static class CommandCommands
 {
-    private static readonly string[] Help =
-    [
-        "COMMAND <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "(no subcommand)", "    Return details about all Redis commands.",
-        "COUNT", "    Return the total number of commands in this Redis server.",
-        "LIST", "    Return a list of all commands in this Redis server.",
-        "INFO [<command-name> ...]", "    Return details about multiple Redis commands.",
-        "    If no command names are given, documentation details for all", "    commands are returned.",
-        "DOCS [<command-name> ...]", "    Return documentation details about multiple Redis commands.",
-        "    If no command names are given, documentation details for all", "    commands are returned.",
-        "GETKEYS <full-command>", "    Return the keys from a full Redis command.",
-        "GETKEYSANDFLAGS <full-command>", "    Return the keys and the access flags from a full Redis command.",
-        "HELP", "    Prints this help.",
-    ];
-
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("command", All),
@@ -31,7 +16,7 @@ internal static class CommandCommands
         new("command|list", List),
         new("command|getkeys", context => GetKeys(context, withFlags: false)),
         new("command|getkeysandflags", context => GetKeys(context, withFlags: true)),
-        new("command|help", context => HelpText.Write(context, Help)),
+        new("command|help", HelpText.Subcommands),
     ];
 
     private static void All(CommandContext context)

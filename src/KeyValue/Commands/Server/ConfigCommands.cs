@@ -9,16 +9,6 @@ namespace Trefoil.KeyValue.Commands.Server;
 /// <summary>CONFIG GET, SET, REWRITE, RESETSTAT over <see cref="ConfigTable"/>.</summary>
 internal static class ConfigCommands
 {
-    public static readonly string[] Help =
-    [
-        "CONFIG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "GET <pattern>", "    Return parameters matching the glob-like <pattern> and their values.",
-        "SET <directive> <value>", "    Set the configuration <directive> to <value>.",
-        "RESETSTAT", "    Reset statistics reported by the INFO command.",
-        "REWRITE", "    Rewrite the configuration file.",
-        "HELP", "    Prints this help.",
-    ];
-
     public static void Get(CommandContext context)
     {
         var found = new SortedDictionary<string, string>(StringComparer.Ordinal);

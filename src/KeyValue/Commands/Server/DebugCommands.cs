@@ -14,20 +14,18 @@ internal static class DebugCommands
     /// <summary>Longest DEBUG SLEEP, in seconds.</summary>
     private const double MaxSleepSeconds = 3600;
 
-    private static readonly string[] Help =
+    private static readonly (string, string)[] Help =
     [
-        "DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "DIGEST", "    Output a hex signature representing the current DB content.",
-        "DIGEST-VALUE <key> [<key> ...]", "    Output a hex signature of the values of all the specified keys.",
-        "ERROR <string>", "    Return a Redis protocol error with <string> as message. Useful for clients", "    unit tests to simulate Redis errors.",
-        "OBJECT <key>", "    Show low level info about `key` and associated value.",
-        "PROTOCOL <type>", "    Reply with a test value of the specified type. <type> can be: string,",
-        "    integer, double, bignum, null, array, set, map, attrib, push, verbatim,", "    true, false.",
-        "QUICKLIST-PACKED-THRESHOLD <size>", "    Accepted without effect: lists have one form here.",
-        "SET-ACTIVE-EXPIRE <0|1>", "    Setting it to 0 disables expiring keys in background when they are not",
-        "    accessed (otherwise the Redis behavior). Setting it to 1 reenables back the", "    default.",
-        "SLEEP <seconds>", "    Stop the server for <seconds>. Decimals allowed.",
-        "HELP", "    Prints this help.",
+        ("DIGEST", "Returns a hash of all keys and values."),
+        ("DIGEST-VALUE <key> [<key> ...]", "Returns a hash of each key's value."),
+        ("ERROR <string>", "Answers with this error."),
+        ("HELP", "Lists the subcommands of DEBUG."),
+        ("OBJECT <key>", "Describes how a key is stored."),
+        ("PROTOCOL (STRING|INTEGER|DOUBLE|BIGNUM|NULL|ARRAY|SET|MAP|ATTRIB|PUSH|VERBATIM|TRUE|FALSE)",
+            "Answers with a sample of a RESP type."),
+        ("QUICKLIST-PACKED-THRESHOLD <size>", "Accepted without effect: lists have one form here."),
+        ("SET-ACTIVE-EXPIRE (0|1)", "Turns the background removal of expired keys off or on."),
+        ("SLEEP <seconds>", "Blocks all commands for a time, which may be a fraction."),
     ];
 
     public static void Run(CommandContext context)
@@ -89,7 +87,7 @@ internal static class DebugCommands
         }
         else if (context.Is(1, "HELP"u8) && context.Count == 2)
         {
-            HelpText.Write(context, Help);
+            HelpText.Write(context, "debug", Help);
         }
         else
         {

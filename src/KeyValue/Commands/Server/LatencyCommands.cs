@@ -6,21 +6,6 @@ namespace Trefoil.KeyValue.Commands.Server;
 /// <summary>LATENCY: what took long, and how long commands take.</summary>
 internal static class LatencyCommands
 {
-    private static readonly string[] Help =
-    [
-        "LATENCY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "DOCTOR", "    Return a human readable latency analysis report.",
-        "GRAPH <event>", "    Return an ASCII latency graph for the <event> class.",
-        "HISTORY <event>", "    Return time-latency samples for the <event> class.",
-        "LATEST", "    Return the latest latency samples for all events.",
-        "RESET [<event> ...]", "    Reset latency data of one or more <event> classes.",
-        "    (default: reset all data for all event classes)",
-        "HISTOGRAM [COMMAND ...]",
-        "    Return a cumulative distribution of latencies in the format of a histogram for the specified command names.",
-        "    If no commands are specified then all histograms are replied.",
-        "HELP", "    Prints this help.",
-    ];
-
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("latency|doctor", context => context.Reply.Verbatim("txt", LatencyReport.Doctor(context.Server))),
@@ -29,7 +14,7 @@ internal static class LatencyCommands
         new("latency|history", History),
         new("latency|latest", Latest),
         new("latency|reset", Reset),
-        new("latency|help", context => HelpText.Write(context, Help)),
+        new("latency|help", HelpText.Subcommands),
     ];
 
     private static void Latest(CommandContext context)

@@ -17,18 +17,6 @@ internal static class MemoryCommands
     /// <summary>Bytes below which advice about memory would be about nothing.</summary>
     private const long TooLittle = 5 << 20;
 
-    private static readonly string[] Help =
-    [
-        "MEMORY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "DOCTOR", "    Return memory problems reports.",
-        "MALLOC-STATS", "    Return internal statistics report from the memory allocator.",
-        "PURGE", "    Attempt to purge dirty pages for reclamation by the allocator.",
-        "STATS", "    Return information about the memory usage of the server.",
-        "USAGE <key> [SAMPLES <count>]", "    Return memory in bytes used by <key> and its value. Nested values are",
-        "    sampled up to <count> times (default: 5, 0 means sample all).",
-        "HELP", "    Prints this help.",
-    ];
-
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("memory|doctor", context => context.Reply.Verbatim("txt", Doctor(context.Server))),
@@ -36,7 +24,7 @@ internal static class MemoryCommands
         new("memory|purge", context => context.Defer(PurgeAsync())),
         new("memory|stats", Stats),
         new("memory|usage", Usage),
-        new("memory|help", context => HelpText.Write(context, Help)),
+        new("memory|help", HelpText.Subcommands),
     ];
 
     /// <summary>What the key takes is accounted, so nothing has to be sampled; the option is checked.</summary>

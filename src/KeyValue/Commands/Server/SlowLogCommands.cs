@@ -8,25 +8,12 @@ internal static class SlowLogCommands
 {
     private const int DefaultCount = 10;
 
-    private static readonly string[] Help =
-    [
-        "SLOWLOG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "GET [<count>]",
-        "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
-        "    Entries are made of:",
-        "    id, timestamp, time in microseconds, arguments array, client IP and port,",
-        "    client name",
-        "LEN", "    Return the length of the slowlog.",
-        "RESET", "    Reset the slowlog.",
-        "HELP", "    Prints this help.",
-    ];
-
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("slowlog|get", Get),
         new("slowlog|len", context => context.Reply.Integer(context.Server.SlowLog.Count)),
         new("slowlog|reset", Reset),
-        new("slowlog|help", context => HelpText.Write(context, Help)),
+        new("slowlog|help", HelpText.Subcommands),
     ];
 
     private static void Get(CommandContext context)

@@ -7,38 +7,6 @@ namespace Trefoil.KeyValue.Commands.Session;
 /// <summary>CLIENT and its subcommands, except KILL.</summary>
 internal static class ClientCommands
 {
-    /// <summary>Redis 7.0's lines, and those of 7.2 for what is served of it.</summary>
-    private static readonly string[] Help =
-    [
-        "CLIENT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "CACHING (YES|NO)", "    Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
-        "GETREDIR", "    Return the client ID we are redirecting to when tracking is enabled.",
-        "GETNAME", "    Return the name of the current connection.",
-        "ID", "    Return the ID of the current connection.",
-        "INFO", "    Return information about the current client connection.",
-        "KILL <ip:port>", "    Kill connection made from <ip:port>.",
-        "KILL <option> <value> [<option> <value> [...]]", "    Kill connections. Options are:",
-        "    * ADDR (<ip:port>|<unixsocket>:0)", "      Kill connections made from the specified address",
-        "    * LADDR (<ip:port>|<unixsocket>:0)", "      Kill connections made to specified local address",
-        "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)", "      Kill connections by type.",
-        "    * USER <username>", "      Kill connections authenticated by <username>.",
-        "    * SKIPME (YES|NO)", "      Skip killing current connection (default: yes).",
-        "LIST [options ...]", "    Return information about client connections. Options:",
-        "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)", "      Return clients of specified type.",
-        "UNPAUSE", "    Stop the current client pause, resuming traffic.",
-        "PAUSE <timeout> [WRITE|ALL]", "    Suspend all, or just write, clients for <timeout> milliseconds.",
-        "REPLY (ON|OFF|SKIP)", "    Control the replies sent to the current connection.",
-        "SETNAME <name>", "    Assign the name <name> to the current connection.",
-        "SETINFO <option> <value>", "    Set client meta attr. Options are: LIB-NAME, LIB-VER.",
-        "UNBLOCK <clientid> [TIMEOUT|ERROR]", "    Unblock the specified blocked client.",
-        "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [...]]", "         [OPTIN] [OPTOUT] [NOLOOP]",
-        "    Control server assisted client side caching.",
-        "TRACKINGINFO", "    Report tracking status for the current connection.",
-        "NO-EVICT (ON|OFF)", "    Protect current client connection from eviction.",
-        "NO-TOUCH (ON|OFF)", "    Will not touch LRU/LFU stats when this mode is on.",
-        "HELP", "    Prints this help.",
-    ];
-
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("client|id", context => context.Reply.Integer(context.Client.Id)),
@@ -52,7 +20,7 @@ internal static class ClientCommands
         new("client|no-touch", context => Switch(context, (client, on) => client.NoTouch = on)),
         new("client|reply", Reply),
         .. ClientTracking.Bindings,
-        new("client|help", context => HelpText.Write(context, Help)),
+        new("client|help", HelpText.Subcommands),
     ];
 
     private static void SetName(CommandContext context)
@@ -186,19 +154,6 @@ internal static class ClientCommands
         else
         {
             context.SyntaxError();
-        }
-    }
-}
-
-/// <summary>HELP replies: one simple string per line.</summary>
-internal static class HelpText
-{
-    public static void Write(CommandContext context, string[] lines)
-    {
-        context.Reply.Array(lines.Length);
-        foreach (var line in lines)
-        {
-            context.Reply.Simple(line);
         }
     }
 }

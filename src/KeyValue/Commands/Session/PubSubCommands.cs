@@ -7,18 +7,6 @@ namespace Trefoil.KeyValue.Commands.Session;
 /// <summary>SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their opposites, PUBLISH, SPUBLISH, PUBSUB; between nodes TREFOIL.DELIVER.</summary>
 internal static class PubSubCommands
 {
-    private static readonly string[] Help =
-    [
-        "PUBSUB <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-        "CHANNELS [<pattern>]", "    Return the currently active channels matching a <pattern> (default: '*').",
-        "NUMPAT", "    Return number of subscriptions to patterns.",
-        "NUMSUB [<channel> ...]", "    Return the number of subscribers for the specified channels, excluding",
-        "    pattern subscriptions(default: no channels).",
-        "SHARDCHANNELS [<pattern>]", "    Return the currently active shard level channels matching a <pattern> (default: '*').",
-        "SHARDNUMSUB [<shardchannel> ...]", "    Return the number of subscribers for the specified shard level channel(s)",
-        "HELP", "    Prints this help.",
-    ];
-
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("subscribe", context => Subscribe(context, SubscriptionKind.Channel, "subscribe")),
@@ -35,7 +23,7 @@ internal static class PubSubCommands
         new("pubsub|numsub", context => Receivers(context, SubscriptionKind.Channel)),
         new("pubsub|shardnumsub", context => Receivers(context, SubscriptionKind.Shard)),
         new("pubsub|numpat", context => context.Reply.Integer(context.Server.PubSub.Count(SubscriptionKind.Pattern))),
-        new("pubsub|help", context => HelpText.Write(context, Help)),
+        new("pubsub|help", HelpText.Subcommands),
     ];
 
     /// <summary>True for what a RESP2 client with subscriptions may send.</summary>
