@@ -18,7 +18,7 @@ internal static class Complaint
         var known = unknown.StartsWith('-')
             ? command.Options.Where(o => !o.Hidden).Select(o => o.Name)
             : command.Subcommands.Select(c => c.Name);
-        var what = unknown.StartsWith('-') ? "option" : "command";
+        var what = unknown.StartsWith('-') ? "option" : command.Subcommands.Count > 0 ? "command" : "argument";
         var meant = NearestKey.Of(unknown, known) is { } nearest ? $" Did you mean '{nearest}'?" : "";
         return $"unknown {what} '{unknown}'.{meant} {help}";
     }

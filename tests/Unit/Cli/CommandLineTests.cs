@@ -69,6 +69,7 @@ public sealed class CommandLineTests
     [InlineData("local up --dir d --alnoe", "unknown option '--alnoe'. Did you mean '--alone'? See `trefoil local up --help`.")]
     [InlineData("local sideways", "unknown command 'sideways'. See `trefoil local --help`.")]
     [InlineData("local up", "Option '--dir' is required. See `trefoil local up --help`.")]
+    [InlineData("cluster manage --sharded maybe", "unknown argument 'maybe'. See `trefoil cluster manage --help`.")]
     [InlineData("cluster reshrad", "unknown command 'reshrad'. Did you mean 'reshard'? See `trefoil cluster --help`.")]
     [InlineData("cluster status --node nowhere", "'nowhere' is no host:port, as in 127.0.0.1:6379. See `trefoil cluster status --help`.")]
     [InlineData("cluster status -o yaml", "'yaml' is no form of output: text or json. See `trefoil cluster status --help`.")]

@@ -5,6 +5,7 @@ using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
 using Trefoil.Unit.ControlPlane;
 using Trefoil.Unit.Storage;
 using Trefoil.Unit.Testing;
@@ -101,6 +102,30 @@ public sealed class UnknownFormatTests : IDisposable
         File.WriteAllBytes(Path.Combine(config.DataDir, "db/kv/dump.rdb"), [.. "REDIS0099"u8, 0xFF, .. new byte[8]]);
 
         AssertNames("RDB version 99", await _nodes.RefusalAsync(config));
+    }
+
+    [Theory]
+    [InlineData("db/assertions", 'm')]
+    [InlineData("db/ts", 'A')]
+    public async Task An_unknown_store_format_refuses_the_start(string directory, char key)
+    {
+        var config = _nodes.Config("a") with
+        {
+            Assertions = true,
+            TimeSeries = true,
+            ApiPort = Loopback.FreePort(),
+            LineProtocolPort = Loopback.FreePort(),
+        };
+        await (await _nodes.StartAsync(config)).DisposeAsync();
+        using (var store = ((OrderedOpenResult.Opened)RocksStore.Open(Path.Combine(config.DataDir, directory))).Store)
+        {
+            var batch = new OrderedBatch { AppliedLsn = store.AppliedLsn };
+            batch.Put([(byte)key], [9]);
+            store.Write(batch);
+            store.Flush();
+        }
+
+        AssertNames("format 9", await _nodes.RefusalAsync(config));
     }
 
     [Fact]

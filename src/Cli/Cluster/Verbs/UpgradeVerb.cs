@@ -8,8 +8,6 @@ namespace Trefoil.Cli.Cluster.Verbs;
 /// <summary><c>upgrade</c>: raises the cluster's feature level to this build's, if every member supports it.</summary>
 internal static class UpgradeVerb
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     public static async Task<CliFailure?> RunAsync(ClusterSession session, CancellationToken cancellation)
     {
         var (view, failure) = await session.LookSettledAsync(cancellation);
@@ -55,7 +53,7 @@ internal static class UpgradeVerb
 
         // An older node may have joined between the check and the commit. None can join after it.
         var (view, failure) = await session.UntilAsync(
-            "the upgrade", Patience, seen => seen.Level >= level ? null : "no node shows it", cancellation);
+            "the upgrade", Patience.Progress, seen => seen.Level >= level ? null : "no node shows it", cancellation);
         return view is null ? failure
             : await CheckAsync(session, view, level, cancellation) is { } unfit
                 ? unfit with { Message = $"the cluster is now at feature level {level}, but {unfit.Message}" }
