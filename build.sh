@@ -110,19 +110,20 @@ build() {
 
 check() {
     need_sdk
-    say "formatting ..."
-    # The build enforces style and analyzers, and a tidy test the order of usings: only white space is left, which needs no compiler.
-    dotnet format whitespace . --folder --exclude artifacts --verify-no-changes --verbosity quiet || {
-        say "not formatted: './build.sh format' puts it right."
-        return 1
-    }
     say "linters ..."
-    local linters
+    local linters formatting
     mapfile -t linters < <(build/lint.sh packages)
     need_packages "${linters[@]}"
     build/lint.sh
-    say "build ..."
+    say "formatting and build ..."
+    # The build enforces style and analyzers, and a tidy test the order of usings: only white space is left, which needs no compiler.
+    dotnet format whitespace . --folder --exclude artifacts --verify-no-changes --verbosity quiet &
+    formatting=$!
     build
+    wait "$formatting" || {
+        say "not formatted: './build.sh format' puts it right."
+        return 1
+    }
     say "architecture and tidy tests ..."
     artifacts/bin/Unit/debug/Trefoil.Unit -noLogo -noColor -class '*.Tidy.*'
     say "check passed."
@@ -182,6 +183,8 @@ run_test_projects() {
     if [[ $tier == interop && " ${projects[*]} " == *" Cluster "* ]]; then need_packages "${interop_packages[@]}"; fi
     mkdir -p artifacts/tests
     if build -p:RunAnalyzers=false; then # half the time; 'check' runs them
+        # The launcher builds beside the unit tests, and use_launcher waits for its lock.
+        if [[ " ${projects[*]} " == *" Cluster "* ]]; then ./trefoil --version >/dev/null & fi
         for project in "${projects[@]}"; do
             if [[ $project == Cluster ]]; then use_launcher; fi
             run_tests "$project"

@@ -2,8 +2,8 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Versioning;
 using Xunit;
 
-// Three classes run at once, except those in the Exclusive collection.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+// Four classes run at once, except those in the Exclusive collection.
+[assembly: CollectionBehavior(MaxParallelThreads = 4)]
 [assembly: TestCollectionOrderer(typeof(Trefoil.Cluster.Harness.LongestFirst))]
 
 // Signals, /proc and the tools that the scenarios drive.

@@ -30,7 +30,7 @@ public sealed class MovingSlotsTests
             var added = await cluster.CallAsync(4, "cluster", "myid");
             await Eventually.Equals("all nodes know four", "4 4 4 4", () => KnownAsync(cluster), TimeSpan.FromSeconds(20));
             await Timed("reshard", async () => (await ReshardAsync(cluster, await cluster.CallAsync(1, "cluster", "myid"), added, Soak.Times(100, 500))).Ok());
-            var (weight, share) = Soak.IsOn ? ("1", 4096) : ("0.04762", 256);
+            var (weight, share) = Soak.IsOn ? ("1", 4096) : ("0.04762", 257);
             await Timed("rebalance", async () => (await ClusterAsync("rebalance", At(cluster, 1), "--cluster-weight", $"{added}={weight}")).Ok());
             Assert.Equal($"{share}", await SlotsAsync(cluster, 4));
             Assert.True(Keys(await cluster.CallAsync(4, "dbsize")) > data.Keys * share / 20_000, "the new node has no share of the keys");

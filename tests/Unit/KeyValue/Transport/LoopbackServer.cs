@@ -7,6 +7,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Server;
+using Trefoil.Unit.Testing;
 using Trefoil.Wire.Resp;
 using Xunit;
 
@@ -32,18 +33,9 @@ internal sealed class LoopbackServer(KeyValueServer server, ScriptedCluster clus
         {
             Gate = gate ?? ServingGate.AlwaysOpen(),
         };
-        for (var port = 21000; ; port++)
-        {
-            try
-            {
-                var endpoint = new IPEndPoint(IPAddress.Loopback, port);
-                return new LoopbackServer(server, cluster, await RespListener.StartAsync(server, endpoint, CancellationToken.None, transport), endpoint);
-            }
-            catch (IOException) when (port < 22000)
-            {
-                // Taken: the next one.
-            }
-        }
+        var endpoint = new IPEndPoint(IPAddress.Loopback, Loopback.FreePort());
+        var listener = await RespListener.StartAsync(server, endpoint, CancellationToken.None, transport);
+        return new LoopbackServer(server, cluster, listener, endpoint);
     }
 
     public async Task<LoopbackClient> ConnectAsync()
