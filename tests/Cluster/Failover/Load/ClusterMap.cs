@@ -9,6 +9,7 @@ namespace Trefoil.Cluster.Failover.Load;
 internal sealed class ClusterMap(IReadOnlyList<HostPort> nodes, Func<Socket> makeSocket, LoadOptions options)
 {
     private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan FirstMapDeadline = TimeSpan.FromSeconds(30);
 
     private readonly Lock _fetching = new();
     private volatile SlotMap _map = SlotMap.Empty;
@@ -18,6 +19,21 @@ internal sealed class ClusterMap(IReadOnlyList<HostPort> nodes, Func<Socket> mak
     public HostPort? OwnerOf(int slot) => _map.OwnerOf(slot);
 
     public void Correct(int slot, HostPort owner) => _map = _map.With(slot, owner);
+
+    /// <summary>Fetches until every slot has an owner: a busy node can miss a client's short timeout.</summary>
+    public void FetchWhole()
+    {
+        var clock = Stopwatch.StartNew();
+        while (Enumerable.Range(0, HashSlot.Count).Any(slot => OwnerOf(slot) is null))
+        {
+            if (clock.Elapsed > FirstMapDeadline)
+            {
+                throw new TimeoutException($"no whole slot map from {string.Join(", ", nodes)} in {FirstMapDeadline}");
+            }
+
+            Refresh();
+        }
+    }
 
     /// <summary>Asks the nodes in turn until one answers with a map, unless somebody else just did.</summary>
     public void Refresh()

@@ -18,12 +18,12 @@ internal sealed class FailoverLoad : IDisposable
     private readonly Func<Socket> _makeSocket;
     private readonly LoadOptions _options;
 
-    /// <summary>Starts the load. The shards are those of the slot map that the first node to answer shows now, in the order of their slots.</summary>
+    /// <summary>Starts the load. The shards are those of the first whole slot map that a node shows, in the order of their slots.</summary>
     public FailoverLoad(IReadOnlyList<HostPort> nodes, LoadOptions options, Func<Socket> makeSocket, HostPort? pinned = null)
     {
         (_options, _makeSocket) = (options, makeSocket);
         _map = new ClusterMap(nodes, makeSocket, options);
-        _map.Refresh();
+        _map.FetchWhole();
         var owners = Enumerable.Range(0, HashSlot.Count).Select(_map.OwnerOf).ToArray();
         var shards = pinned is { } only ? [only] : owners.OfType<HostPort>().Distinct().ToList();
         Shards = [.. shards.Select((_, i) => new ShardHistory(i))];

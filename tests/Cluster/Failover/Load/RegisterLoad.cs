@@ -30,7 +30,7 @@ internal sealed class RegisterLoad : IDisposable
     public RegisterLoad(IFailoverCluster cluster, int node)
     {
         _map = new ClusterMap(cluster.Addresses, cluster.MakeSocket, new LoadOptions());
-        _map.Refresh();
+        _map.FetchWhole();
         for (var i = 0; ; i++)
         {
             _tag = $"register{i}";
