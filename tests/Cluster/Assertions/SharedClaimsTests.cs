@@ -92,6 +92,7 @@ public sealed class SharedClaimsTests
         await load.StopAsync();
         TestContext.Current.SendDiagnosticMessage(
             $"{owners} owners: detected after {detected.TotalSeconds:0.0} s; the longest post took {load.LongestPost.TotalSeconds:0.0} s, the longest read {load.LongestRead.TotalSeconds:0.0} s");
+        Assert.True(load.LongestPost < TimeSpan.FromSeconds(10) && load.LongestRead < TimeSpan.FromSeconds(10), $"{load.LongestPost}, {load.LongestRead}");
         await AllAreThereAsync(cluster, [1, 2], load); // without a requested repair: the survivors start their own
         if (owners == 3)
         {
@@ -137,6 +138,7 @@ public sealed class SharedClaimsTests
         await load.StopAsync();
         TestContext.Current.SendDiagnosticMessage(
             $"{load.Acknowledged.Count} posts while ranges split and merged; the longest took {load.LongestPost.TotalSeconds:0.0} s, the longest read {load.LongestRead.TotalSeconds:0.0} s");
+        Assert.True(load.LongestPost < TimeSpan.FromSeconds(5) && load.LongestRead < TimeSpan.FromSeconds(5), $"{load.LongestPost}, {load.LongestRead}");
         await AllAreThereAsync(cluster, [1, 2, 3], load);
         await Eventually.See("after the load", "equal roots on all owners", cluster.DifferencesAsync, differences => differences == 0, Within);
     }

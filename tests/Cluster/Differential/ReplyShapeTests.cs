@@ -69,6 +69,8 @@ public sealed class ReplyShapeTests
         }
 
         Assert.True(different.Count == 0, string.Join('\n', different));
+        string[] help = ["PUBSUB", "HELP"];
+        Assert.True(Comparison.Equal(help, judge.Call(help), judged.Call(help), fieldsInOrder: true), "PUBSUB HELP");
     }
 
     private static string Shape(byte[] bytes)

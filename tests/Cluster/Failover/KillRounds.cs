@@ -65,7 +65,8 @@ internal sealed class KillRounds(IFailoverCluster cluster, FailoverLoad load)
                 await AskForFailoverAsync(replica, print);
                 await Eventually.See(
                     "the replica takes over", $"node {replica}",
-                    () => Task.FromResult(cluster.NodeAt(shard.LastAcknowledger!.Value)), node => node == replica, Deadline);
+                    () => Task.FromResult(cluster.NodeAt(shard.LastAcknowledger!.Value)), node => node == replica,
+                    TimeSpan.FromSeconds(20));
             }));
             print(figures[^1].ToString());
             await cluster.ReplicasSyncedAsync();
