@@ -19,7 +19,7 @@ usage: ./build.sh COMMAND
   format                puts the formatting right
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
   bench [NAME] [ARG]... a benchmark of bench/ ('kv', ...); without NAME, lists them
-  soak [MINUTES]        the repeating tests in full, then fresh simulator seeds for so long (60); stops at the first that fails
+  soak [MINUTES]        every test in its full form, then fresh simulator seeds for so long (60); stops at the first that fails
   pack                  the .NET tool and the libraries as NuGet packages, in artifacts/packages
   dist [PLATFORM]...    self-contained archives in artifacts/dist (linux-x64, linux-arm64, osx-arm64, win-x64)
   check-install         runs the packed tool and a clone of HEAD outside the checkout, without root; part of 'soak'
@@ -219,7 +219,7 @@ build_release() {
     export TREFOIL_RELEASE=$folder/artifacts/launcher/current/trefoil
 }
 
-# First the tests that repeat, in full; then seeds nobody has seen, until the time is up.
+# First every test, with all repetitions and all data models; then seeds nobody has seen, until the time is up.
 soak() {
     local project
     need_packages "${interop_packages[@]}" shellcheck flake8 mypy librocksdb7.8
@@ -227,7 +227,8 @@ soak() {
     build_release
     build
     for project in "${test_projects[@]}"; do
-        TREFOIL_SOAK=1 "artifacts/bin/$project/debug/Trefoil.$project" -noLogo -noColor -trait Soak=yes -trait Soak=only
+        if [[ $project == Cluster ]]; then use_launcher; fi
+        TREFOIL_SOAK=1 "artifacts/bin/$project/debug/Trefoil.$project" -noLogo -noColor
     done
     local until=$((SECONDS + ${1:-60} * 60)) first=$RANDOM$RANDOM
     while ((SECONDS < until)); do
