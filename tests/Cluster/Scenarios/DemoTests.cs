@@ -50,7 +50,7 @@ public sealed class DemoTests
     [InlineData("-KILL", 137)]
     public async Task A_demo_that_ends_takes_its_nodes_with_it(string signal, int exitCode)
     {
-        // A test run that a script put in the background would pass on its ignored SIGINT.
+        // A shell ignores SIGINT in background jobs, and the demo would inherit that.
         using var demo = Tool.Start("env", "--default-signal=INT", Tool.Trefoil, "demo", "--nodes", "2");
         var (directory, pids) = await ReadUntilCompleteAsync(demo);
         Assert.Equal(2, pids.Count);
