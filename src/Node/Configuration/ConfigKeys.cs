@@ -62,6 +62,7 @@ public static class ConfigKeys
             c => c.MaxMemory, (c, v) => c with { MaxMemory = v }),
         new ConfigKey.Text("maxmemory_policy", "which keys go when that is reached: Redis' names",
             c => c.MaxMemoryPolicy, (c, v) => c with { MaxMemoryPolicy = v }),
+        .. ResourceLimits.Keys,
         new ConfigKey.Flagged("appendonly", "log every change of a key before it is acknowledged; false: a crash loses what the last snapshot has not",
             c => c.AppendOnly, (c, v) => c with { AppendOnly = v }),
         new ConfigKey.Text("appendfsync", "when the log of keys is synced: before each reply, every second, or when the kernel likes",
@@ -93,6 +94,7 @@ public static class ConfigKeys
         {
             Check = value => ShardingStrategy.Parse(value) is null ? $"{PointSettings.StrategyKey} must be {ShardingStrategy.Forms}, not '{value}'" : null,
         },
+        .. PointLimits.Keys,
         new ConfigKey.Text("log_level", "least severe level that is logged",
             c => c.LogLevel, (c, v) => c with { LogLevel = v }, "debug", "info", "warn", "error"),
     ];

@@ -126,6 +126,10 @@ public sealed record NodeConfig
     internal IEnumerable<HostPort> OtherSeeds => Seeds.Where(seed =>
         seed.Port != RespPort || (seed.Host != Announced && seed.Host != Bind && seed.Host != AnnounceHostname));
 
+    internal ResourceLimits Limits { get; init; } = new();
+
+    internal PointLimits PointLimits { get; init; } = new();
+
     internal bool IsManaged => Placement == PlacementSettings.Auto;
 
     /// <summary>True if the node serves nothing until it has joined or founded a cluster with other nodes.</summary>

@@ -149,7 +149,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
             return StartFailure.Failed(refusal);
         }
 
-        var options = new TimeSeriesOptions
+        var options = _config.PointLimits.Store with
         {
             Placement = place.Shards?.Invoke().Placement,
             KeepsPlacement = place.Shards is null,
@@ -165,7 +165,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
             ? new AgreedShards(place.Cluster, announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0, NodeHost.EndpointsOf(_config))
             : null;
         var shards = place.Shards ?? (() => agreed!.Current);
-        var limits = new QueryLimits();
+        var limits = _config.PointLimits.Queries;
         _calls = new RpcClient(new CallProof(_config.Secret), time);
         _gatherer = new Gatherer(store, limits, shards, () => _syncer?.HasCaughtUp == true, _calls, time);
         _peers = new SchemaPeers(_calls, shards, clock.Observe, time);
