@@ -14,7 +14,10 @@ internal sealed class SwimAddressBook : IDisposable
 {
     private const int MaxEntries = 32768;
     private const int MaxQuestions = 256;
-    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(30);
+
+    /// <summary>Short, because a restarted pod keeps its name and changes its address.</summary>
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AfterFailure = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<HostPort, Entry> _entries = new();
     private readonly BlockingCollection<HostPort> _questions = new(MaxQuestions);
@@ -76,7 +79,7 @@ internal sealed class SwimAddressBook : IDisposable
         {
             var found = Resolve(address);
             var known = _entries.TryGetValue(address, out var entry) ? entry.EndPoint : null;
-            Store(address, new Entry(found ?? known, ExpiresIn(Lifetime)));
+            Store(address, new Entry(found ?? known, ExpiresIn(found is null ? AfterFailure : Lifetime)));
         }
     }
 

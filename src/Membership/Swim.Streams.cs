@@ -20,6 +20,8 @@ public sealed partial class Swim
     private TimeSpan _nextPushPull;
     private TimeSpan _nextReconnect;
     private TimeSpan _nextStranger;
+    private TimeSpan _nextReach;
+    private HostPort? _toReach;
 
     private enum ExchangeKind
     {
@@ -29,7 +31,8 @@ public sealed partial class Swim
         Probe,
     }
 
-    private bool CommandWaits => _joinWaits || (_self.State == MemberState.Left && _leaveDeadline == TimeSpan.MaxValue);
+    private bool CommandWaits =>
+        _joinWaits || _toReach is not null || (_self.State == MemberState.Left && _leaveDeadline == TimeSpan.MaxValue);
 
     private TimeSpan StreamDeadline
     {
@@ -71,6 +74,18 @@ public sealed partial class Swim
         }
     }
 
+    /// <summary>
+    /// A member was heard on another channel. If it is dead or unknown here, a partition has healed or it has a new
+    /// address, so this node syncs with it at the next tick instead of at the next reconnect.
+    /// </summary>
+    internal void Reach(NodeId member, HostPort address)
+    {
+        if (_roster.Find(member) is not { Member.IsLive: true } && _self.State != MemberState.Left)
+        {
+            _toReach = address;
+        }
+    }
+
     /// <summary>A hash of what is believed about the live: the dead are left out, because nodes forget them at different times.</summary>
     internal ulong Digest()
     {
@@ -101,9 +116,16 @@ public sealed partial class Swim
             HandleFailure(_exchanges[0].Id);
         }
 
+        (var heard, _toReach) = (_toReach, null);
         if (_self.State == MemberState.Left)
         {
             return;
+        }
+
+        if (heard is { } address && _now >= _nextReach)
+        {
+            _nextReach = _now + (_config.JoinRetryInterval / 2);
+            OpenSync(address);
         }
 
         if (_joinWaits || (JoinIsOpen && _now >= _nextJoin))

@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using Google.Protobuf;
+using Trefoil.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Wire.Grpc;
 
@@ -23,6 +25,7 @@ public sealed class RpcClient : IDisposable
     {
         AllowAutoRedirect = false,
         AutomaticDecompression = DecompressionMethods.None,
+        ConnectCallback = ConnectAsync,
         ConnectTimeout = ConnectTimeout,
         EnableMultipleHttp2Connections = true,
         InitialHttp2StreamWindowSize = 8 << 20,
@@ -116,6 +119,22 @@ public sealed class RpcClient : IDisposable
             return deadline.IsCancellationRequested
                 ? new GrpcStatus(GrpcCode.DeadlineExceeded, $"{peer} did not answer {method.Name} within {within.TotalSeconds:0.###} s")
                 : new GrpcStatus(GrpcCode.Unavailable, $"{peer} cannot be reached: {error.Message}");
+        }
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ended)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(context.DnsEndPoint, ended);
+            PeerSockets.FailWhenSilent(socket);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
         }
     }
 

@@ -25,6 +25,8 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     private bool _working;
     private bool _disposed;
 
+    public Func<string, IPAddress[]> Resolve { get; init; } = Dns.GetHostAddresses;
+
     /// <summary>Sends now if the connection takes it, else queues, else drops.</summary>
     public void Send(byte[] frame)
     {
@@ -166,9 +168,27 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         }
     }
 
+    /// <summary>Tries every address of a name, in the resolver's order.</summary>
     private Socket Connect()
     {
-        var target = IPAddress.TryParse(address.Host, out var literal) ? literal : Dns.GetHostAddresses(address.Host)[0];
+        var failure = new SocketException((int)SocketError.HostNotFound);
+        foreach (var target in IPAddress.TryParse(address.Host, out var literal) ? [literal] : Resolve(address.Host))
+        {
+            try
+            {
+                return Connect(target);
+            }
+            catch (SocketException error)
+            {
+                failure = error;
+            }
+        }
+
+        throw failure;
+    }
+
+    private Socket Connect(IPAddress target)
+    {
         var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, Blocking = false };
         try
         {
@@ -190,6 +210,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
                 }
             }
 
+            PeerSockets.FailWhenSilent(socket);
             return socket;
         }
         catch

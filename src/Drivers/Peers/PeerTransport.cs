@@ -43,8 +43,10 @@ public sealed class PeerTransport : IDisposable
 {
     private const int MaxConnections = 2048;
     private static readonly TimeSpan FirstFrameDeadline = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(10);
     private static readonly byte[] Http2 = "PRI "u8.ToArray(); // what every client begins with (RFC 9113, 3.4)
 
+    private readonly object _backOff = new();
     private readonly string _clusterName;
     private readonly PacketSeal _seal;
     private readonly Socket _listener;
@@ -187,7 +189,13 @@ public sealed class PeerTransport : IDisposable
             }
             catch (SocketException) when (!_stopped)
             {
-                continue; // The client was gone before we came to it, or descriptors ran out for a moment.
+                // The client was gone before we came to it, or descriptors ran out: then retrying at once would spin.
+                lock (_backOff)
+                {
+                    Monitor.Wait(_backOff, AcceptPause);
+                }
+
+                continue;
             }
             catch (Exception error) when (error is SocketException or ObjectDisposedException)
             {
@@ -220,6 +228,7 @@ public sealed class PeerTransport : IDisposable
                 return;
             }
 
+            PeerSockets.FailWhenSilent(socket);
             var buffer = new FrameBuffer();
             var first = true;
             while (!_stopped && buffer.Fill(socket))

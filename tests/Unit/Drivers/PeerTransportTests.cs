@@ -32,6 +32,24 @@ public sealed class PeerTransportTests : IDisposable
         Assert.All(received, m => Assert.Equal(Envelope("a").Sender, m.From.Node));
     }
 
+    [Fact]
+    public async Task Every_address_of_a_name_is_tried()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var address = new HostPort("peer", ((IPEndPoint)listener.LocalEndpoint).Port);
+        using var link = new PeerLink(address, new PeerCounters(), _ => { })
+        {
+            Resolve = _ => [IPAddress.IPv6Loopback, IPAddress.Loopback],
+        };
+
+        link.Send([7]);
+
+        var ended = TestContext.Current.CancellationToken;
+        using var accepted = await listener.AcceptTcpClientAsync(ended).AsTask().WaitAsync(Deadline, ended);
+        Assert.Equal(7, accepted.GetStream().ReadByte());
+    }
+
     [Theory]
     [InlineData("other", "secret")]
     [InlineData("a", "wrong")]

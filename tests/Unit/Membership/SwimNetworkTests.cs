@@ -115,6 +115,23 @@ public sealed class SwimNetworkTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    public void A_dead_member_that_is_heard_elsewhere_is_back_without_waiting_for_a_reconnect(ulong seed)
+    {
+        var network = SwimNetwork.Of(3, SwimConfig.Lan with { ReconnectInterval = TimeSpan.FromDays(300) }, seed);
+        network.RunUntil("they have met", network.Agrees, 60 * Second);
+        network.Cut = (a, b) => a == 0 != (b == 0);
+        network.RunFor(120 * Second);
+        network.Cut = (_, _) => false;
+        network.RunFor(10 * Second);
+        Assert.False(network.Agrees());
+
+        network[0].Core.Reach(SwimNetwork.IdOf(1), SwimNetwork.AddressOf(1));
+
+        network.RunUntil("one cluster again", network.Agrees, 2 * Second);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
     public void One_deaf_member_is_the_only_one_removed(ulong seed)
     {
         var network = Met(8, seed);
