@@ -24,6 +24,9 @@ public abstract record ControlInput
     /// <summary>This node was elected among so many seeds to found the cluster. May be repeated.</summary>
     internal sealed record Found(int Seeds) : ControlInput;
 
+    /// <summary>This node is stopping: if it is the Raft leader, another voter is to take over now.</summary>
+    internal sealed record StepDown : ControlInput;
+
     /// <summary>CLUSTER RESET: leave and become lone; HARD also takes a new node id. Answered under <paramref name="Token"/>.
     /// <paramref name="NowMs"/> is the wall clock, milliseconds since 1970.</summary>
     public sealed record Reset(ulong Token, bool Hard, long NowMs) : ControlInput;

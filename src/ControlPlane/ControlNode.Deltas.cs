@@ -50,7 +50,7 @@ public sealed partial class ControlNode
             if (node.Id != _identity.Node && !_raft!.Configuration.IsMember(node.MemberId) && IsAlive(node.Id))
             {
                 message ??= new ControlMessage.Deltas(_identity.Node, _raft.Term, VoterNodes(), from, entries);
-                Send(ControlAddress(node), message, effects);
+                Send(_addresses.Of(node), message, effects);
             }
         }
     }
@@ -110,7 +110,7 @@ public sealed partial class ControlNode
     {
         if (version > _machine.Topology.Version && !KeepsLog && _machine.Topology.Find(node) is { } source)
         {
-            Pull(ControlAddress(source), effects);
+            Pull(_addresses.Of(source), effects);
         }
     }
 
@@ -135,7 +135,7 @@ public sealed partial class ControlNode
             _heardLeader = _now - ForgottenAfter + ForgottenRetry;
             var others = HasLostTopology
                 ? _identity.Contacts.Addresses
-                : [.. _machine.Topology.Nodes.Where(node => node.Id != _identity.Node).Select(ControlAddress)];
+                : [.. _machine.Topology.Nodes.Where(node => node.Id != _identity.Node).Select(_addresses.Of)];
             Pull(others[_random.Below(others.Count)], effects);
         }
     }
@@ -214,7 +214,7 @@ public sealed partial class ControlNode
     {
         if (IsLeader && before.Find(gone) is { } node)
         {
-            Send(ControlAddress(node), new ControlMessage.Expelled(gone, _machine.Topology.Version), effects);
+            Send(_addresses.Of(node), new ControlMessage.Expelled(gone, _machine.Topology.Version), effects);
         }
     }
 

@@ -194,7 +194,7 @@ public sealed partial class ControlNode
         _reset = new OpenReset(input.Token, input.Hard, _now + _config.ProposalTimeout);
         if (IsLone || _identity.Cluster.IsNone)
         {
-            BecomeLone(input.Hard, "reset", effects);
+            BecomeLone(input.Hard, "reset", effects, isRemoved: _machine.Topology.IsRemoved());
             return;
         }
 
@@ -204,7 +204,8 @@ public sealed partial class ControlNode
     }
 
     /// <summary>Starts over as a cluster of one without slots; HARD also takes a new node id and forgets the epoch.</summary>
-    private void BecomeLone(bool hard, string why, List<ControlEffect> effects)
+    /// <remarks>Unless HARD, it is marked as removed, so that clients who still use it are refused.</remarks>
+    private void BecomeLone(bool hard, string why, List<ControlEffect> effects, bool isRemoved = true)
     {
         _keptEpoch = hard ? 0 : _machine.Topology.Find(_identity.Node)?.ConfigEpoch ?? _keptEpoch;
         if (hard)
@@ -224,7 +225,9 @@ public sealed partial class ControlNode
         _health.Clear();
         _unheard.Clear();
         Note(_reset is null ? ControlEvent.Expelled : ControlEvent.Reset, why, effects);
-        Found(ClusterId.Draw(_random), effects);
+        Found(ClusterId.Draw(_random), effects, isRemoved && !hard && _config.FoundingLevel >= FeatureLevel.NodeLifecycle
+            ? [new TopologyCommand.SetSetting(default, Departures.RemovedKey, "true")]
+            : []);
         if (_reset is { } reset)
         {
             _reset = null;
@@ -240,6 +243,7 @@ public sealed partial class ControlNode
         _beaconTerm = 0;
         _beaconVoters = [];
         _memberAddresses.Clear();
+        _addresses.Clear();
         _silentSince.Clear();
 
         // Epochs are numbers of one cluster: the next may come to the same ones.

@@ -31,6 +31,11 @@ public sealed partial class ControlNode
     private void StartMeeting(ControlInput.Meet input, List<ControlEffect> effects)
     {
         var other = input.Other;
+        if (IsMember(other.Node, other.Cluster))
+        {
+            _addresses.Heard(_machine.Topology, other.Node, other.ControlAddress);
+        }
+
         if (other.Node == _identity.Node || (IsMember(other.Node, other.Cluster) && !HasLostTopology))
         {
             Answer(input.Token, CommandResult.Ok);

@@ -191,7 +191,7 @@ public sealed partial class ControlNode
         {
             if (node.MemberId == member)
             {
-                return ControlAddress(node);
+                return _addresses.Of(node);
             }
         }
 
@@ -202,7 +202,7 @@ public sealed partial class ControlNode
     {
         foreach (var node in _machine.Topology.Nodes)
         {
-            if (ControlAddress(node) == address && IsLeader)
+            if (_addresses.Of(node) == address && IsLeader)
             {
                 _raft!.ReportUnreachable(node.MemberId);
             }

@@ -116,7 +116,7 @@ public sealed partial class ControlNode
         if (_machine.Topology.Find(other.Leader) is { } leader && pending.Hints++ < 3)
         {
             Send(
-                ControlAddress(leader),
+                _addresses.Of(leader),
                 new ControlMessage.Propose(pending.Command.Request, pending.Bytes, _machine.Topology.Version),
                 effects);
         }
@@ -195,7 +195,7 @@ public sealed partial class ControlNode
             leader = others.Count > 0 ? others[_random.Below(others.Count)].Id : NodeId.None;
         }
 
-        return leader != _identity.Node && _machine.Topology.Find(leader) is { } node ? ControlAddress(node) : null;
+        return leader != _identity.Node && _machine.Topology.Find(leader) is { } node ? _addresses.Of(node) : null;
     }
 
     /// <summary>A proposal of this node that its own machine has not applied yet.</summary>

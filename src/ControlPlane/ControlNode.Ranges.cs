@@ -99,7 +99,9 @@ public sealed partial class ControlNode
 
     private List<RangeCandidate> RangeCandidates(Topology topology, RangeKind kind, TimeSpan replaceAfter) =>
     [
-        .. topology.Nodes.Where(node => node.Keeps(kind)).Select(node =>
+        // A leaving node is an owner only for as long as the nodes that stay lack copies.
+        .. topology.Nodes.Where(node => node.Keeps(kind))
+            .Where(node => !topology.IsLeaving(node.Id) || topology.RangesNeeding(node.Id) > 0).Select(node =>
         {
             var isGone = AwaySince(node.Id) is { } since && _now - since >= replaceAfter;
             var isAlive = !isGone && IsAlive(node.Id) && !_leaving.ContainsKey(node.Id);

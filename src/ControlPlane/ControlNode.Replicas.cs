@@ -108,7 +108,12 @@ public sealed partial class ControlNode
             return;
         }
 
-        var isMissing = false;
+        var isMissing = _machine.Topology.SettingOf(Departures.RemovedKey) is not null && !_machine.Topology.IsRemoved();
+        if (isMissing)
+        {
+            ProposeSetting(Departures.RemovedKey, "", effects); // This node is in use again.
+        }
+
         foreach (var (key, value) in _config.Settings)
         {
             if (_machine.Topology.SettingOf(key) is null)

@@ -77,6 +77,16 @@ public sealed partial class ControlNode
         ]);
     }
 
+    private void TransferLeadership()
+    {
+        if (_raft is { Role: Role.Leader } raft)
+        {
+            raft.TransferLeadership(raft.Progress
+                .Where(each => each.Id != raft.Id && raft.Configuration.IsVoter(each.Id) && IsAlive(NodeOf(each.Id)))
+                .OrderByDescending(each => each.Match).Select(each => each.Id).FirstOrDefault());
+        }
+    }
+
     private static string Describe(ConfigurationChange change) =>
         string.Join(' ', change.Changes.Select(step => $"{step.Kind}({step.Id})"));
 

@@ -30,6 +30,7 @@ public sealed partial class ControlNode
     private readonly NodeEndpoints _endpoints;
     private readonly string _zone;
     private readonly SortedDictionary<NodeId, HealthRecord> _health = [];
+    private readonly MemberAddresses _addresses = new();
     private readonly DeltaWindow _window;
     private Identity _identity;
     private TopologyMachine _machine = new();
@@ -130,6 +131,9 @@ public sealed partial class ControlNode
             case ControlInput.KeepsRanges told:
                 _rangeDuties[(int)told.Kind].Tell(told);
                 break;
+            case ControlInput.StepDown:
+                TransferLeadership();
+                break;
             case ControlInput.Unreachable gone:
                 ReportUnreachable(gone.Address);
                 break;
@@ -191,6 +195,7 @@ public sealed partial class ControlNode
             return;
         }
 
+        _addresses.Heard(_machine.Topology, from.Node, from.Address);
         if (message is ControlMessage.Raft or ControlMessage.Propose && _machine.Topology.Find(from.Node) is null)
         {
             // Removed while it was away, and SWIM's ban keeps it from hearing so; or we have not heard of its join yet,

@@ -31,6 +31,9 @@ public sealed class ControlStore : IDisposable
     private const string IdentityFile = "identity";
     private const string TopologyFile = "topology";
     private const string Logs = "wal/raft";
+    private const string LostLogAdvice =
+        "Keep the data directory, which may hold the only copy of some data. If 'trefoil cluster check' on another "
+        + "node finds nothing unavailable, start this node with a new, empty data_dir.";
 
     private readonly IDisk _disk;
     private readonly List<(ClusterId Cluster, ulong Member)> _logs = [];
@@ -95,7 +98,7 @@ public sealed class ControlStore : IDisposable
             switch (RaftStore.Open(disk, LogOf(membership)))
             {
                 case RaftOpenResult.Refused refused:
-                    return new ControlOpenResult.Refused(refused.Refusal);
+                    return new ControlOpenResult.Refused($"{refused.Refusal} {LostLogAdvice}");
                 case RaftOpenResult.Opened opened:
                     store._log = opened.Store;
                     recovery = opened.Recovery;

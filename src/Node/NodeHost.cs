@@ -1,27 +1,20 @@
 using System.Net;
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Trefoil.ControlPlane;
-using Trefoil.ControlPlane.Seeds;
-using Trefoil.Drivers;
-using Trefoil.Drivers.Control;
-using Trefoil.Drivers.Peers;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
 using Trefoil.Membership;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Migrations;
+using Trefoil.Node.Recovery;
 using Trefoil.Node.Replicas;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
 
 namespace Trefoil.Node;
 
@@ -50,31 +43,66 @@ public sealed class NodeHost : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(config);
         ArgumentNullException.ThrowIfNull(logs);
-        if ((config.PlacementProblem ?? Timing.Problem(config)) is { } problem)
+        var log = logs.CreateLogger("trefoil");
+        if (config.ClusterFile.Length == 0 && Announcement.WithRoutableHost(config) is var routable && routable != config)
+        {
+            NodeLog.Announcing(log, routable.Announced, config.Announced);
+            config = routable;
+        }
+
+        if ((config.PlacementProblem ?? Timing.Problem(config) ?? MemberProblem(config)) is { } problem)
         {
             return (null, StartFailure.Configuration(problem));
         }
 
-        var stops = new Stack<Func<ValueTask>>();
-        var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var log = logs.CreateLogger("trefoil");
-        var (map, place, failure) = ((ClusterFile?)null, (ClusterPlace?)null, (StartFailure?)null);
+        // Damage that was found while running: a store that cannot be repaired still serves what it can.
+        foreach (var marked in ModelStore.All.Where(store => File.Exists(store.MarkerIn(config.DataDir))))
+        {
+            if (await RepairAsync(marked, config, log, time, cancellation) is { } unrepaired)
+            {
+                NodeLog.StoreDamaged(log, $"The store of {marked.Name} is damaged. {unrepaired.Message}");
+            }
+        }
+
+        for (var repairs = 0; ; repairs++)
+        {
+            var (host, failure) = await StartOnceAsync(config, log, time, cancellation);
+            if (failure?.Damaged is not { } store || repairs == ModelStore.All.Count)
+            {
+                return (host, failure);
+            }
+
+            NodeLog.StoreDamaged(log, failure.Message);
+            if (await RepairAsync(store, config, log, time, cancellation) is { } unrepaired)
+            {
+                return (null, StartFailure.Failed($"{failure.Message} {unrepaired.Message}"));
+            }
+        }
+    }
+
+    /// <summary>Turns unready, hands over its roles, finishes requests, closes its logs and frees the directory.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        NodeLog.Stopping(_log);
+        await UnwindAsync(_stops);
+    }
+
+    private static async Task UnwindAsync(Stack<Func<ValueTask>> stops)
+    {
+        while (stops.TryPop(out var stop))
+        {
+            await stop();
+        }
+    }
+
+    /// <summary>Runs a start. If it fails or is cancelled, everything that it started is stopped again.</summary>
+    private static async Task<StartFailure?> AttemptAsync(
+        NodeConfig config, Stack<Func<ValueTask>> stops, Func<Task<StartFailure?>> start)
+    {
+        StartFailure? failure;
         try
         {
-            if (config.ClusterFile.Length > 0)
-            {
-                (map, config, failure) = await StaticNode.ReadAsync(config, log, cancellation);
-            }
-
-            if (failure is null)
-            {
-                (place, failure) = map is not null
-                    ? await StaticNode.StartAsync(map, config, log, time, stops, () => stopRequested.TrySetResult(), cancellation)
-                    : await StartMemberAsync(config, log, time, stops, () => stopRequested.TrySetResult(), cancellation);
-            }
-
-            failure ??= await NodeGateway.StartAsync(config, place!.Cluster, log, time, stops);
-            failure ??= await TimeSeriesHosting.StartAsync(config, place!, log, time, error => StopAtOnce(log, error), stops, cancellation);
+            failure = await start();
         }
         catch (IOException error)
         {
@@ -85,136 +113,128 @@ public sealed class NodeHost : IAsyncDisposable
         {
             failure = StartFailure.Failed($"data_dir '{config.DataDir}': {unknown.Message}");
         }
-
-        var host = new NodeHost(log, stops, place?.Cluster!) { StopRequested = stopRequested.Task };
-        if (failure is not null)
+        catch (OperationCanceledException)
         {
-            await host.DisposeAsync();
-            return (null, failure);
+            await UnwindAsync(stops);
+            throw;
         }
 
-        if (host.Cluster is ConsensusClusterSource member)
+        await UnwindAsync(failure is null ? [] : stops);
+        return failure;
+    }
+
+    private static async Task<StartFailure?> RepairAsync(
+        ModelStore store, NodeConfig config, ILogger log, TimeProvider time, CancellationToken cancellation)
+    {
+        var stops = new Stack<Func<ValueTask>>();
+        var failure = config.ClusterFile.Length > 0 ? StartFailure.Failed(StoreRepair.Advice(store))
+            : await AttemptAsync(config, stops, async () =>
+            {
+                var (hosting, refused) = await OpenAsync(config, log, time, stops, cancellation);
+                return refused ?? await new StoreRepair(store, config.DataDir, log, time).RunAsync(hosting!, cancellation);
+            });
+        await UnwindAsync(stops);
+        return failure;
+    }
+
+    private static async Task<(NodeHost? Host, StartFailure? Failure)> StartOnceAsync(
+        NodeConfig config, ILogger log, TimeProvider time, CancellationToken cancellation)
+    {
+        var stops = new Stack<Func<ValueTask>>();
+        var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ClusterPlace? place = null;
+        if (await AttemptAsync(config, stops, StartModelsAsync) is { } refused)
         {
-            StartupNotices.Watch(config, member, log, Ready);
+            return (null, refused);
+        }
+
+        place!.Status.HandOver.Start(time);
+        stops.Push(place.Status.HandOver.DisposeAsync);
+        stops.Push(async () =>
+        {
+            place.Status.Stop();
+            await Task.Delay(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time, CancellationToken.None);
+            await (place.Departure?.RunAsync() ?? Task.CompletedTask);
+        });
+        if (place.Cluster is ConsensusClusterSource member)
+        {
+            StartupNotices.Watch(config, member, place.Status, log, Ready);
         }
         else
         {
             Ready();
         }
 
-        return (host, null);
+        return (new NodeHost(log, stops, place.Cluster) { StopRequested = stopRequested.Task }, null);
+
+        async Task<StartFailure?> StartModelsAsync()
+        {
+            var (map, failure) = ((ClusterFile?)null, (StartFailure?)null);
+            if (config.ClusterFile.Length > 0)
+            {
+                (map, config, failure) = await StaticNode.ReadAsync(config, log, cancellation);
+            }
+
+            if (failure is null)
+            {
+                (place, failure) = map is not null
+                    ? await StaticNode.StartAsync(map, config, log, time, stops, RequestStop, cancellation)
+                    : await StartMemberAsync(config, log, time, stops, RequestStop, cancellation);
+            }
+
+            return failure
+                ?? await NodeGateway.StartAsync(config, place!.Cluster, log, time, stops)
+                ?? await TimeSeriesHosting.StartAsync(
+                    config, place, log, time, error => StopAtOnce(log, error), stops, cancellation);
+        }
+
+        void RequestStop() => stopRequested.TrySetResult();
 
         void Ready() =>
             NodeLog.Ready(log, At(config, config.RespPort), At(config, config.RpcPort), At(config, config.SwimPort));
     }
 
-    /// <summary>Stops listening, says goodbye to the members, closes the log, gives the directory back.</summary>
-    public async ValueTask DisposeAsync()
+    private static async Task<(ControlHosting?, StartFailure?)> OpenAsync(
+        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
     {
-        NodeLog.Stopping(_log);
-        while (_stops.TryPop(out var stop))
-        {
-            await stop();
-        }
+        var (hosting, failure) = ControlHosting.Open(config, log, time, stops);
+        return (hosting,
+            failure ?? await IdentityCheck.RunAsync(config, hosting!.AtStart.First, hosting.Source.Self, time, cancellation));
     }
 
-    /// <summary>A node of a cluster that agrees by consensus.</summary>
+    /// <summary>A node of a cluster that agrees by consensus: its control plane, keys and claims.</summary>
     private static async Task<(ClusterPlace?, StartFailure?)> StartMemberAsync(
-        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, Action stopRequested, CancellationToken cancellation)
+        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, Action stopRequested,
+        CancellationToken cancellation)
     {
-        if (!IPAddress.TryParse(config.Bind, out var bind))
-        {
-            return (null, StartFailure.Configuration(BindIs(config.Bind)));
-        }
-
-        if (!IsName(config.ClusterName, SwimLimits.MaxClusterNameBytes) || !IsName(config.Announced, SwimLimits.MaxHostBytes))
-        {
-            return (null, StartFailure.Configuration(NamesAre));
-        }
-
-        // What is on disk: the directory is ours alone from here on.
-        var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        if (DataDirectory.Open(config.DataDir, out var failure) is not { } directory)
+        var (hosting, failure) = await OpenAsync(config, log, time, stops, cancellation);
+        if (failure is not null)
         {
             return (null, failure);
         }
 
-        stops.Push(Stop(directory.Dispose));
-        var opened = ControlStore.Open(directory.Disk, config.ClusterName, random);
-        if (opened is not ControlOpenResult.Opened { Store: var store, Restore: var restore })
+        var (source, random, bind) = (hosting!.Source, hosting.Random, IPAddress.Parse(config.Bind));
+        var status = new NodeStatus(source, config);
+        source.Report = status.Fields;
+        (var assertions, failure) = await AssertionHosting.ListenAsync(config, bind, log, source, status, stops, cancellation);
+        if ((failure ??= hosting.Start()) is not null)
         {
-            return (null, StartFailure.Failed(((ControlOpenResult.Refused)opened).Refusal));
+            return (null, failure);
         }
 
-        // The control plane's core, and the source through which the key-value leaf sees it.
-        var endpoints = EndpointsOf(config);
-        var core = new ControlNode(ControlOf(config, time), restore, endpoints, config.Zone, random.Fork(), TimeSpan.Zero);
-        var agreed = ControlRecovery.TopologyOf(restore); // replays the log, so an unknown entry refuses the start
-        if (config.ProblemWith(agreed.SettingOf("replication_ack")) is { } problem)
+        var (control, departure) = (hosting.Control, new Departure(source, hosting.Control, time));
+        await source.ShowsAsync(config.IsManaged && !config.MustJoin ? 1UL : 0, cancellation); // founded, with slots
+        failure = ModelStore.Keys.Blame(await KeyHosting.ServeAsync(
+            config, bind, log, hosting.Disk, hosting.Keys, source, hosting.Gate, time, random, stops, stopRequested,
+            server => StartShard(server, hosting, departure, config.ClusterName, log, stops), cancellation));
+        if (failure is not null)
         {
-            return (null, StartFailure.Configuration(problem));
+            return (null, failure);
         }
 
-        NodeLog.Starting(log, Version, restore.Identity.Node.ToString(), config.ClusterName, config.DataDir);
-        NodeLog.Recovered(log, core.Topology.Version, restore.Log?.Entries.Count ?? 0, restore.Log?.TornBytes ?? 0);
-        var keys = new Keyspace();
-        if (SourceOf(config, core, keys, directory.Disk, log, time, stops) is not { } source)
-        {
-            return (null, StartFailure.Failed($"The file '{FoundingVote.FileName}' in '{config.DataDir}' is damaged. "
-                + "Make sure that all other seeds are up, delete the file and start again."));
-        }
-
-        // The gate is shut until the shard's core opens it, and a lease holds.
-        var gate = new ServingGate();
-        var start = (core.Topology, restore.Identity.Node, restore.Identity.BootEpoch);
-        (var assertions, failure) = await AssertionHosting.ListenAsync(
-            config, bind, log, () => ClusterViews.Of(source, config.HasOtherSeeds), stops, cancellation);
-        var (control, transport) = ((ControlDriver?)null, (PeerTransport?)null);
-        failure ??= StartControl(config, bind, log, time, random, core, store, source, gate, stops, out control, out transport);
-        if (failure is null)
-        {
-            await source.ShowsAsync(config.IsManaged && !config.MustJoin ? 1UL : 0, cancellation); // founded, with slots
-            failure = await KeyHosting.ServeAsync(
-                config, bind, log, directory.Disk, keys, source, gate, time, random, stops, stopRequested,
-                server => StartShard(
-                    server, source, control!, transport!, config.ClusterName, new HostPort(config.Announced, config.RpcPort), start, log, stops),
-                cancellation);
-        }
-
-        return failure is not null
-            ? (null, failure)
-            : await MeetOthersAsync(config, log, time, random, directory.Disk, assertions, source, control!, transport!, stops, cancellation);
-    }
-
-    /// <summary>The cluster as the data models see it; null if the stored founding vote is damaged.</summary>
-    private static ConsensusClusterSource? SourceOf(
-        NodeConfig config, ControlNode core, Keyspace keys, IDisk disk, ILogger log, TimeProvider time,
-        Stack<Func<ValueTask>> stops)
-    {
-        var source = new ConsensusClusterSource(core.Identity.Node, core.Topology, EndpointsOf(config), keys, time)
-        {
-            ClusterName = config.ClusterName,
-            MustJoin = config.MustJoin,
-            FoundingVote = config.HasOtherSeeds ? FoundingVote.Load(disk) : null,
-        };
-        var links = new OwnerLinks(() => source.Password(), time);
-        stops.Push(links.DisposeAsync);
-        source.TakeThrough(new SlotTaking(source, links, log, time));
-        if (core.IsOffered)
-        {
-            source.Fence(true);
-        }
-
-        return config.HasOtherSeeds && source.FoundingVote is null ? null : source;
-    }
-
-    /// <summary>Recovers the assertions, answers calls of other nodes, and goes to meet those that this one was told of.</summary>
-    private static async Task<(ClusterPlace?, StartFailure?)> MeetOthersAsync(
-        NodeConfig config, ILogger log, TimeProvider time, Prng random, IDisk disk, AssertionHosting? assertions, ConsensusClusterSource source,
-        ControlDriver control, PeerTransport transport, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
-    {
-        var calls = await PeerCalls.ServeAsync(config, transport, log, time, stops, cancellation);
-        if (assertions?.Recover(calls, disk, source, time, random.Fork(), error => StopAtOnce(log, error), stops) is { } failure)
+        var calls = await PeerCalls.ServeAsync(config, hosting.Transport, log, time, stops, cancellation);
+        failure = assertions?.Recover(calls, hosting.Disk, source, time, random.Fork(), error => StopAtOnce(log, error), stops);
+        if (failure is not null)
         {
             return (null, failure);
         }
@@ -223,75 +243,42 @@ public sealed class NodeHost : IAsyncDisposable
         control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, assertions is not null));
         if (config.HasOtherSeeds)
         {
-            var meeting = new SeedMeeting(config, source, control, disk, log, time);
+            var meeting = new SeedMeeting(config, source, control, hosting.Disk, log, time);
             stops.Push(meeting.DisposeAsync);
             meeting.Start(random.Fork());
         }
 
-        return (new ClusterPlace(source, calls) { KeepTimeSeries = KeepTimeSeries }, null);
+        return (new ClusterPlace(source, calls, status) { KeepTimeSeries = KeepTimeSeries, Departure = departure }, null);
 
-        void KeepTimeSeries(bool keeps, ShardPlacement? placement) => control.Post(new ControlInput.KeepsRanges(RangeKind.TimeSeries, keeps) { Placement = placement });
+        void KeepTimeSeries(bool keeps, ShardPlacement? placement) =>
+            control.Post(new ControlInput.KeepsRanges(RangeKind.TimeSeries, keeps) { Placement = placement });
     }
 
     /// <summary>What this node does for its shard's slots: their copies, and their moves to other shards and from them.</summary>
     private static ShardReplication StartShard(
-        KeyValueServer server, ConsensusClusterSource source, ControlDriver control, PeerTransport transport, string clusterName, HostPort self,
-        (Topology First, NodeId Self, uint Boot) start, ILogger log, Stack<Func<ValueTask>> stops)
+        KeyValueServer server, ControlHosting hosting, Departure departure, string clusterName, ILogger log,
+        Stack<Func<ValueTask>> stops)
     {
-        var migrations = SlotMigrations.Start(server, source, control, transport, clusterName, self, log, reason => StopFollowing(log, reason));
+        var (source, control, transport, self) = (hosting.Source, hosting.Control, hosting.Transport, hosting.Address);
+        var migrations = SlotMigrations.Start(server, source, control, transport, clusterName, self, log, Fatal);
         stops.Push(Stop(migrations.Dispose));
-        return ShardReplication.Start(
-            server, source, control, transport, clusterName, self, start, log, migrations, reason => StopFollowing(log, reason));
+        var replication = ShardReplication.Start(
+            server, source, control, transport, clusterName, self, hosting.AtStart, log, migrations, Fatal);
+        departure.HandOverShard = replication.HandOverToAsync;
+        return replication;
+
+        void Fatal(string reason) => StopFollowing(log, reason);
     }
 
     internal static string BindIs(string bind) => $"bind must be an IP address of this machine, not '{bind}'";
 
-    private static string NamesAre => "cluster_name and announce_host must be visible ASCII characters, "
-        + $"at most {SwimLimits.MaxClusterNameBytes} and {SwimLimits.MaxHostBytes} of them";
-
-    /// <summary>The threads between the nodes: every socket is bound before any of them runs, so a port in use is not half a node.</summary>
-    private static StartFailure? StartControl(
-        NodeConfig config, IPAddress bind, ILogger log, TimeProvider time, Prng random, ControlNode core, ControlStore store,
-        ConsensusClusterSource source, ServingGate gate, Stack<Func<ValueTask>> stops, out ControlDriver? started, out PeerTransport? transport)
-    {
-        ControlDriver? control = started = null;
-        transport = PeerTransport.Listen(
-            config.ClusterName, config.Secret, new IPEndPoint(bind, config.RpcPort),
-            (from, message) => control?.Post(new ControlInput.Peer(from, message)), out var problem);
-        if (transport is null)
-        {
-            return StartFailure.Failed(problem!);
-        }
-
-        stops.Push(Stop(transport.Dispose));
-        transport.Unreadable = (what, peer) => NodeLog.PeerUnreadable(log, what, peer?.ToString());
-        var binding = SwimSockets.Bind(bind, config.SwimPort);
-        if (binding is not SwimBinding.Bound { Sockets: var sockets })
-        {
-            return StartFailure.Failed($"{((SwimBinding.Refused)binding).Message} (swim_port)");
-        }
-
-        // SWIM, then the control thread: each tells the next, and none is told before it is there.
-        var identity = core.Identity;
-        var swimCore = new Swim(
-            Timing.Swim(config), identity.Node, new HostPort(config.Announced, config.SwimPort), config.ClusterName,
-            identity.Cluster, identity.BootEpoch, random.Fork());
-        var health = new MemberHealth(log, source, time, config.ClusterName, input => control?.Post(input));
-        var swim = SwimDriver.Start(
-            swimCore, sockets, new SwimDriverConfig { Secret = config.Secret, Unreadable = transport.Unreadable },
-            health.Notice, time);
-        stops.Push(Stop(() => swim.Stop(TimeSpan.FromSeconds(1))));
-        health.Watch(swim);
-        var gossip = new SwimCommands(swim, source);
-        control = started = new ControlDriver(
-            core, store, transport, new HostPort(config.Announced, config.RpcPort), CallbacksOf(log, source, gossip, gate), new BootTime());
-        transport.Unreachable = address => control.Post(new ControlInput.Unreachable(address));
-        source.Attach(control, () => swim.Snapshot.Counters);
-        gossip.Join(SwimAddressesOf(core.Topology, identity.Node));
-        control.Start();
-        stops.Push(Stop(control.Dispose));
-        return null;
-    }
+    private static string? MemberProblem(NodeConfig config) =>
+        config.ClusterFile.Length > 0 ? null
+        : !IPAddress.TryParse(config.Bind, out _) ? BindIs(config.Bind)
+        : !IsName(config.ClusterName, SwimLimits.MaxClusterNameBytes) || !IsName(config.Announced, SwimLimits.MaxHostBytes)
+            ? "cluster_name and announce_host must be visible ASCII characters, "
+                + $"at most {SwimLimits.MaxClusterNameBytes} and {SwimLimits.MaxHostBytes} of them"
+        : null;
 
     /// <summary>After a failed write or sync nobody knows what the disk holds: nothing more may be acknowledged.</summary>
     internal static void StopAtOnce(ILogger log, Exception error)
@@ -311,45 +298,6 @@ public sealed class NodeHost : IAsyncDisposable
         NodeLog.CannotFollow(log, reason);
         Environment.FailFast($"trefoil: replication: {reason}");
     }
-
-    private static ControlCallbacks CallbacksOf(ILogger log, ConsensusClusterSource source, SwimCommands gossip, ServingGate gate) => new()
-    {
-        Published = source.Publish,
-        Fence = source.Fence,
-        Gossip = gossip.Perform,
-        Leased = (_, until) => gate.Lease(until),
-        Note = (what, detail) => NodeLog.Control(log, what.ToString(), detail),
-        Late = late => NodeLog.Late(log, late.TotalMilliseconds),
-        Fatal = error => StopAtOnce(log, error),
-    };
-
-    private static ControlConfig ControlOf(NodeConfig config, TimeProvider time) => new()
-    {
-        Bootstrap = config.Bootstrap && !config.MustJoin,
-        Settings = SettingsOf(config),
-        Raft = Timing.Raft(config),
-        FoundingLeaseMs = config.LeaseMs,
-        FoundingLevel = config.FeatureLevel,
-        IsManaged = config.IsManaged,
-        IsSharded = config.Sharded,
-        StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
-    };
-
-    private static Setting[] SettingsOf(NodeConfig config) =>
-    [
-        new("replication_mode", config.ReplicationMode), new("replication_ack", config.ReplicationAck), .. config.RangeSettings,
-    ];
-
-    internal static NodeEndpoints EndpointsOf(NodeConfig config) => new(
-        config.Announced, config.AnnounceHostname, config.RespPort, config.ApiPort, config.GatewayPort, config.RpcPort,
-        config.SwimPort, config.LineProtocolPort);
-
-    private static List<HostPort> SwimAddressesOf(Topology topology, NodeId self) =>
-    [
-        .. topology.Nodes
-            .Where(node => node.Id != self)
-            .Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort)),
-    ];
 
     internal static Func<ValueTask> Stop(Action action) => () =>
     {

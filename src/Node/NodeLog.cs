@@ -133,6 +133,22 @@ internal static partial class NodeLog
     [LoggerMessage(32, LogLevel.Warning, "placement: {Advice}")]
     public static partial void PlacementAdvice(ILogger log, string advice);
 
+    [LoggerMessage(29, LogLevel.Warning, "claims and points are not served: {Reason}")]
+    public static partial void NotServing(ILogger log, string reason);
+
+    [LoggerMessage(35, LogLevel.Error, "{Damage}")]
+    public static partial void StoreDamaged(ILogger log, string damage);
+
+    [LoggerMessage(36, LogLevel.Warning, "repairing the store of {Model}: waiting until the cluster has dropped this copy")]
+    public static partial void StoreRepairing(ILogger log, string model);
+
+    [LoggerMessage(37, LogLevel.Warning,
+        "moved the damaged store of {Model} to '{Directory}'; the other nodes now fill an empty one")]
+    public static partial void StoreSetAside(ILogger log, string model, string directory);
+
+    [LoggerMessage(38, LogLevel.Information, "announcing {Host} instead of {Wildcard}; announce_host chooses another")]
+    public static partial void Announcing(ILogger log, string host, string wildcard);
+
     [LoggerMessage(33, LogLevel.Critical, "stopping: {Reason}")]
     public static partial void Unsupported(ILogger log, string reason);
 

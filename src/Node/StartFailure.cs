@@ -5,6 +5,9 @@ namespace Trefoil.Node;
 /// <param name="Message">For people, on standard error.</param>
 public sealed record StartFailure(int ExitCode, string Message)
 {
+    /// <summary>The store whose damage is the cause, if any.</summary>
+    internal Recovery.ModelStore? Damaged { get; init; }
+
     internal static StartFailure Configuration(string message) => new(2, message);
 
     internal static StartFailure Failed(string message) => new(1, message);

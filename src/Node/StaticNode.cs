@@ -8,6 +8,7 @@ using Trefoil.KeyValue.Store;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Recovery;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
@@ -62,8 +63,8 @@ internal static class StaticNode
         NodeLog.Starting(log, NodeHost.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         var source = new StaticClusterSource(map.Self.Record.Id, map.Topology);
-        (var assertions, failure) = await AssertionHosting.ListenAsync(
-            config, bind, log, () => ClusterViews.Of(source, hasSeeds: false), stops, cancellation);
+        var status = new NodeStatus(source, config);
+        (var assertions, failure) = await AssertionHosting.ListenAsync(config, bind, log, source, status, stops, cancellation);
         if (failure is not null)
         {
             return (null, failure);
@@ -78,11 +79,11 @@ internal static class StaticNode
 
         stops.Push(NodeHost.Stop(transport.Dispose));
         var calls = await PeerCalls.ServeAsync(config, transport, log, time, stops, cancellation);
-        failure = await KeyHosting.ServeAsync(
-            config, bind, log, directory.Disk, new Keyspace(), source, ServingGate.AlwaysOpen(), time, random, stops, stopRequested, _ => null, cancellation);
+        failure = ModelStore.Keys.Blame(await KeyHosting.ServeAsync(
+            config, bind, log, directory.Disk, new Keyspace(), source, ServingGate.AlwaysOpen(), time, random, stops, stopRequested, _ => null, cancellation));
         failure ??= assertions?.Recover(calls, directory.Disk, source, time, random.Fork(), error => NodeHost.StopAtOnce(log, error), stops);
         var router = ShardRouter.Of(map);
-        return (new ClusterPlace(source, calls, () => router), failure);
+        return (new ClusterPlace(source, calls, status, () => router), failure);
     }
 
     /// <summary>One file may serve all nodes, so ports that this one is not told of otherwise are those that the file tells the others.</summary>

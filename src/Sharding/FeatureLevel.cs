@@ -22,6 +22,9 @@ internal static class FeatureLevel
 
     public const int ManagedPlacement = 2;
 
+    /// <summary>Drain marks in manual clusters, and the topology rule for a reused address.</summary>
+    public const int NodeLifecycle = 2;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = ManagedPlacement;
 

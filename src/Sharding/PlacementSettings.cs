@@ -10,7 +10,7 @@ internal static class PlacementSettings
     public const string Key = "placement";
     public const string ShardedKey = "sharded";
 
-    /// <summary>Followed by a node id: the operator wants the node's data moved away.</summary>
+    /// <summary>Followed by a node id: the operator wants its data moved away. Manual clusters move no keys.</summary>
     public const string DrainPrefix = "drain:";
 
     /// <summary>
@@ -44,7 +44,7 @@ internal static class PlacementSettings
         topology.IsManaged() && topology.SettingOf(ShardedKey) == "true";
 
     public static bool IsDraining(this Topology topology, NodeId node) =>
-        topology.IsManaged() && topology.SettingOf(DrainPrefix + node) is not null;
+        topology.SettingOf(DrainPrefix + node) is not null;
 
     /// <summary>True once no data model depends on a draining node.</summary>
     public static bool IsDrained(this Topology topology, NodeId node)
@@ -94,8 +94,10 @@ internal static class PlacementSettings
         && topology.WantedMode != ReplicationMode.Asynchronous && topology.HoldsKeys(shard) ? copies : 1;
 
     /// <summary>The minimum for claims or points. One replica, or asynchronous replication, opts out.</summary>
+    /// <remarks>A removed node cannot reach two, so it acknowledges no request that began before its removal.</remarks>
     public static int MinCopies(this Topology topology, RangeKind kind) =>
-        topology.MinCopies() is > 1 and var copies && RangeSettings.Of(topology, kind).Replicas != 1
+        topology.IsRemoved() ? 2
+        : topology.MinCopies() is > 1 and var copies && RangeSettings.Of(topology, kind).Replicas != 1
         && (kind == RangeKind.Assertions || PointSettings.ModeOf(topology) != ReplicationMode.Asynchronous)
             ? copies
             : 1;

@@ -163,7 +163,10 @@ internal static class TopologyRules
             Removed = [.. remembered.Skip(skipped), new RemovedNode(remove.Node, remove.NowMs)],
             Marks = topology.Marks.Without(remove.Node),
         };
-        return (next, CommandResult.Ok);
+        var undrain = new TopologyCommand.SetSetting(default, PlacementSettings.DrainPrefix + remove.Node, "");
+        return next.IsDraining(remove.Node) && FeatureLevel.Of(next) >= FeatureLevel.NodeLifecycle
+            ? Set(next, undrain)
+            : (next, CommandResult.Ok);
     }
 
     /// <summary>The topology without a member and what belonged to it, whoever it is.</summary>
@@ -186,7 +189,16 @@ internal static class TopologyRules
         }
 
         var updated = node with { Endpoints = update.Endpoints, Zone = update.Zone };
-        return updated == node ? (topology, Unchanged) : (With(topology, updated), CommandResult.Ok);
+        if (updated == node)
+        {
+            return (topology, Unchanged);
+        }
+
+        // A member whose address is taken over has none until it announces a new one.
+        var displaced = FeatureLevel.Of(topology) < FeatureLevel.NodeLifecycle ? [] : topology.Nodes
+            .Where(other => other.Id != node.Id && Departures.SharesAddress(other.Endpoints, update.Endpoints))
+            .Select(other => other with { Endpoints = Departures.WithoutPorts(other.Endpoints) });
+        return (displaced.Append(updated).Aggregate(topology, With), CommandResult.Ok);
     }
 
     private static (Topology, CommandResult) Assign(Topology topology, TopologyCommand.AssignSlots assign)

@@ -43,8 +43,7 @@ internal sealed class RaftLogReplay
         var start = snapshot?.Index ?? 0;
         if (wal.FirstLsn > start + 1)
         {
-            return $"The Raft log begins at entry {wal.FirstLsn}, but the snapshot ends at {start}: entries between are missing. "
-                + "Remove the directory and join the cluster again as a new node.";
+            return $"The Raft log begins at entry {wal.FirstLsn}, but the snapshot ends at {start}: entries between are missing.";
         }
 
         // The entry at the snapshot's index tells: the same term, the same history (Raft's log matching); else the
@@ -66,7 +65,6 @@ internal sealed class RaftLogReplay
         var newest = Math.Max(snapshot?.Term ?? 0, _entries.Count == 0 ? 0 : _entries[^1].Term);
         return newest <= term
             ? null
-            : $"The ballot in '{directory}' says term {term}, but the log holds term {newest}: this node could vote twice. "
-                + "Remove the directory and join the cluster again as a new node.";
+            : $"The ballot in '{directory}' says term {term}, but the log holds term {newest}: this node could vote twice.";
     }
 }

@@ -46,7 +46,7 @@ public sealed class RaftStore : IDisposable
         {
             return new RaftOpenResult.Refused(
                 $"The Raft log in '{directory}' is missing although '{ballotPath}' is there. "
-                + "Restore the directory as a whole, or remove it and join the cluster again as a new node.");
+                + "Restore the directory as a whole.");
         }
 
         var (snapshot, refusal) = SnapshotFile.Read(disk, $"{directory}/{SnapshotName}");
@@ -82,7 +82,7 @@ public sealed class RaftStore : IDisposable
 
         refusal = ballot is null
             ? $"The ballot file '{ballotPath}' is {(hasBallot ? "corrupt in both slots" : "missing although the log is there")}: "
-                + "without its vote this node could vote twice. Remove the directory and join the cluster again as a new node."
+                + "without its vote this node could vote twice."
             : entries.Reconcile(wal, snapshot) ?? entries.Contradiction(directory, ballot.Term, snapshot);
         if (refusal is not null)
         {

@@ -66,7 +66,7 @@ public sealed class AssertionCluster : IDisposable
     /// <summary>Why this node's clock cannot be trusted, and nothing is accepted here; null while it can.</summary>
     public string? ClockProblem { get; set; }
 
-    /// <summary>Why this node serves no claims until it has joined its cluster; null if it does.</summary>
+    /// <summary>Why this node serves no claims, as before joining a cluster or after leaving it; null if it does.</summary>
     internal Func<string?> NotJoined { get; init; } = static () => null;
 
     /// <summary>Up to when all that other owners accepted is here too, ms since 1970.</summary>

@@ -112,8 +112,11 @@ public sealed class ClusterMap
 
     private static IReadOnlyList<ClusterPeer> PeersOf(NodeId self, Topology topology, Func<NodeId, bool> isAlive) =>
     [
-        .. topology.Nodes.Where(node => node.Id != self).Select(node => new ClusterPeer(
-            node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.ApiPort), new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort),
-            isAlive(node.Id), node.KeepsAssertions)),
+        .. from node in topology.Nodes
+           where node.Id != self
+           let at = topology.EndpointsOf(node)
+           select new ClusterPeer(
+               node.Id, new HostPort(at.Host, at.ApiPort), new HostPort(at.Host, at.RpcPort), isAlive(node.Id),
+               node.KeepsAssertions),
     ];
 }

@@ -65,6 +65,9 @@ public sealed class RangeSyncer : IAsyncDisposable
         _running = Task.Run(RunAsync);
     }
 
+    /// <summary>True if owners have every record here of ranges that this node does not own.</summary>
+    internal bool HasGivenStrays => _strays.GivenBy?.RangesVersion == _cluster.Map.RangesVersion;
+
     private TimeSpan Now => _time.GetElapsedTime(_began);
 
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>

@@ -7,13 +7,19 @@ namespace Trefoil.Assertions.Cluster;
 internal sealed class StrayRecords(Sync.RangeTrees trees, SyncSides sides)
 {
     private readonly Dictionary<ulong, SetDigest> _given = []; // by range; looked up, never walked
+    private volatile ClusterMap? _givenBy;
+
+    /// <summary>The map by which the last round found nothing left to give; otherwise null. Any thread.</summary>
+    public ClusterMap? GivenBy => _givenBy;
 
     /// <summary>Gives an owner of each range what it may lack.</summary>
     public async Task GiveAsync(ClusterMap map, CancellationToken ended)
     {
-        foreach (var range in map.Ranges.Ranges.Where(range => range.Owners.Count > 0 && !range.IsOwnedBy(map.Self)))
+        var open = map.Ranges.Ranges.Where(range => !range.IsOwnedBy(map.Self) && !IsGiven(range.Id)).ToList();
+        _givenBy = open.Count == 0 ? map : null;
+        foreach (var range in open)
         {
-            if (trees.SizeOf(range.Id) is not { Records: > 0 } size || (_given.TryGetValue(range.Id, out var root) && root == size.Root))
+            if (trees.SizeOf(range.Id) is not { } size)
             {
                 continue;
             }
@@ -29,4 +35,7 @@ internal sealed class StrayRecords(Sync.RangeTrees trees, SyncSides sides)
             }
         }
     }
+
+    private bool IsGiven(ulong range) => trees.SizeOf(range) is { } size
+        && (size.Records == 0 || (_given.TryGetValue(range, out var root) && root == size.Root));
 }

@@ -35,6 +35,9 @@ public sealed class AssertionApi : IDisposable
     public static IReadOnlyList<(string Method, string Pattern)> Routes { get; } =
         [.. RouteTable.Of(api: null, service: null, cluster: null, new ApiMetrics(), default).Select(route => (route.Method, route.Pattern))];
 
+    /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
+    internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
+
     /// <summary>Recovery is over: serve.</summary>
     /// <param name="service">What is stored here.</param>
     /// <param name="cluster">What is elsewhere.</param>
@@ -55,6 +58,7 @@ public sealed class AssertionApi : IDisposable
     internal IReadOnlyList<string> NotReady() =>
         _service is null ? ["recovering: assertions are read back from the disk"]
         : _stopping.IsCancellationRequested ? ["stopping"]
+        : Unready() is [_, ..] reasons ? reasons
         : [.. _cluster().NotReady, .. _routing!.Cluster.NotReady];
 
     /// <summary>The cluster now.</summary>

@@ -29,6 +29,7 @@ internal static class ClusterCommand
             Failover(common),
             Meet(common),
             Forget(common),
+            Replace(common),
             RecoverCommand.Build(),
         };
     }
@@ -63,7 +64,7 @@ internal static class ClusterCommand
     private static Command Remove(ClusterOptions common)
     {
         var node = ClusterOptions.Node();
-        return common.Changing("remove", "Take out a node that owns no slots, and reset it. Its replicas get other primaries.", [node],
+        return common.Changing("remove", "Take out a node that owns no slots, once others have its claims and points, and reset it. Its replicas get other primaries.", [node],
             (parsed, session, cancellation) => LeaveVerbs.RemoveAsync(session, parsed.GetRequiredValue(node), cancellation));
     }
 
@@ -72,6 +73,15 @@ internal static class ClusterCommand
         var (node, yes) = (ClusterOptions.Node(), ClusterOptions.Yes());
         return common.Changing("forget", "Strike off a node that is gone for good. If it owns slots they are left without owner, and what only it held is lost.", [node, yes],
             (parsed, session, cancellation) => LeaveVerbs.ForgetAsync(session with { Yes = parsed.GetValue(yes) }, parsed.GetRequiredValue(node), cancellation));
+    }
+
+    private static Command Replace(ClusterOptions common)
+    {
+        var (node, yes) = (ClusterOptions.Node("The member whose disk is lost."), ClusterOptions.Yes());
+        return common.Changing(
+            "replace", "Let the empty node at a lost member's address take its place.", [node, yes],
+            (parsed, session, cancellation) => ReplaceVerb.RunAsync(
+                session with { Yes = parsed.GetValue(yes) }, parsed.GetRequiredValue(node), cancellation));
     }
 
     private static Command Failover(ClusterOptions common)

@@ -38,6 +38,13 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
         }
     }
 
+    /// <summary>A settled picture that covers claims and points too.</summary>
+    public async Task<(ClusterView? View, CliFailure? Failure)> LookWholeAsync(CancellationToken cancellation)
+    {
+        var (view, failure) = await LookSettledAsync(cancellation);
+        return view is null ? (null, failure) : await ModelLook.CompleteAsync(Calls, view, cancellation);
+    }
+
     /// <summary>Looks until <paramref name="missing"/> has nothing to name any more.</summary>
     public async Task<(ClusterView? View, CliFailure? Failure)> UntilAsync(
         string what, TimeSpan patience, Func<ClusterView, string?> missing, CancellationToken cancellation)

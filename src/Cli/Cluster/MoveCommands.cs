@@ -56,21 +56,22 @@ internal static class MoveCommands
     {
         var node = ClusterOptions.Node("The node to empty. In a manual cluster: a primary, whose replicas stay its replicas.");
         var to = new Option<string[]>("--to") { Description = "Who gets its slots. Repeatable; default: all other primaries, so that they end as level as can be.", HelpName = "NODE", DefaultValueFactory = _ => [] };
-        var cancel = new Option<bool>("--cancel") { Description = "Managed clusters: let the node hold data again." };
+        var cancel = new Option<bool>("--cancel") { Description = "Let the node hold data again. In a manual cluster its slots do not return." };
         var (perJob, parallel) = (SlotsPerJob(), Parallel());
-        return common.Changing("drain", "Move data off a node, which 'remove' can then take out.", [node, to, cancel, perJob, parallel], RunAsync);
+        return common.Changing("drain", "Move keys, claims and points off a node, which 'remove' can then take out.", [node, to, cancel, perJob, parallel], RunAsync);
 
         async Task<CliFailure?> RunAsync(ParseResult parsed, ClusterSession session, CancellationToken cancellation)
         {
             var (name, cancels) = (parsed.GetRequiredValue(node), parsed.GetValue(cancel));
             var manual = Array.Find<Option>([to, perJob, parallel], option => parsed.GetResult(option) is { Implicit: false });
-            return await session.LookSettledAsync(cancellation) switch
+            return await session.LookWholeAsync(cancellation) switch
             {
                 (null, var failure) => failure,
                 ({ IsManaged: true }, _) when manual is not null => ManagedVerbs.Automatic(manual.Name),
                 ({ IsManaged: true } view, _) => await ManagedVerbs.DrainAsync(session, view, name, cancels, cancellation),
-                _ when cancels => CliFailure.Usage("this cluster is manual: `trefoil cluster reshard --cancel` stops its migrations."),
-                _ => await LevelVerbs.DrainAsync(session, name, parsed.GetValue(to)!, Limits(parsed, perJob, parallel), cancellation),
+                _ when cancels => await RangeVerbs.DrainAsync(session, name, cancels, cancellation),
+                _ => await LevelVerbs.DrainAsync(session, name, parsed.GetValue(to)!, Limits(parsed, perJob, parallel), cancellation)
+                    ?? await RangeVerbs.DrainAsync(session, name, cancels, cancellation),
             };
         }
     }

@@ -80,8 +80,7 @@ internal sealed class PlacementController
         var topology = layout.Topology;
         return
             from old in topology.Nodes
-            where !layout.IsUp(old.Id) && topology.Nodes.Any(node => node.MemberId > old.MemberId
-                && layout.IsUp(node.Id) && ControlNode.ControlAddress(node) == ControlNode.ControlAddress(old))
+            where !layout.IsUp(old.Id) && topology.SuccessorOf(old) is { } successor && layout.IsUp(successor.Id)
             let shard = topology.ShardOf(old.Id)!
             where !topology.HoldsKeys(shard) || !shard.ReplicaSet.Contains(old.Id)
             where topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).All(range =>

@@ -9,10 +9,13 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Hints;
+using Trefoil.Node.Recovery;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 
@@ -46,15 +49,19 @@ internal sealed class AssertionHosting : IAsyncDisposable
     private AssertionHosting(NodeConfig config, ILogger log, IOrderedStore ordered, AssertionApi api, AssertionListener listener) =>
         (_config, _log, _ordered, _api, _listener) = (config, log, ordered, api, listener);
 
+    public required NodeStatus Status { get; init; }
+
     /// <summary>Binds the port, which answers that the node is starting; neither a leaf nor a failure if it is off.</summary>
     /// <param name="config">Of the node.</param>
     /// <param name="bind">Where every listener binds.</param>
     /// <param name="log">Of the node.</param>
     /// <param name="cluster">The cluster as this node sees it; not asked before <see cref="Recover"/>.</param>
+    /// <param name="status">Whether the node serves and is ready.</param>
     /// <param name="stops">What is to be done at the end, last first.</param>
     /// <param name="cancellation">Of the start.</param>
     public static async Task<(AssertionHosting? Leaf, StartFailure? Failure)> ListenAsync(
-        NodeConfig config, IPAddress bind, ILogger log, Func<ClusterView> cluster, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
+        NodeConfig config, IPAddress bind, ILogger log, IClusterSource cluster, NodeStatus status,
+        Stack<Func<ValueTask>> stops, CancellationToken cancellation)
     {
         if (config.Assertions == false)
         {
@@ -76,14 +83,23 @@ internal sealed class AssertionHosting : IAsyncDisposable
 
         if (opened is not OrderedOpenResult.Opened { Store: var ordered })
         {
-            return (null, StartFailure.Failed(((OrderedOpenResult.Refused)opened).Refusal));
+            return (null, ModelStore.Claims.Refused(((OrderedOpenResult.Refused)opened).Refusal));
         }
 
-        var api = new AssertionApi(cluster, fault => NodeLog.RequestFaulted(log, fault));
+        status.Damage.Watch(ModelStore.Claims, ordered);
+        var hasSeeds = config.HasOtherSeeds && cluster is ConsensusClusterSource;
+        var api = new AssertionApi(() => ClusterViews.Of(cluster, hasSeeds), fault =>
+        {
+            status.Damage.Notice(ModelStore.Claims, fault);
+            NodeLog.RequestFaulted(log, fault);
+        })
+        {
+            Unready = () => status.Unready(RangeKind.Assertions, RangeKind.TimeSeries),
+        };
         try
         {
             var listener = await AssertionListener.StartAsync(api, new IPEndPoint(bind, config.ApiPort), cancellation);
-            var leaf = new AssertionHosting(config, log, ordered, api, listener);
+            var leaf = new AssertionHosting(config, log, ordered, api, listener) { Status = status };
             stops.Push(leaf.DisposeAsync);
             return (leaf, null);
         }
@@ -114,10 +130,11 @@ internal sealed class AssertionHosting : IAsyncDisposable
             return StartFailure.Failed(refusal);
         }
 
-        var store = AssertionStore.Open(disk, Log, _ordered, new AssertionStoreOptions { Salt = (uint)random.Next() });
+        var options = new AssertionStoreOptions { Salt = (uint)random.Next() };
+        var store = ModelStore.Claims.TryRead(() => AssertionStore.Open(disk, Log, _ordered, options), out var failure);
         if (store is not StoreOpenResult.Opened { Store: var recovered, Report: var report })
         {
-            return StartFailure.Failed(((StoreOpenResult.Refused)store).Refusal);
+            return failure ?? ModelStore.Claims.Refused(((StoreOpenResult.Refused)store!).Refusal);
         }
 
         _service = new AssertionService(recovered, source.Self, clock.Read, time, diskFailed);
@@ -126,16 +143,17 @@ internal sealed class AssertionHosting : IAsyncDisposable
         _records = new SyncClient(_calls);
         _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
         {
-            NotJoined = () => (source as ConsensusClusterSource)?.NotJoined,
+            NotJoined = () => Status.Refusal,
         };
         source.TopologyChanged += _cluster.Changed;
         var opened = HintStore.Open(disk, Hints, new HintLimits(), random.Fork());
         if (opened is not HintOpenResult.Opened { Store: var hints })
         {
-            return StartFailure.Failed(((HintOpenResult.Refused)opened).Refusal);
+            return StartFailure.Failed(HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints));
         }
 
-        _hints = new HintKeeper(hints, node => _cluster.Map.Find(node) is { IsAlive: true }, DeliverAsync, time, diskFailed);
+        _hints = new HintKeeper(hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, diskFailed);
+        Status.HandOver.Add(() => _hints.Bytes > 0 ? "hints of claims" : null);
         _api.Open(_service, _cluster);
         ServePeers(calls, source, time, random.Fork(), stops);
         NodeLog.AssertionsReady(
@@ -155,6 +173,7 @@ internal sealed class AssertionHosting : IAsyncDisposable
             _cluster!, _service!.Ranges, new SyncSides(turns, _service.AnswerAsync, AskAsync),
             random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(syncer.DisposeAsync);
+        Status.HandOver.Add(() => syncer.HasGivenStrays ? null : "claims");
         var clocks = new ClockWatch(_cluster!, (peer, ended) => _records!.ReadClockAsync(peer, time, ClockTimeout, ended), time, problem => NodeLog.ClockJudged(_log, problem ?? "its clock agrees with the others' again"));
         stops.Push(clocks.DisposeAsync);
         source.OnPeerLost(() =>
@@ -171,22 +190,19 @@ internal sealed class AssertionHosting : IAsyncDisposable
     }
 
     /// <summary>Keeps records for a member that is away. They are in no range here, and nobody reads them.</summary>
+    /// <remarks>A leaving node takes none: it may already have reported that it holds nothing.</remarks>
     private Task<bool> KeepAsync(NodeId target, IReadOnlyList<Record> records) =>
-        _hints!.KeepAsync(target, [.. records.Select(record => (ReadOnlyMemory<byte>)RecordCodec.Encode(record))]);
+        _cluster!.Map is var map && map.Topology.IsLeaving(map.Self) ? Task.FromResult(false)
+        : _hints!.KeepAsync(target, [.. records.Select(record => (ReadOnlyMemory<byte>)RecordCodec.Encode(record))]);
 
-    /// <summary>Brings a member what was kept for it; true once whoever must have it has.</summary>
-    private async Task<bool> DeliverAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> records, CancellationToken ended)
+    /// <summary>Sends hints to a node, which may be this one; true once they are durable there.</summary>
+    private async Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended)
     {
-        var (map, request) = (_cluster!.Map, new SyncRequest.StoreRecords(default, records));
-        foreach (var peer in KeptRecords.Takers(map, target))
-        {
-            if (!peer.IsAlive || await _records!.AskAsync(peer.Rpc, request, SyncTimeout, ended) is not SyncAnswer.Stored)
-            {
-                return false;
-            }
-        }
-
-        return map.Find(target) is not null || await _service!.AnswerAsync(request) is SyncAnswer.Stored;
+        var (map, request) = (_cluster!.Map, new SyncRequest.StoreRecords(default, parcel.Hints));
+        return parcel.To == map.Self
+            ? await _service!.AnswerAsync(request) is SyncAnswer.Stored
+            : map.Find(parcel.To) is { IsAlive: true } peer
+                && await _records!.AskAsync(peer.Rpc, request, SyncTimeout, ended) is SyncAnswer.Stored;
     }
 
     private void Tell(SyncPair pair, SyncReport report, TimeSpan took)

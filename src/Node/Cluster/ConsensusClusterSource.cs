@@ -64,6 +64,12 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <summary>Raised on the SWIM thread when a member is suspected, and again when it is declared dead.</summary>
     internal event Action? PeerLost;
 
+    /// <summary>Where this process can be reached. The topology may still have an earlier address.</summary>
+    internal NodeEndpoints Endpoints => _endpoints;
+
+    /// <summary>Further fields of TREFOIL.PEER.</summary>
+    internal Func<IEnumerable<KeyValuePair<string, string>>> Report { get; set; } = static () => [];
+
     /// <summary>The configured name, which the topology lacks until the node is in a cluster.</summary>
     internal string? ClusterName { get; init; }
 
@@ -111,7 +117,7 @@ public sealed class ConsensusClusterSource : IClusterSource
             return new NodeHealth(NodeLiveness.Alive);
         }
 
-        var state = _health.GetValueOrDefault(id, NodeLiveness.Unknown);
+        var state = LivenessOf(id);
         var (ping, pong) = _contacts?.Invoke(id) ?? (0, 0);
         return new NodeHealth(state, ping, pong, state is NodeLiveness.Alive or NodeLiveness.Suspect);
     }
@@ -218,8 +224,12 @@ public sealed class ConsensusClusterSource : IClusterSource
             new("line-port", Invariant(_endpoints.LineProtocolPort)),
             new(FeatureLevel.RespName, Invariant(FeatureLevel.Newest)),
             .. founding,
+            .. Report(),
         ]);
     }
+
+    /// <summary>SWIM's opinion of another member.</summary>
+    internal NodeLiveness LivenessOf(NodeId id) => _health.GetValueOrDefault(id, NodeLiveness.Unknown);
 
     /// <summary>What this node answers when it is polled as a seed.</summary>
     internal SeedAnswer AsSeed()

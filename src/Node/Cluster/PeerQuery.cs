@@ -3,6 +3,7 @@ using Trefoil.Client;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Cluster;
@@ -13,6 +14,25 @@ internal static class PeerQuery
     /// <summary>The peer, or why it could not be asked.</summary>
     public static async Task<(SeedAnswer? Answer, string Problem)> AskAsync(
         HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+    {
+        var (reply, problem) = await CallAsync(address, new RespCommand("TREFOIL.PEER"), timeout, time, cancellation);
+        return reply is null ? (null, problem)
+            : Read(address, reply) is { } peer ? (peer, "")
+            : (null, $"{address} does not answer as a Trefoil node does");
+    }
+
+    /// <summary>The topology that a node shows; null if it does not answer, or asks for a password.</summary>
+    public static async Task<Topology?> TopologyAsync(
+        HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+    {
+        var (reply, _) = await CallAsync(address, new RespCommand("TREFOIL.TOPOLOGY", "0"), timeout, time, cancellation);
+        return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)
+            ? topology
+            : null;
+    }
+
+    private static async Task<(RespReply? Reply, string Problem)> CallAsync(
+        HostPort address, RespCommand command, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
@@ -26,10 +46,7 @@ internal static class PeerQuery
 
             await using (connection)
             {
-                var reply = await connection.SendAsync(new RespCommand("TREFOIL.PEER"), either.Token);
-                return Read(address, reply) is { } peer
-                    ? (peer, "")
-                    : (null, $"{address} does not answer as a Trefoil node does");
+                return (await connection.SendAsync(command, either.Token), "");
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

@@ -50,6 +50,7 @@ internal sealed class SeedMeeting(
                     return; // Removed or reset by an operator: rejoining would undo that.
                 }
 
+                await LocateAsync(self.Peer, answers);
                 var decision = discovery.Decide(self, answers);
                 await PerformAsync(decision);
                 if (decision.IsDone)
@@ -80,6 +81,16 @@ internal sealed class SeedMeeting(
         }
 
         return [.. replies.Select(reply => reply.Answer).OfType<SeedAnswer>()];
+    }
+
+    /// <summary>When all members have new addresses, only the seeds can say where they are.</summary>
+    private async Task LocateAsync(MeetPeer self, List<SeedAnswer> answers)
+    {
+        foreach (var peer in answers.Select(answer => answer.Peer).Where(peer => peer.Cluster == self.Cluster
+            && source.Topology.Find(peer.Node) is { } node && ControlNode.ControlAddress(node) != peer.ControlAddress))
+        {
+            await control.Ask(token => new ControlInput.Meet(token, peer), _stop.Token);
+        }
     }
 
     private async Task PerformAsync(SeedDecision decision)

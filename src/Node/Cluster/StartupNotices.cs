@@ -8,7 +8,8 @@ namespace Trefoil.Node.Cluster;
 /// <summary>Logs when a node is ready, and what its operator must do if the cluster is not as configured.</summary>
 internal static class StartupNotices
 {
-    public static void Watch(NodeConfig config, ConsensusClusterSource source, ILogger log, Action ready)
+    public static void Watch(
+        NodeConfig config, ConsensusClusterSource source, NodeStatus status, ILogger log, Action ready)
     {
         var (gate, isReady) = (new Lock(), false);
         var advised = new HashSet<string>();
@@ -23,6 +24,11 @@ internal static class StartupNotices
                 if (source.NotJoined is not null)
                 {
                     return;
+                }
+
+                if (status.Refusal is { } refusal && advised.Add(refusal))
+                {
+                    NodeLog.NotServing(log, refusal);
                 }
 
                 if (Advice(config, topology) is { } advice && advised.Add(advice))

@@ -123,8 +123,14 @@ public sealed record NodeConfig
     /// <summary>True if a seed is another node: a cluster's nodes may all be given the same list, which then names each of them too.</summary>
     public bool HasOtherSeeds => OtherSeeds.Any();
 
-    internal IEnumerable<HostPort> OtherSeeds => Seeds.Where(seed =>
-        seed.Port != RespPort || (seed.Host != Announced && seed.Host != Bind && seed.Host != AnnounceHostname));
+    internal IEnumerable<HostPort> OtherSeeds => Seeds.Where(seed => seed != new HostPort(Bind, RespPort)
+        && (seed.Port != Announcement.Of(this).RespPort || (seed.Host != Announced && seed.Host != AnnounceHostname)));
+
+    /// <summary>The ports that others are told, where they differ from the bound ones; otherwise 0.</summary>
+    internal NodeEndpoints AnnouncedPorts { get; init; } = new("");
+
+    /// <summary>How long a stopping node is unready but still serves, so that load balancers can notice.</summary>
+    internal int ShutdownDelayMs { get; init; }
 
     internal ResourceLimits Limits { get; init; } = new();
 
@@ -145,8 +151,8 @@ public sealed record NodeConfig
         : Sharded && !IsManaged ? "sharded = true needs placement = auto. Use 'trefoil start --sharded'"
         : IsManaged && ClusterFile.Length > 0
             ? "cluster_file is a static map, so placement cannot be auto. Use 'trefoil serve' or --placement manual"
-        : MustJoin && Announced is "0.0.0.0" or "::"
-            ? $"other nodes cannot reach this one at {Announced}. Set announce_host to this machine's address"
+        : ClusterFile.Length > 0 && AnnouncedPorts != new NodeEndpoints("")
+            ? "cluster_file says where nodes are reached: put the ports there instead of into announce_*_port"
         : IsManaged && IsLoopback(Announced) == true && OtherSeeds.Any(seed => IsLoopback(seed.Host) == false)
             ? $"the seeds are other machines, which cannot reach this one at {Announced}. Set bind to its own address"
         : null;

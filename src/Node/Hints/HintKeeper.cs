@@ -3,7 +3,7 @@ using Trefoil.Replication.Hints;
 
 namespace Trefoil.Node.Hints;
 
-/// <summary>Writes that this node keeps for members that are away, until they have them: drives a <see cref="HintStore"/>. Any thread.</summary>
+/// <summary>Writes that this node keeps for members that are away, until they have them: drives a <see cref="HintDelivery"/>. Any thread.</summary>
 /// <remarks>What is to be kept while the disk is busy shares the next sync. Each member gets its hints in order, and waits for no other.</remarks>
 internal sealed class HintKeeper : IAsyncDisposable
 {
@@ -13,11 +13,10 @@ internal sealed class HintKeeper : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly HintStore _store; // under _gate
-    private readonly Func<NodeId, bool> _isThere;
-    private readonly Func<NodeId, IReadOnlyList<ReadOnlyMemory<byte>>, CancellationToken, Task<bool>> _deliver;
+    private readonly HintDelivery _delivery; // the same
+    private readonly Func<HintParcel, CancellationToken, Task<bool>> _deliver;
     private readonly TimeProvider _time;
     private readonly Action<IOException> _diskFailed;
-    private readonly SortedSet<NodeId> _away = []; // of the loop
     private readonly Lock _posting = new();
     private List<Post> _posts = []; // under _posting
     private long _waitingBytes; // the same
@@ -26,15 +25,16 @@ internal sealed class HintKeeper : IAsyncDisposable
 
     /// <summary>Starts to deliver.</summary>
     /// <param name="store">Opened; this closes it.</param>
-    /// <param name="isThere">Whether a member seems to be there: one that is back is tried at once, whatever pause it had come to.</param>
-    /// <param name="deliver">Gives a member its hints; true once they are durable there, or nobody wants them any more.</param>
+    /// <param name="routes">Where hints go.</param>
+    /// <param name="deliver">Sends hints to a node; true once they are durable there.</param>
     /// <param name="time">The wall clock.</param>
     /// <param name="diskFailed">Must end the process.</param>
     public HintKeeper(
-        HintStore store, Func<NodeId, bool> isThere, Func<NodeId, IReadOnlyList<ReadOnlyMemory<byte>>, CancellationToken, Task<bool>> deliver, TimeProvider time,
+        HintStore store, IHintRoutes routes, Func<HintParcel, CancellationToken, Task<bool>> deliver, TimeProvider time,
         Action<IOException> diskFailed)
     {
-        (_store, _isThere, _deliver, _time, _diskFailed) = (store, isThere, deliver, time, diskFailed);
+        (_store, _deliver, _time, _diskFailed) = (store, deliver, time, diskFailed);
+        _delivery = new HintDelivery(store, routes);
         _running = Task.Run(RunAsync);
     }
 
@@ -49,6 +49,11 @@ internal sealed class HintKeeper : IAsyncDisposable
             }
         }
     }
+
+    /// <summary>Why a node does not start with these hints, and what its operator can do.</summary>
+    public static string Refusal(HintOpenResult.Refused refused, string directory) =>
+        $"{refused.Refusal} To start without these hints, move '{directory}' out of the data directory: "
+        + "writes that were acknowledged only as hints are then missing.";
 
     /// <summary>Keeps hints for a member; completes with true when they are durable, with false, and no copy of all of them, if there is no room.</summary>
     public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints)
@@ -131,17 +136,12 @@ internal sealed class HintKeeper : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        var deliveries = new List<Task>(); // one for each member at most
+        var deliveries = new List<Task>();
         try
         {
             while (true)
             {
-                Welcome();
-                while (Next() is { } batch)
-                {
-                    deliveries.Add(DeliverAsync(batch));
-                }
-
+                deliveries.AddRange(Due().Select(DeliverAsync));
                 await Task.WhenAny([.. deliveries, Task.Delay(Tick, _time, _stop.Token)]);
                 foreach (var ended in deliveries.FindAll(delivery => delivery.IsCompleted))
                 {
@@ -162,45 +162,20 @@ internal sealed class HintKeeper : IAsyncDisposable
         }
     }
 
-    private void Welcome()
+    private List<HintSend> Due()
     {
         lock (_gate)
         {
-            foreach (var target in _store.Targets)
-            {
-                if (!_isThere(target))
-                {
-                    _away.Add(target);
-                }
-                else if (_away.Remove(target))
-                {
-                    _store.Returned(target);
-                }
-            }
+            return _delivery.Tick(NowMs);
         }
     }
 
-    private HintBatch? Next()
+    private async Task DeliverAsync(HintSend send)
     {
+        var isStored = await _deliver(send.Parcel, _stop.Token);
         lock (_gate)
         {
-            return _store.Next(NowMs);
-        }
-    }
-
-    private async Task DeliverAsync(HintBatch batch)
-    {
-        var isDelivered = await _deliver(batch.Target, batch.Hints, _stop.Token);
-        lock (_gate)
-        {
-            if (isDelivered)
-            {
-                _store.Delivered(batch);
-            }
-            else
-            {
-                _store.Failed(batch, NowMs);
-            }
+            _delivery.Answered(send, isStored, NowMs);
         }
     }
 

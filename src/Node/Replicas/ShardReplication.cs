@@ -79,6 +79,9 @@ internal sealed class ShardReplication : IDisposable
         return replication;
     }
 
+    /// <summary>On a primary: hands the shard to a replica. Completes when that is done or refused.</summary>
+    public Task HandOverToAsync(NodeId replica) => _driver.HandOver(replica);
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -34,14 +34,18 @@ internal sealed class PointReplication : IAsyncDisposable
         var opened = HintStore.Open(disk, Hints, Limits, random);
         if (opened is not HintOpenResult.Opened { Store: var store })
         {
-            refusal = ((HintOpenResult.Refused)opened).Refusal;
+            refusal = HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints);
             return null;
         }
 
         var peers = new PointPeers(new RpcClient(new CallProof(secret), time), router, service.Store);
-        var hints = new HintKeeper(store, peers.IsThere, peers.DeliverAsync, time, diskFailed);
+        var hints = new HintKeeper(store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed);
         var coordinator = new WriteCoordinator(service, router, clock, peers, (node, points) => hints.KeepAsync(node, [points]), time) { HintBytes = () => hints.Bytes };
         return new PointReplication(peers, hints, coordinator);
+
+        Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended) => parcel.To == router().Self
+            ? PointHintRoutes.StoreHereAsync(service.Pump, parcel.Hints)
+            : peers.DeliverAsync(parcel.To, parcel.Hints, ended);
     }
 
     /// <summary>Ends calls, then what is kept for others.</summary>

@@ -4,8 +4,10 @@ using Microsoft.Extensions.Logging;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Recovery;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
@@ -13,7 +15,6 @@ using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Http;
-using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
 using Trefoil.TimeSeries.Sync;
@@ -32,6 +33,9 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
 
     /// <summary>With other nodes, before this one goes on without them.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    /// <summary>For queries that are running when the node stops.</summary>
+    private static readonly TimeSpan QueryGrace = TimeSpan.FromSeconds(3);
 
     private readonly NodeConfig _config;
     private readonly ILogger _log;
@@ -65,7 +69,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
     public static async Task<StartFailure?> StartAsync(
         NodeConfig config, ClusterPlace place, ILogger log, TimeProvider time, Action<IOException> diskFailed, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
     {
-        var (leaf, failure) = await ListenAsync(config, log, cancellation);
+        var (leaf, failure) = await ListenAsync(config, log, place.Status, cancellation);
         if (leaf is null)
         {
             place.KeepTimeSeries?.Invoke(false, null);
@@ -73,7 +77,6 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         }
 
         stops.Push(leaf.DisposeAsync);
-        leaf._api.NotJoined = () => (place.Cluster as ConsensusClusterSource)?.NotJoined;
         failure = leaf.Recover(place, new FileDisk(config.DataDir), time, diskFailed); // the lock on the directory is the node's already
         await leaf._ready;
         return failure;
@@ -102,7 +105,8 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private static async Task<(TimeSeriesHosting? Leaf, StartFailure? Failure)> ListenAsync(NodeConfig config, ILogger log, CancellationToken cancellation)
+    private static async Task<(TimeSeriesHosting? Leaf, StartFailure? Failure)> ListenAsync(
+        NodeConfig config, ILogger log, NodeStatus status, CancellationToken cancellation)
     {
         if (config.TimeSeries == false)
         {
@@ -123,10 +127,20 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
 
         if (opened is not OrderedOpenResult.Opened { Store: var ordered })
         {
-            return (null, StartFailure.Failed(((OrderedOpenResult.Refused)opened).Refusal));
+            return (null, ModelStore.Points.Refused(((OrderedOpenResult.Refused)opened).Refusal));
         }
 
-        var api = new TimeSeriesApi(fault => NodeLog.PointRequestFaulted(log, fault));
+        status.Damage.Watch(ModelStore.Points, ordered);
+        var api = new TimeSeriesApi(fault =>
+        {
+            status.Damage.Notice(ModelStore.Points, fault);
+            NodeLog.PointRequestFaulted(log, fault);
+        })
+        {
+            NotJoined = () => status.Refusal,
+            Unready = () => status.Unready(RangeKind.TimeSeries),
+            Grace = QueryGrace,
+        };
         try
         {
             var listener = await TimeSeriesListener.StartAsync(api, new IPEndPoint(IPAddress.Parse(config.Bind), config.LineProtocolPort), cancellation);
@@ -155,14 +169,15 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
             KeepsPlacement = place.Shards is null,
             Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         };
-        var opened = TimeSeriesStore.Open(disk, Log, _ordered, options);
+        var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(disk, Log, _ordered, options), out var failure);
         if (opened is not StoreOpenResult.Opened { Store: var store, Report: var report })
         {
-            return StartFailure.Failed(((StoreOpenResult.Refused)opened).Refusal);
+            return failure ?? ModelStore.Points.Refused(((StoreOpenResult.Refused)opened!).Refusal);
         }
 
+        place.Status.HandOver.Add(HandOver);
         var agreed = place.KeepTimeSeries is { } announce
-            ? new AgreedShards(place.Cluster, announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0, NodeHost.EndpointsOf(_config))
+            ? new AgreedShards(place.Cluster, announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0, Announcement.Of(_config))
             : null;
         var shards = place.Shards ?? (() => agreed!.Current);
         var limits = _config.PointLimits.Queries;
@@ -300,6 +315,20 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
 
             await Task.WhenAny(shards.Needed, Task.Delay(Look, time, _stopping.Token));
         }
+    }
+
+    /// <summary>Anti-entropy gives a shard to its owners and then drops it here; this hurries it.</summary>
+    private string? HandOver()
+    {
+        var store = _service!.Store;
+        var shards = store.Shards().Count(shard => store.DigestWindows(shard, ulong.MaxValue).Count > 0);
+        if (shards > 0)
+        {
+            _syncer?.Repair();
+            return $"{shards} shards of points";
+        }
+
+        return _replication?.Coordinator.HintBytes() > 0 ? "hints of points" : null;
     }
 
     /// <summary>The node goes on without its time series, which stay where they are.</summary>

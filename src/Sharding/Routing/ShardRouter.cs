@@ -90,7 +90,7 @@ public sealed class ShardRouter
             PointSettings.ModeOf(topology),
             topology.Nodes
                 .Where(node => node.KeepsTimeSeries || node.Id == self || topology.TimeSeries.Ranges.Any(shard => shard.IsOwnedBy(node.Id)))
-                .Select(node => new ShardNode(node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.RespPort).ToString(), node.Endpoints)),
+                .Select(node => new ShardNode(node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.RespPort).ToString(), topology.EndpointsOf(node))),
             topology.TimeSeries.Ranges.Select(shard => ShardOf(topology, shard)))
         {
             MinCopies = topology.MinCopies(RangeKind.TimeSeries),

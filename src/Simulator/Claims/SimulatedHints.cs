@@ -3,11 +3,12 @@ using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Claims;
 
-/// <summary>Writes that a machine keeps for members that are away: production's store of hints, driven as HintKeeper drives it.</summary>
+/// <summary>Writes that a machine keeps for members that are away: drives production's <see cref="HintDelivery"/>.</summary>
 /// <remarks>Oracles: what it said to keep is there after a crash, leaves in order, and is given up only once its member has it.</remarks>
 internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng random)
 {
@@ -25,17 +26,19 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
     };
 
     private readonly List<(NodeId Target, byte[] Hint)> _said = []; // kept, by what others were told, and not delivered
-    private readonly SortedSet<NodeId> _away = [];
     private List<(NodeId Target, IReadOnlyList<byte[]> Hints, Action<bool> Kept)> _waiting = [];
     private HintStore? _store;
+    private HintDelivery? _delivery;
 
     private HintStore Store => _store ?? throw new InvalidOperationException("The node was never started.");
+
+    public bool IsEmpty => _waiting.Count == 0 && !Store.Targets.Any();
 
     /// <summary>A process starts on what the disk holds.</summary>
     public void Start(MemoryDisk machine, IDisk disk)
     {
         (_waiting, _store) = ([], Open(disk));
-        _away.Clear();
+        _delivery = new HintDelivery(_store, new ClaimHintRoutes(() => node.Claims.Map));
         CheckKept(machine);
         node.Claims.After(Tick * random.Fraction(), Turn);
     }
@@ -46,6 +49,12 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
     /// <summary>Keeps hints for a member; what waits while the disk is busy shares the next sync.</summary>
     public void Keep(NodeId target, IReadOnlyList<byte[]> hints, Action<bool> kept)
     {
+        if (node.Control.Topology.IsLeaving(node.Identity.Node))
+        {
+            kept(false);
+            return;
+        }
+
         _waiting.Add((target, hints, kept));
         if (_waiting.Count == 1)
         {
@@ -74,84 +83,38 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
     private void Turn()
     {
         node.Claims.After(Tick, Turn);
-        if (Store.DueMs is null)
+        if (Store.DueMs is not null)
+        {
+            _delivery!.Tick(node.Clock.WallMs).ForEach(Deliver);
+        }
+    }
+
+    private void Deliver(HintSend send)
+    {
+        var (map, request) = (node.Claims.Map, new SyncRequest.StoreRecords(default, send.Parcel.Hints));
+        if (send.Parcel.To == map.Self)
+        {
+            node.Claims.Answer(request, keptFor: default, answer => End(send, answer is SyncAnswer.Stored, node));
+        }
+        else if (map.Find(send.Parcel.To) is { IsAlive: true } taker && world.NodeAt(taker.Rpc.Host) is { } peer)
+        {
+            node.Claims.Ask(peer, request, answer =>
+                End(send, world.Sabotage.Delivered(node, answer is SyncAnswer.Stored), peer));
+        }
+        else
+        {
+            End(send, isStored: false, to: null);
+        }
+    }
+
+    private void End(HintSend send, bool isStored, SimulatedNode? to)
+    {
+        if (!_delivery!.Answered(send, isStored, node.Clock.WallMs))
         {
             return;
         }
 
-        var map = node.Claims.Map;
-        foreach (var target in Store.Targets)
-        {
-            if (map.Find(target) is not { IsAlive: true })
-            {
-                _away.Add(target);
-            }
-            else if (_away.Remove(target))
-            {
-                Store.Returned(target);
-            }
-        }
-
-        while (Store.Next(node.Clock.WallMs) is { } batch)
-        {
-            Deliver(map, batch);
-        }
-    }
-
-    private void Deliver(ClusterMap map, HintBatch batch)
-    {
-        var request = new SyncRequest.StoreRecords(default, batch.Hints);
-        var takers = KeptRecords.Takers(map, batch.Target);
-        Next(0);
-
-        void Next(int at)
-        {
-            if (at == takers.Count)
-            {
-                EndHere();
-            }
-            else if (takers[at].IsAlive && world.NodeAt(takers[at].Rpc.Host) is { } peer)
-            {
-                node.Claims.Ask(peer, request, answer =>
-                {
-                    if (world.Sabotage.Delivered(node, answer is SyncAnswer.Stored))
-                    {
-                        Next(at + 1);
-                    }
-                    else
-                    {
-                        End(batch, false);
-                    }
-                });
-            }
-            else
-            {
-                End(batch, false);
-            }
-        }
-
-        void EndHere()
-        {
-            if (map.Find(batch.Target) is { } target)
-            {
-                End(batch, true, world.NodeAt(target.Rpc.Host));
-            }
-            else
-            {
-                node.Claims.Answer(request, keptFor: default, answer => End(batch, answer is SyncAnswer.Stored, node));
-            }
-        }
-    }
-
-    private void End(HintBatch batch, bool isDelivered, SimulatedNode? to = null)
-    {
-        if (!isDelivered)
-        {
-            Store.Failed(batch, node.Clock.WallMs);
-            return;
-        }
-
-        Store.Delivered(batch);
+        var batch = send.Batch;
         foreach (var hint in batch.Hints)
         {
             // After a restart some come again.

@@ -8,7 +8,7 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Points;
 
-/// <summary>Keeps points for nodes that have not got them, and brings them when they are back: drives a <see cref="HintStore"/> as <c>HintKeeper</c> does.</summary>
+/// <summary>Keeps points for nodes that have not got them, and brings them when they are back: drives production's <see cref="HintDelivery"/>.</summary>
 internal sealed class PointHints(SimulatedNode node, Simulation world, Prng random)
 {
     private const string Directory = "wal/hints-ts";
@@ -17,6 +17,7 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
     private readonly List<(NodeId For, byte[] Points, Action<bool> Kept)> _posts = [];
     private readonly SortedSet<NodeId> _away = [];
     private HintStore? _store;
+    private HintDelivery? _delivery;
 
     /// <summary>A process starts.</summary>
     public void Start(IDisk disk)
@@ -25,6 +26,7 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
         _away.Clear();
         var opened = HintStore.Open(disk, Directory, _limits, random.Fork());
         _store = opened is HintOpenResult.Opened { Store: var store } ? store : throw node.Refused(((HintOpenResult.Refused)opened).Refusal);
+        _delivery = new HintDelivery(_store, new PointHintRoutes(() => node.Points.Map, peer => !_away.Contains(peer)));
     }
 
     /// <summary>Keeps points for a node; tells whether there was room, once they are durable.</summary>
@@ -40,24 +42,18 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
     /// <summary>A node has answered, or has not: one that is back gets its hints at once.</summary>
     public void Heard(NodeId peer, bool isThere)
     {
-        if (!isThere)
+        if (isThere)
+        {
+            _away.Remove(peer);
+        }
+        else
         {
             _away.Add(peer);
-        }
-        else if (_away.Remove(peer))
-        {
-            _store!.Returned(peer);
         }
     }
 
     /// <summary>Brings what is due.</summary>
-    public void Turn()
-    {
-        while (_store!.Next(node.Points.Clock.WallMs) is { } batch)
-        {
-            Deliver(batch);
-        }
-    }
+    public void Turn() => _delivery!.Tick(node.Points.Clock.WallMs).ForEach(Deliver);
 
     private void Commit()
     {
@@ -67,22 +63,19 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
         done.ForEach(post => post.Kept(post.IsKept));
     }
 
-    private void Deliver(HintBatch batch)
+    private void Deliver(HintSend send)
     {
-        var (store, request) = (_store!, new StorePointsRequest { Placement = PlacementCodec.Describe(node.Points.Map.Placement) });
-        request.Writes.Add(batch.Hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span)));
-        node.Points.Ask<StorePointsResponse>(PointMap.NodeOf(batch.Target), (peer, reply) => peer.Take(request, reply), answer =>
+        var (delivery, (to, hints)) = (_delivery!, send.Parcel);
+        var request = new StorePointsRequest { Placement = PlacementCodec.Describe(node.Points.Map.Placement) };
+        request.Writes.Add(hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span)));
+        node.Points.Ask<StorePointsResponse>(PointMap.NodeOf(to), (peer, reply) => peer.Take(request, reply), answer =>
         {
-            Heard(batch.Target, answer is not null);
-            if (world.Sabotage.HasPoints(node, answer is not null && answer.Outcomes.All(outcome => PointMessages.Read(outcome).IsSettled)))
+            Heard(to, answer is not null);
+            var isStored = answer is not null && answer.Outcomes.All(outcome => PointMessages.Read(outcome).IsSettled);
+            if (delivery.Answered(send, world.Sabotage.HasPoints(node, isStored), node.Points.Clock.WallMs))
             {
-                world.Counts.Add(SimulationCounts.Progress.PointHintsDelivered, batch.Hints.Count);
-                store.Delivered(batch);
-                world.Points.Oracle.GivenUp(node, PointMap.NodeOf(batch.Target), request.Writes);
-            }
-            else
-            {
-                store.Failed(batch, node.Points.Clock.WallMs);
+                world.Counts.Add(SimulationCounts.Progress.PointHintsDelivered, hints.Count);
+                world.Points.Oracle.GivenUp(node, PointMap.NodeOf(to), request.Writes);
             }
         });
     }

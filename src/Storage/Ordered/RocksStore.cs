@@ -27,7 +27,7 @@ public abstract record OrderedOpenResult
 /// </remarks>
 public sealed unsafe class RocksStore : IOrderedStore
 {
-    private const string Remedy = "Suspect the disk, and restore this node from a replica: remove its whole data directory and join again as a new node.";
+    private const string Remedy = "Suspect the disk, and restore this node from a replica.";
     private readonly RocksHandle _handle;
     private readonly string _directory;
     private ulong _appliedLsn;
@@ -39,6 +39,9 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     /// <inheritdoc/>
     public ulong FlushedLsn => Marker(_handle.ReadFlushed);
+
+    /// <summary>Told of each failure before it is thrown, on the thread that met it.</summary>
+    internal Action<OrderedStoreFailure>? Failed { get; set; }
 
     /// <summary>Opens or creates the store in a directory, whose parents are created too.</summary>
     public static OrderedOpenResult Open(string directory, RocksOptions? options = null)
@@ -159,7 +162,9 @@ public sealed unsafe class RocksStore : IOrderedStore
     {
         if (RocksNative.Text(error) is { } text)
         {
-            throw new OrderedStoreFailure(Describe(_directory, "failed", text), IsDamage(text));
+            var failure = new OrderedStoreFailure(Describe(_directory, "failed", text), IsDamage(text));
+            Failed?.Invoke(failure);
+            throw failure;
         }
     }
 

@@ -26,7 +26,7 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
     /// <summary>Whether a node answered when it was asked last.</summary>
     public bool IsThere(NodeId node) => !_peers.TryGetValue(node, out var peer) || !peer.IsAway;
 
-    /// <summary>Brings a node what was kept for it; true once it has it on its disk, or nobody wants it any more.</summary>
+    /// <summary>Brings a node what was kept for it; true once it has it on its disk, or its database was dropped.</summary>
     /// <param name="target">The node.</param>
     /// <param name="hints">Points, as they would have been sent.</param>
     /// <param name="ended">Nobody waits for it any more: it throws.</param>
@@ -36,7 +36,7 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
 
         // What was dropped since is not sent: a node that has never heard of it would refuse it for ever.
         PointWrite[] writes = [.. hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span)).Where(write => store.Find(write.Database, write.RetentionPolicy, out _) is not null)];
-        if (writes.Length == 0 || router().Find(target) is null)
+        if (writes.Length == 0)
         {
             return true;
         }

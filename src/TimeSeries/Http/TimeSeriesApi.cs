@@ -27,8 +27,14 @@ public sealed class TimeSeriesApi : IDisposable
     /// <param name="failed">Told of an exception that a request ended in.</param>
     public TimeSeriesApi(Action<Exception> failed) => _failed = failed;
 
-    /// <summary>Why this node serves no points until it has joined its cluster; null if it does.</summary>
+    /// <summary>Why this node serves no points, as before joining a cluster or after leaving it; null if it does.</summary>
     internal Func<string?> NotJoined { get; set; } = static () => null;
+
+    /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
+    internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
+
+    /// <summary>How long queries may still run after <see cref="Stop"/>.</summary>
+    internal TimeSpan Grace { get; init; }
 
     /// <summary>From now on everything is refused for this reason.</summary>
     public void Close(string reason)
@@ -50,7 +56,17 @@ public sealed class TimeSeriesApi : IDisposable
     }
 
     /// <summary>Ends queries. Writes are answered until the port is closed.</summary>
-    public void Stop() => _stopping.Cancel();
+    public void Stop()
+    {
+        if (Grace > TimeSpan.Zero)
+        {
+            _stopping.CancelAfter(Grace);
+        }
+        else
+        {
+            _stopping.Cancel();
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose()
@@ -173,7 +189,7 @@ public sealed class TimeSeriesApi : IDisposable
     /// <summary>As version 2 has it, for load balancers.</summary>
     private Task HealthAsync(HttpContext context)
     {
-        var obstacle = Obstacle;
+        var obstacle = Obstacle ?? (Unready() is [_, ..] reasons ? string.Join("; ", reasons) : null);
         var isOpen = obstacle is null && !_stopping.IsCancellationRequested;
         context.Response.StatusCode = isOpen ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         return AnswerAsync(context, json =>

@@ -32,8 +32,7 @@ public sealed record StoreReport(ulong SealedLsn, long Replayed, long ReplayedBy
 /// </remarks>
 internal sealed class StoreRecovery(IDisk disk, string directory, IOrderedStore ordered, TimeSeriesOptions options)
 {
-    private const string Remedy = "No crash explains this: restore this node from a replica. "
-        + "For that remove its whole data directory and join again as a new node.";
+    private const string Remedy = "No crash explains this: restore this node from a replica.";
 
     private readonly ulong _sealed = ordered.AppliedLsn;
     private long _replayed;

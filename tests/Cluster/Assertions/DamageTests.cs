@@ -33,6 +33,8 @@ public sealed class DamageTests : IDisposable
         Assert.Equal(1, code);
         Assert.Contains(Path.GetFileName(log), said, StringComparison.Ordinal);
         Assert.Contains("durable", said, StringComparison.Ordinal);
+        Assert.Contains("may be the only copy", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("remove", said, StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>A test run flips a byte in four places, soak in a hundred: the tables' and, in soak, the log's and the list of the tables.</summary>
@@ -102,8 +104,10 @@ public sealed class DamageTests : IDisposable
             using var judge = new ClaimJudge(_node.ApiPort);
             var isWhole = await judge.IsRightOrSaidAsync(Everything, _everything, when);
             var problems = await judge.NoneIsWrongAsync(claims, when);
-            await _node.KillAsync();
             isFound = !isWhole || problems > 0;
+            var (status, reasons) = await Lifecycle.NodeCalls.GetAsync($"http://127.0.0.1:{_node.ApiPort}/readyz");
+            Assert.True(!isFound || (status == 503 && reasons.Contains("is damaged")), $"{when}: /readyz {reasons}");
+            await _node.KillAsync();
             Assert.True(!isFound || (await _node.RestOfLogAsync()).Contains(Path.GetFileName(file), StringComparison.Ordinal), $"{when}: the log does not name the file");
         }
 

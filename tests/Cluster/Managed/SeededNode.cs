@@ -11,8 +11,8 @@ namespace Trefoil.Cluster.Managed;
 /// <summary>One process, reached through the stock command-line clients.</summary>
 internal sealed class SeededNode(string directory, int port, string[] arguments) : IDisposable
 {
-    private readonly int[] _ports = [.. Enumerable.Range(0, 4).Select(_ => Ports.Take())];
     private readonly ConcurrentQueue<string?> _log = [];
+    private int[] _ports = TakePorts();
     private Process? _process;
 
     public int Port => port;
@@ -28,7 +28,14 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public string Log => string.Join('\n', _log);
 
-    private string Data => Path.Combine(directory, "data");
+    public string Address => $"127.0.0.1:{port}";
+
+    public string Data => Path.Combine(directory, "data");
+
+    public bool HasExited => _process is { HasExited: true };
+
+    /// <summary>The next start uses new ports, except for RESP: as a pod has a new address and its old name.</summary>
+    public void Move() => _ports = TakePorts();
 
     public void Start()
     {
@@ -48,10 +55,12 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
         $"the log of {port}", text, () => Task.FromResult(Log), log => log.Contains(text, StringComparison.Ordinal),
         SeededNodes.Deadline);
 
+    public Task TerminateAsync() => Tool.SignalAsync(_process!.Id, "-TERM");
+
     public async Task StopAsync()
     {
-        await Tool.SignalAsync(_process!.Id, "-TERM");
-        await _process.WaitForExitAsync().WaitAsync(SeededNodes.Deadline);
+        await TerminateAsync();
+        await _process!.WaitForExitAsync().WaitAsync(SeededNodes.Deadline);
         Dispose();
     }
 
@@ -103,4 +112,6 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
             File.AppendAllText(Path.Combine(Directory.CreateDirectory(directory).FullName, "log"), Log);
         }
     }
+
+    private static int[] TakePorts() => [.. Enumerable.Range(0, 4).Select(_ => Ports.Take())];
 }

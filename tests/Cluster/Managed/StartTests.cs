@@ -76,6 +76,10 @@ public sealed class StartTests
         Assert.Equal("503", await founder.ClaimAsync("a/b", "?ack=local"));
         Assert.Equal("503", await StatusAsync($"{founder.Influx}/write?db=d&consistency=any", "-d", "m v=1"));
         Assert.Contains("this node only", (await founder.InfluxAsync("CREATE DATABASE e")).ToString());
+        Assert.Equal("503", await StatusAsync($"{founder.Api}/readyz"));
+        Assert.Equal("503", await StatusAsync($"{founder.Influx}/health"));
+        Assert.Contains("too few nodes are up to store a claim", (await CurlAsync($"{founder.Api}/readyz")).Output);
+        Assert.Contains("too few nodes are up to store a point", (await CurlAsync($"{founder.Influx}/health")).Output);
     }
 
     [Fact]

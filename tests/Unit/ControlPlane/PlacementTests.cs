@@ -107,7 +107,9 @@ public sealed class PlacementTests
     public void A_dead_node_whose_address_is_reused_is_removed_unless_it_has_the_only_copy(int nodes, bool isRemoved)
     {
         Grow(nodes);
-        Apply(new TopologyCommand.AddNode(default, Record(9) with { Endpoints = Record(1).Endpoints }, []));
+        var address = Record(1).Endpoints with { RpcPort = 18182 };
+        Apply(new TopologyCommand.UpdateNode(default, Member(1), address, ""));
+        Apply(new TopologyCommand.AddNode(default, Record(9) with { Endpoints = address }, []));
 
         Settle(lost: 1);
 

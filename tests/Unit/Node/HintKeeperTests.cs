@@ -63,10 +63,11 @@ public sealed class HintKeeperTests
     private HintKeeper Start(HintLimits limits, Func<NodeId, bool> isThere, Func<NodeId, Task<bool>> takes)
     {
         var opened = (HintOpenResult.Opened)HintStore.Open(new MemoryDisk(), "hints", limits, new Prng(1));
-        return new HintKeeper(opened.Store, isThere, DeliverAsync, TimeProvider.System, error => throw error);
+        return new HintKeeper(opened.Store, new Routes(isThere), DeliverAsync, TimeProvider.System, error => throw error);
 
-        async Task<bool> DeliverAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, CancellationToken ended)
+        async Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended)
         {
+            var (target, hints) = parcel;
             if (!await takes(target).WaitAsync(ended))
             {
                 return false;
@@ -79,5 +80,14 @@ public sealed class HintKeeperTests
 
             return true;
         }
+    }
+
+    private sealed class Routes(Func<NodeId, bool> isThere) : IHintRoutes
+    {
+        public bool IsMember(NodeId node) => true;
+
+        public bool IsUp(NodeId node) => isThere(node);
+
+        public IReadOnlyList<HintParcel>? ToOwners(HintBatch batch) => null;
     }
 }

@@ -73,9 +73,17 @@ public sealed class NodeHostTests : IDisposable
         Assert.Contains("auto or manual", (await Refused(managed with { Placement = "Auto" })).Message);
         Assert.Contains("needs placement = auto", (await Refused(Config(0) with { Sharded = true })).Message);
         Assert.Contains("static map", (await Refused(managed with { ClusterFile = "c.toml" })).Message);
-        Assert.Contains(
-            "Set announce_host", (await Refused(managed with { AnnounceHost = "::", Bootstrap = false })).Message);
         Assert.Contains("Set bind", (managed with { Seeds = [new HostPort("192.0.2.1", 6379)] }).PlacementProblem);
+    }
+
+    [Fact]
+    public async Task A_node_announces_a_reachable_host_and_the_ports_it_is_given()
+    {
+        var config = Config(0) with { Placement = "auto", AnnounceHost = "::", AnnouncedPorts = new("", RespPort: 7000) };
+        await using var host = await Started(config);
+
+        var endpoints = Assert.Single(host.Cluster.Topology.Nodes).Endpoints;
+        Assert.Equal(("127.0.0.1", 7000, config.RpcPort), (endpoints.Host, endpoints.RespPort, endpoints.RpcPort));
     }
 
     [Fact]

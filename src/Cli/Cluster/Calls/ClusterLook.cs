@@ -30,7 +30,7 @@ internal static class ClusterLook
             }
             else
             {
-                failures[line.Id] = answer.Report is null ? answer.Failure!.Message : $"another node answers at {line.Address}: {answer.Report.Id}.";
+                failures[line.Id] = answer.Report is null ? answer.Failure!.Message : $"{MemberView.OtherNode} {line.Address}: {answer.Report.Id}.";
             }
         }
 

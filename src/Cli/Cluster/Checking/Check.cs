@@ -11,8 +11,8 @@ internal static class Check
     /// <summary>All findings, the worst first.</summary>
     public static IReadOnlyList<Finding> Of(ClusterView view) =>
     [
-        .. Members(view).Concat(Agreement(view)).Concat(Slots(view)).Concat(MigrationChecks.Of(view)).Concat(RedundancyChecks.Of(view)).Concat(Versions(view))
-            .OrderByDescending(finding => finding.Severity),
+        .. Members(view).Concat(Agreement(view)).Concat(Slots(view)).Concat(MigrationChecks.Of(view)).Concat(RedundancyChecks.Of(view))
+            .Concat(ModelChecks.Of(view)).Concat(Versions(view)).OrderByDescending(finding => finding.Severity),
     ];
 
     /// <summary>True if what may only be under way differs between nodes: worth a second look before it is called wrong.</summary>
@@ -25,7 +25,13 @@ internal static class Check
         foreach (var member in view.Members)
         {
             var who = $"{member.Address} ({member.Role}, {member.Id})";
-            if (member.Line.IsDead)
+            if (member.IsSuperseded)
+            {
+                yield return new Finding(
+                    Severity.Error, "node-failed", $"{who} is gone: {member.Failure}",
+                    $"If its disk is lost, `trefoil cluster replace {member.Address}` lets the new node take its place.");
+            }
+            else if (member.Line.IsDead)
             {
                 yield return new Finding(
                     Severity.Error, "node-failed", $"{who} is given up by the cluster: {member.Failure ?? "it answers here."}",

@@ -12,7 +12,8 @@ internal static class RedundancyChecks
     private const string StartAnother = "Add a node with `trefoil start --seeds`.";
 
     public static IEnumerable<Finding> Of(ClusterView view) =>
-        Replicas(view).Concat(Zones(view)).Concat(Voters(view)).Concat(view.IsManaged ? Managed(view) : Balance(view));
+        Replicas(view).Concat(Zones(view)).Concat(Voters(view)).Concat(view.IsManaged ? Managed(view) : Balance(view))
+            .Concat(Draining(view));
 
     private static IEnumerable<Finding> Managed(ClusterView view)
     {
@@ -21,7 +22,10 @@ internal static class RedundancyChecks
             yield return new Finding(
                 Severity.Warning, "two-nodes", "Two nodes have one Raft voter: without it, neither serves keys.", StartAnother);
         }
+    }
 
+    private static IEnumerable<Finding> Draining(ClusterView view)
+    {
         foreach (var member in view.Members.Where(view.IsDraining))
         {
             yield return new Finding(

@@ -8,6 +8,11 @@ namespace Trefoil.Cli.Cluster.Picture;
 /// <param name="Members">Primaries by their first slot, those without slots last, each followed by its replicas.</param>
 internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Members)
 {
+    /// <summary>The whole topology; null unless it was asked for, and in a static cluster.</summary>
+    public Topology? Topology { get; init; }
+
+    public IReadOnlyList<ModelView> Models => Topology is null ? [] : ModelView.Of(Topology, IsUp);
+
     public IEnumerable<MemberView> Primaries => Members.Where(member => member.IsPrimary);
 
     public IEnumerable<NodeReport> Reports => Members.Select(member => member.Report).OfType<NodeReport>();
@@ -54,13 +59,18 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
 
     public MemberView? Find(string id) => Members.FirstOrDefault(member => member.Id == id);
 
+    public NodeRecord? RecordOf(MemberView member) => Topology?.FindByRespId(member.Id);
+
+    public bool IsUp(NodeId node) => Find(NodeRecord.RespIdOf(node)) is { Report: not null, Line.IsDead: false };
+
     public IEnumerable<MemberView> ReplicasOf(MemberView primary) => Members.Where(member => member.PrimaryId == primary.Id);
 
     /// <summary>True if a replica is in its shard's replica set, or nobody says who is.</summary>
     public bool Counts(MemberView replica) =>
         Find(replica.PrimaryId)?.Report?.ReplicaSet is not { Count: > 0 } set || set.Contains(replica.Id);
 
-    public bool IsDraining(MemberView member) => Best.Draining.Contains(member.Id);
+    public bool IsDraining(MemberView member) =>
+        Best.Draining.Contains(member.Id) || (RecordOf(member) is { } record && Topology!.IsDraining(record.Id));
 
     /// <summary>True if a managed cluster does not count on this member for any keys.</summary>
     public bool IsSpare(MemberView member) => IsManaged

@@ -9,7 +9,18 @@ namespace Trefoil.Cli.Cluster.Picture;
 /// <param name="Failure">Why it did not answer.</param>
 internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Failure)
 {
+    /// <summary>How <see cref="Failure"/> begins if the member's address now belongs to another node.</summary>
+    public const string OtherNode = "another node answers at";
+
+    /// <summary>What it says about damage in its stores; null if there is none, or it was not asked.</summary>
+    public string? Damage { get; init; }
+
+    /// <summary>What it has yet to hand over; null unless it is being removed.</summary>
+    public string? Unsent { get; init; }
+
     public string Id => Line.Id;
+
+    public bool IsSuperseded => Failure?.StartsWith(OtherNode, StringComparison.Ordinal) == true;
 
     public HostPort Address => Line.Address;
 

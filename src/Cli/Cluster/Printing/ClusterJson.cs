@@ -33,6 +33,14 @@ internal static class ClusterJson
                 json.WriteBoolean("caught_up", view.Counts(replica));
             });
         });
+        json.Objects("models", view.Models, model =>
+        {
+            json.WriteString("name", model.Name);
+            json.WriteNumber("ranges", model.Copies.Count);
+            json.WriteNumber("copies", model.Wanted);
+            json.WriteNumber("under_replicated", model.UnderReplicated);
+            json.WriteNumber("unavailable", model.Unavailable);
+        });
         Migrations(json, view, view.RunningMigrations);
         Counts(json, findings);
     });

@@ -28,6 +28,12 @@ internal static class ClusterText
 
         text.Append($", feature level {view.Level}");
         text.Append("\n\n").Append(TextTable.Format(["PRIMARY", "HEALTH", "SLOTS", "SHARE", "KEYS", "REPLICAS"], [.. primaries.Select(primary => Shard(view, primary))]));
+        if (view.Models is [_, ..] models)
+        {
+            text.Append('\n').Append(TextTable.Format(
+                ["MODEL", "RANGES", "COPIES", "UNDER-REPLICATED", "UNAVAILABLE"], [.. models.Select(Model)]));
+        }
+
         if (view.RunningMigrations.ToList() is { Count: > 0 } running)
         {
             text.Append($"\n{Say.Some(running.Count, "migration runs", "migrations run")}:\n").Append(Migrations(view, running));
@@ -120,6 +126,12 @@ internal static class ClusterText
                 row.Phase.Length > 0 ? row.Phase : row.State, Say.Number(Math.Max(1, row.Attempt)),
             }),
         ]);
+
+    private static string[] Model(ModelView model) =>
+    [
+        model.Name, Say.Number(model.Copies.Count), Say.Number(model.Wanted), Say.Number(model.UnderReplicated),
+        Say.Number(model.Unavailable),
+    ];
 
     private static string[] Shard(ClusterView view, MemberView primary) =>
     [

@@ -13,7 +13,7 @@ internal static class LeaveVerbs
 
     public static async Task<CliFailure?> RemoveAsync(ClusterSession session, string name, CancellationToken cancellation)
     {
-        var (view, failure) = await session.LookSettledAsync(cancellation);
+        var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {
             return failure;
@@ -25,9 +25,14 @@ internal static class LeaveVerbs
             return node is null ? CliFailure.Usage(problem!) : CannotLeave(view, node);
         }
 
-        if (view.IsManaged && await ManagedVerbs.CannotRemoveAsync(session, view, node, cancellation) is { } early)
+        if (view.IsManaged && ManagedVerbs.CannotRemove(view, node) is { } early)
         {
             return early;
+        }
+
+        if (RangeVerbs.Obstacle(view, node) is { } obstacle)
+        {
+            return CliFailure.Failed($"{obstacle} Nothing was changed.");
         }
 
         var orphans = view.IsManaged ? [] : view.ReplicasOf(node).ToList();
@@ -54,15 +59,15 @@ internal static class LeaveVerbs
         // Asked through another member, should the seed be the one that leaves.
         var through = session with { Seed = Other(view, node, session.Seed) };
         return (await session.UntilAsync($"that {node.Address} is empty", ToLeave, seen => StillEmptying(seen, node), cancellation)).Failure
-            ?? await through.TellAsync(through.Seed, cancellation, "CLUSTER", "FORGET", node.Id)
-            ?? (await through.UntilAsync($"that {node.Address} leaves", ToLeave, seen => Joining.StillMember(seen, node.Id), cancellation)).Failure
+            ?? await RangeVerbs.HandOverAsync(through, view, node, cancellation)
+            ?? await StrikeAsync(through, node, cancellation)
             ?? await ResetAsync(session, node, cancellation)
             ?? await ResultAsync(session, "remove", node, $"done: {node.Address} is out of the cluster, empty and alone");
     }
 
     public static async Task<CliFailure?> ForgetAsync(ClusterSession session, string name, CancellationToken cancellation)
     {
-        var (view, failure) = await session.LookSettledAsync(cancellation);
+        var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {
             return failure;
@@ -74,21 +79,12 @@ internal static class LeaveVerbs
             return CliFailure.Usage(problem!);
         }
 
-        if (node.SlotCount > 0 && view.ReplicasOf(node).FirstOrDefault() is { } heir)
+        if (await ConfirmLossAsync(session, view, node) is { } refused)
         {
-            return CliFailure.Failed(
-                $"{node.Address} owns {Say.Slots(node.SlotCount)} and has replicas. If it is dead one of them takes over within seconds: look again. If not: `trefoil cluster failover {heir.Address}`. Nothing was changed.");
+            return refused;
         }
 
-        if (node.SlotCount > 0)
-        {
-            var danger = $"{node.Address} owns {Say.Slots(node.SlotCount)}: without it they have no owner, and what only it holds is lost.";
-            if (!session.DryRun && await session.ConfirmAsync(danger, node.Address.ToString()) is { } refused)
-            {
-                return refused;
-            }
-        }
-        else if (node.Report is not null)
+        if (node is { SlotCount: 0, Report: not null })
         {
             await session.SayAsync($"{node.Address} answers: `trefoil cluster remove` would also have reset it");
         }
@@ -99,10 +95,33 @@ internal static class LeaveVerbs
         }
 
         var through = session with { Seed = Other(view, node, session.Seed) };
-        return await through.TellAsync(through.Seed, cancellation, "CLUSTER", "FORGET", node.Id)
-            ?? (await through.UntilAsync($"that {node.Address} is forgotten", ToLeave, seen => Joining.StillMember(seen, node.Id), cancellation)).Failure
+        return await StrikeAsync(through, node, cancellation)
             ?? await ResultAsync(session, "forget", node, $"done: {node.Address} is no member any more");
     }
+
+    /// <summary>Says what the cluster loses without a member. Losing slots needs confirmation.</summary>
+    public static async Task<CliFailure?> ConfirmLossAsync(ClusterSession session, ClusterView view, MemberView node)
+    {
+        if (node.SlotCount > 0 && view.ReplicasOf(node).FirstOrDefault() is { } heir)
+        {
+            return CliFailure.Failed(
+                $"{node.Address} owns {Say.Slots(node.SlotCount)} and has replicas. If it is dead one of them takes over within seconds: look again. If not: `trefoil cluster failover {heir.Address}`. Nothing was changed.");
+        }
+
+        if (RangeVerbs.OnlyOn(view, node) is { } only)
+        {
+            await session.SayAsync($"{only} What they hold is lost without it.");
+        }
+
+        var danger = $"{node.Address} owns {Say.Slots(node.SlotCount)}: without it they have no owner, and what only it holds is lost.";
+        return node.SlotCount == 0 || session.DryRun ? null : await session.ConfirmAsync(danger, node.Address.ToString());
+    }
+
+    /// <summary>Removes a member, and waits until no node shows it.</summary>
+    public static async Task<CliFailure?> StrikeAsync(ClusterSession session, MemberView node, CancellationToken cancellation) =>
+        await session.TellAsync(session.Seed, cancellation, "CLUSTER", "FORGET", node.Id)
+        ?? (await session.UntilAsync(
+            $"that {node.Address} leaves", ToLeave, seen => Joining.StillMember(seen, node.Id), cancellation)).Failure;
 
     private static CliFailure? CannotLeave(ClusterView view, MemberView node) =>
         view.Members.Count == 1 ? CliFailure.Failed($"{node.Address} is the only node of its cluster. Nothing was changed.")
@@ -120,7 +139,7 @@ internal static class LeaveVerbs
             ? $"{Say.Slots(row.SlotCount)} of a migration are not cleaned up yet"
             : null;
 
-    private static async Task<CliFailure?> RehomeAsync(ClusterSession session, MemberView orphan, MemberView primary, CancellationToken cancellation)
+    public static async Task<CliFailure?> RehomeAsync(ClusterSession session, MemberView orphan, MemberView primary, CancellationToken cancellation)
     {
         await session.SayAsync($"{orphan.Address} becomes a replica of {primary.Address}");
         return await session.TellAsync(orphan.Address, cancellation, "CLUSTER", "REPLICATE", primary.Id)
@@ -148,12 +167,12 @@ internal static class LeaveVerbs
         }
     }
 
-    private static HostPort Other(ClusterView view, MemberView node, HostPort seed) =>
+    public static HostPort Other(ClusterView view, MemberView node, HostPort seed) =>
         view.Members.Where(member => member.Id != node.Id && member.Report is not null)
             .OrderBy(member => member.PrimaryId == node.Id) // A replica cannot forget its primary.
             .ThenBy(member => member.Report!.Asked != seed).FirstOrDefault()?.Report!.Asked ?? seed;
 
-    private static async Task<CliFailure?> ResultAsync(ClusterSession session, string verb, MemberView node, string text)
+    public static async Task<CliFailure?> ResultAsync(ClusterSession session, string verb, MemberView node, string text)
     {
         await session.Output.WriteLineAsync(session.IsJson
             ? VerbJson.Of(session, verb, json =>

@@ -22,7 +22,7 @@ internal static class LookVerbs
     /// <summary>Fails if there is an error among the findings; warnings alone are success.</summary>
     public static async Task<CliFailure?> CheckAsync(ClusterSession session, CancellationToken cancellation)
     {
-        var (view, failure) = await session.LookSettledAsync(cancellation);
+        var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {
             return failure;
@@ -36,7 +36,7 @@ internal static class LookVerbs
 
     private static async Task<CliFailure?> ShowAsync(ClusterSession session, Func<ClusterView, string> show, CancellationToken cancellation)
     {
-        var (view, failure) = await session.LookSettledAsync(cancellation);
+        var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {
             return failure;

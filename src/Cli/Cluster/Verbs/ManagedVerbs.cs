@@ -1,4 +1,3 @@
-using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.ControlPlane.Placement;
@@ -10,9 +9,6 @@ namespace Trefoil.Cli.Cluster.Verbs;
 /// <summary><c>manage</c>, and <c>drain</c> in a managed cluster: they state a goal and watch the leader reach it.</summary>
 internal static class ManagedVerbs
 {
-    /// <summary>Longer than the controller's pause after an aborted migration.</summary>
-    private static readonly TimeSpan ToProgress = TimeSpan.FromMinutes(30);
-
     /// <summary>Refuses something that the placement controller would undo.</summary>
     public static CliFailure Automatic(string what) => CliFailure.Failed(
         $"this cluster places slots and replicas by itself, so {what} does not apply. "
@@ -22,7 +18,7 @@ internal static class ManagedVerbs
     public static async Task<CliFailure?> ManageAsync(
         ClusterSession session, bool? sharded, CancellationToken cancellation)
     {
-        var (view, failure) = await session.LookSettledAsync(cancellation);
+        var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {
             return failure;
@@ -85,16 +81,11 @@ internal static class ManagedVerbs
     }
 
     /// <summary>Refuses to remove a node that has not been drained.</summary>
-    public static async Task<CliFailure?> CannotRemoveAsync(
-        ClusterSession session, ClusterView view, MemberView node, CancellationToken cancellation)
-    {
-        var (topology, failure) = await TopologyAsync(session, view, cancellation);
-        return topology is null ? failure
-            : topology.FindByRespId(node.Id) is { } record && topology.IsDrained(record.Id) ? null
-            : CliFailure.Failed(
-                $"{node.Address} is not drained. First `trefoil cluster drain {node.Address}`, then remove it. "
-                + "Nothing was changed.");
-    }
+    public static CliFailure? CannotRemove(ClusterView view, MemberView node) =>
+        view.RecordOf(node) is { } record && view.Topology!.IsDrained(record.Id) ? null
+        : CliFailure.Failed(
+            $"{node.Address} is not drained. First `trefoil cluster drain {node.Address}`, then remove it. "
+            + "Nothing was changed.");
 
     private static string? Undrained(Topology topology, NodeId node) =>
         topology.IsDrained(node) || topology.Find(node) is null ? null
@@ -104,22 +95,23 @@ internal static class ManagedVerbs
     private static async Task<CliFailure?> ReachAsync(
         ClusterSession session, ClusterView view, Goal goal, CancellationToken cancellation)
     {
-        var (topology, failure) = await TopologyAsync(session, view, cancellation);
-        if (topology is null)
+        if (view.Topology is not { } topology)
         {
-            return failure;
+            return CliFailure.Failed("a cluster with a cluster file cannot be managed. Nothing was changed.");
         }
 
         var plan = PlacementPreview.Of(topology, Health(view), goal.Settings);
         await session.SayAsync(PlacementText.Plan(plan));
         if (!session.DryRun)
         {
+            CliFailure? failure = null;
             foreach (var command in goal.Commands)
             {
                 failure ??= await session.TellAsync(session.Seed, cancellation, command);
             }
 
-            if ((failure ??= await WatchAsync(session, goal, cancellation)) is not null)
+            failure ??= await Watch.UntilAsync(session, seen => goal.Missing(seen.Topology!, Health(seen)), cancellation);
+            if (failure is not null)
             {
                 return failure;
             }
@@ -132,65 +124,8 @@ internal static class ManagedVerbs
         return null;
     }
 
-    /// <summary>Waits for as long as the topology keeps changing: copying takes as long as there is data.</summary>
-    private static async Task<CliFailure?> WatchAsync(ClusterSession session, Goal goal, CancellationToken cancellation)
-    {
-        var (time, version, shown) = (session.Calls.Time, 0UL, "");
-        try
-        {
-            for (var changed = time.GetTimestamp(); ; await session.PauseAsync(cancellation))
-            {
-                var (view, failure) = await session.LookSettledAsync(cancellation);
-                (var topology, failure) = view is null ? (null, failure) : await TopologyAsync(session, view, cancellation);
-                if (topology is null)
-                {
-                    return Unfinished(failure!);
-                }
-
-                if (goal.Missing(topology, Health(view!)) is not { } missing)
-                {
-                    return null;
-                }
-
-                if (topology.Version != version)
-                {
-                    (version, changed) = (topology.Version, time.GetTimestamp());
-                }
-                else if (time.GetElapsedTime(changed) > ToProgress)
-                {
-                    return Unfinished(CliFailure.Failed($"no progress for {ToProgress.TotalMinutes} minutes: {missing}."));
-                }
-
-                if (missing != shown)
-                {
-                    await session.SayAsync($"waiting: {shown = missing}");
-                }
-            }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            return Unfinished(CliFailure.Failed("interrupted."));
-        }
-
-        static CliFailure Unfinished(CliFailure failure) => failure with
-        {
-            Message = $"{failure.Message} The cluster continues by itself: see `trefoil cluster check`, "
-                + "or run this command again to keep waiting.",
-        };
-    }
-
     private static Func<NodeId, bool> Health(ClusterView view) =>
         node => view.Find(NodeRecord.RespIdOf(node)) is { Line.IsDead: false };
-
-    private static async Task<(Topology? Topology, CliFailure? Failure)> TopologyAsync(
-        ClusterSession session, ClusterView view, CancellationToken cancellation)
-    {
-        var reply = await session.Calls.LookAsync(view.Best.Asked, cancellation, "TREFOIL.TOPOLOGY", "0");
-        return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)
-            ? (topology, null)
-            : (null, NodeCalls.FailureOf(reply, view.Best.Asked, "TREFOIL.TOPOLOGY")
-                ?? CliFailure.Failed($"{view.Best.Asked} sent no topology that this version of trefoil can read."));
-    }
 
     /// <summary>The settings to preview, the commands that set them, and the test for completion.</summary>
     private sealed record Goal(

@@ -18,17 +18,18 @@ internal static class PlacementCommands
             (_, value) => value == "yes" ? "true" : ""),
     ];
 
-    /// <summary>TREFOIL.DRAIN node-id [CANCEL].</summary>
+    /// <summary>TREFOIL.DRAIN node-id [CANCEL | LEAVE].</summary>
     public static void Drain(CommandContext context)
     {
         var (topology, cancels) = (context.Cluster.Topology, context.Count == 3 && context.Is(2, "CANCEL"u8));
-        if (context.Count > 2 && !cancels)
+        var leaves = context.Count == 3 && context.Is(2, "LEAVE"u8);
+        if (context.Count > 2 && !cancels && !leaves)
         {
             context.SyntaxError();
         }
-        else if (!topology.IsManaged())
+        else if (FeatureLevel.Of(topology) < FeatureLevel.NodeLifecycle)
         {
-            context.Reply.Error("ERR This cluster is placed manually. Use 'trefoil cluster drain'"u8);
+            context.Reply.Error("ERR Draining needs feature level 2. Run 'trefoil cluster upgrade' first"u8);
         }
         else if (ClusterCommands.Member(context, 1) is { } node)
         {
@@ -38,7 +39,7 @@ internal static class PlacementCommands
                 return;
             }
 
-            var value = cancels ? "" : "true";
+            var value = cancels ? "" : leaves ? Departures.Leaving : "true";
             ClusterChanges.Propose(context, id => new TopologyCommand.SetSetting(id, DrainPrefix + node.Id, value));
         }
     }

@@ -26,6 +26,9 @@ internal sealed class NetworkCluster : IFailoverCluster
 
     public NetworkLab Lab { get; }
 
+    /// <summary>The name of a cluster that runs <c>trefoil start</c> with all three data models.</summary>
+    private static string Managed => "Trefoil, managed";
+
     public string Name { get; }
 
     public IReadOnlyList<HostPort> Addresses => [.. Enumerable.Range(1, _plan.Nodes).Select(i => new HostPort(NetworkLab.AddressOf(i), Port))];
@@ -35,6 +38,9 @@ internal sealed class NetworkCluster : IFailoverCluster
     /// <summary>Makes the cluster; <paramref name="mode"/> null: as shipped.</summary>
     public static Task<NetworkCluster> UpAsync(string? mode, int nodes = 6, int replicas = 1) =>
         UpAsync(new ShardPlan(nodes, replicas), $"Trefoil, {mode ?? "as shipped"}", isRedis: false, cluster => cluster.FormAsync(mode));
+
+    public static Task<NetworkCluster> ManagedUpAsync() =>
+        UpAsync(new ShardPlan(3, 2), Managed, isRedis: false, cluster => cluster.VotersSettledAsync());
 
     /// <summary>Six redis-servers in their place.</summary>
     public static Task<NetworkCluster> RedisUpAsync() =>
@@ -87,6 +93,11 @@ internal sealed class NetworkCluster : IFailoverCluster
         [
             "redis-server", "--port", $"{Port}", "--bind", NetworkLab.AddressOf(node), "--protected-mode", "no", "--dir", directory, "--save", "",
             "--cluster-enabled", "yes", "--cluster-node-timeout", $"{RedisCluster.NodeTimeoutMs}",
+        ]
+        : Name == Managed ?
+        [
+            Tool.Trefoil, "start", "--data-dir", Path.Combine(directory, "data"), "--bind", "0.0.0.0",
+            "--seeds", string.Join(',', Addresses), "--stop-with-stdin",
         ]
         :
         [

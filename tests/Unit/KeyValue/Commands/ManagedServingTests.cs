@@ -48,7 +48,7 @@ public sealed class ManagedServingTests
     {
         var cluster = new ScriptedCluster(2);
         using var session = new RespSession(cluster);
-        Assert.Contains("placed manually", session.Call("TREFOIL.DRAIN", cluster.RespId(0)));
+        Assert.Contains("needs feature level 2", session.Call("TREFOIL.DRAIN", cluster.RespId(0)));
         Assert.Equal(Ok, session.Call("CONFIG SET feature-level 2"));
         Assert.Equal(Ok, session.Call("CONFIG SET placement auto"));
 

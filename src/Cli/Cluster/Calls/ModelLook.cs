@@ -1,0 +1,34 @@
+using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Sharding;
+
+namespace Trefoil.Cli.Cluster.Calls;
+
+/// <summary>Asks for what CLUSTER NODES does not show: who owns claims and points, and the state of the stores.</summary>
+internal static class ModelLook
+{
+    /// <summary>Completes a picture. A static cluster has no ranges, so its picture stays as it is.</summary>
+    public static async Task<(ClusterView? View, CliFailure? Failure)> CompleteAsync(
+        NodeCalls calls, ClusterView view, CancellationToken cancellation)
+    {
+        if (!view.Best.Info.ContainsKey("raft_leader"))
+        {
+            return (view, null);
+        }
+
+        var reply = await calls.LookAsync(view.Best.Asked, cancellation, "TREFOIL.TOPOLOGY", "0");
+        if (reply is not { IsError: false, Bytes: { } bytes } || !Topology.TryDecode(bytes.Span, out var topology))
+        {
+            return (null, NodeCalls.FailureOf(reply, view.Best.Asked, "TREFOIL.TOPOLOGY")
+                ?? CliFailure.Failed($"{view.Best.Asked} sent no topology that this version of trefoil can read."));
+        }
+
+        var members = await Task.WhenAll(view.Members.Select(async member =>
+        {
+            var fields = member.Report is null ? null : await calls.LookAsync(member.Report.Asked, cancellation, "TREFOIL.PEER");
+            return member with { Damage = Field(Departures.DamageField), Unsent = Field(Departures.UnsentField) };
+
+            string? Field(string name) => fields?.Items?.Chunk(2).FirstOrDefault(pair => pair[0].Text == name)?[^1].Text;
+        }));
+        return (view with { Topology = topology, Members = members }, null);
+    }
+}

@@ -1,0 +1,57 @@
+using Trefoil.Cli.Cluster.Picture;
+
+namespace Trefoil.Cli.Cluster.Verbs;
+
+/// <summary>Waits while the cluster works towards a goal. Copying takes as long as there is data.</summary>
+internal static class Watch
+{
+    /// <summary>Longer than the controller's pause after an aborted migration.</summary>
+    private static readonly TimeSpan ToProgress = TimeSpan.FromMinutes(30);
+
+    /// <summary>Prints what is missing until nothing is, for as long as the topology keeps changing.</summary>
+    public static async Task<CliFailure?> UntilAsync(
+        ClusterSession session, Func<ClusterView, string?> missingIn, CancellationToken cancellation)
+    {
+        var (time, version, shown) = (session.Calls.Time, 0L, "");
+        try
+        {
+            for (var changed = time.GetTimestamp(); ; await session.PauseAsync(cancellation))
+            {
+                var (view, failure) = await session.LookWholeAsync(cancellation);
+                if (view is null)
+                {
+                    return Unfinished(failure!);
+                }
+
+                if (missingIn(view) is not { } missing)
+                {
+                    return null;
+                }
+
+                if (view.Best.TopologyVersion != version)
+                {
+                    (version, changed) = (view.Best.TopologyVersion, time.GetTimestamp());
+                }
+                else if (time.GetElapsedTime(changed) > ToProgress)
+                {
+                    return Unfinished(CliFailure.Failed($"no progress for {ToProgress.TotalMinutes} minutes: {missing}."));
+                }
+
+                if (missing != shown)
+                {
+                    await session.SayAsync($"waiting: {shown = missing}");
+                }
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return Unfinished(CliFailure.Failed("interrupted."));
+        }
+    }
+
+    private static CliFailure Unfinished(CliFailure failure) => failure with
+    {
+        Message = $"{failure.Message} The cluster continues by itself: see `trefoil cluster check`, "
+            + "or run this command again to keep waiting.",
+    };
+}

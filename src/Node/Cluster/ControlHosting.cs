@@ -1,0 +1,190 @@
+using System.Net;
+using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
+using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Seeds;
+using Trefoil.Drivers;
+using Trefoil.Drivers.Control;
+using Trefoil.Drivers.Peers;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Replication;
+using Trefoil.KeyValue.Store;
+using Trefoil.Membership;
+using Trefoil.Node.Configuration;
+using Trefoil.Node.Replicas;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Storage;
+
+namespace Trefoil.Node.Cluster;
+
+/// <summary>A node's control plane: its identity and Raft log, then its peer transport, SWIM and control thread.</summary>
+internal sealed class ControlHosting(
+    NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, ControlNode core, ControlStore store)
+{
+    public required IDisk Disk { get; init; }
+
+    public required Prng Random { get; init; }
+
+    public required Keyspace Keys { get; init; }
+
+    public required ConsensusClusterSource Source { get; init; }
+
+    /// <summary>The newest topology on disk, with the committed part of the log applied.</summary>
+    public required Topology Stored { get; init; }
+
+    /// <summary>What the node knew before anything ran.</summary>
+    public (Topology First, NodeId Self, uint Boot) AtStart { get; } =
+        (core.Topology, core.Identity.Node, core.Identity.BootEpoch);
+
+    /// <summary>Shut until the shard's core opens it and a lease holds.</summary>
+    public ServingGate Gate { get; } = new();
+
+    /// <summary>Where peers reach this node.</summary>
+    public HostPort Address => new(Source.Endpoints.Host, Source.Endpoints.RpcPort);
+
+    /// <summary>Set by <see cref="Start"/>, as is <see cref="Transport"/>.</summary>
+    public ControlDriver Control { get; private set; } = null!;
+
+    public PeerTransport Transport { get; private set; } = null!;
+
+    /// <summary>Takes the data directory and reads the control plane's state. No socket is opened.</summary>
+    public static (ControlHosting? Hosting, StartFailure? Failure) Open(
+        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
+    {
+        var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
+        if (DataDirectory.Open(config.DataDir, out var failure) is not { } directory)
+        {
+            return (null, failure);
+        }
+
+        stops.Push(NodeHost.Stop(directory.Dispose));
+        var opened = ControlStore.Open(directory.Disk, config.ClusterName, random);
+        if (opened is not ControlOpenResult.Opened { Store: var store, Restore: var restore })
+        {
+            return (null, StartFailure.Failed(((ControlOpenResult.Refused)opened).Refusal));
+        }
+
+        var endpoints = Announcement.Of(config);
+        var core = new ControlNode(ControlOf(config, time), restore, endpoints, config.Zone, random.Fork(), TimeSpan.Zero);
+        var agreed = ControlRecovery.TopologyOf(restore); // replays the log, so an unknown entry refuses the start
+        if (config.ProblemWith(agreed.SettingOf("replication_ack")) is { } problem)
+        {
+            return (null, StartFailure.Configuration(problem));
+        }
+
+        NodeLog.Starting(log, NodeHost.Version, restore.Identity.Node.ToString(), config.ClusterName, config.DataDir);
+        NodeLog.Recovered(log, core.Topology.Version, restore.Log?.Entries.Count ?? 0, restore.Log?.TornBytes ?? 0);
+        var keys = new Keyspace();
+        var source = new ConsensusClusterSource(core.Identity.Node, core.Topology, endpoints, keys, time)
+        {
+            ClusterName = config.ClusterName,
+            MustJoin = config.MustJoin,
+            FoundingVote = config.HasOtherSeeds ? FoundingVote.Load(directory.Disk) : null,
+        };
+        if (config.HasOtherSeeds && source.FoundingVote is null)
+        {
+            return (null, StartFailure.Failed($"The file '{FoundingVote.FileName}' in '{config.DataDir}' is damaged. "
+                + "Make sure that all other seeds are up, delete the file and start again."));
+        }
+
+        var links = new OwnerLinks(() => source.Password(), time);
+        stops.Push(links.DisposeAsync);
+        source.TakeThrough(new SlotTaking(source, links, log, time));
+        if (core.IsOffered)
+        {
+            source.Fence(true);
+        }
+
+        var hosting = new ControlHosting(config, log, time, stops, core, store)
+        {
+            Disk = directory.Disk,
+            Random = random,
+            Keys = keys,
+            Source = source,
+            Stored = agreed,
+        };
+        return (hosting, null);
+    }
+
+    /// <summary>Binds every socket before any thread runs, so that a port in use leaves no half of a node.</summary>
+    public StartFailure? Start()
+    {
+        var bind = IPAddress.Parse(config.Bind);
+        var (control, swim) = ((ControlDriver?)null, (SwimDriver?)null);
+        var transport = PeerTransport.Listen(
+            config.ClusterName, config.Secret, new IPEndPoint(bind, config.RpcPort), Receive, out var problem);
+        if (transport is null)
+        {
+            return StartFailure.Failed(problem!);
+        }
+
+        stops.Push(NodeHost.Stop(transport.Dispose));
+        transport.Unreadable = (what, peer) => NodeLog.PeerUnreadable(log, what, peer?.ToString());
+        var binding = SwimSockets.Bind(bind, config.SwimPort);
+        if (binding is not SwimBinding.Bound { Sockets: var sockets })
+        {
+            return StartFailure.Failed($"{((SwimBinding.Refused)binding).Message} (swim_port)");
+        }
+
+        // SWIM, then the control thread: each tells the next, and none is told before it is there.
+        var identity = core.Identity;
+        var swimCore = new Swim(
+            Timing.Swim(config), identity.Node, SwimAddress(Source.Endpoints), config.ClusterName, identity.Cluster,
+            identity.BootEpoch, Random.Fork());
+        var health = new MemberHealth(log, Source, time, config.ClusterName, input => control?.Post(input));
+        swim = SwimDriver.Start(
+            swimCore, sockets, new SwimDriverConfig { Secret = config.Secret, Unreadable = transport.Unreadable },
+            health.Notice, time);
+        stops.Push(NodeHost.Stop(() => swim.Stop(TimeSpan.FromSeconds(1))));
+        health.Watch(swim);
+        var gossip = new SwimCommands(swim, Source);
+        control = new ControlDriver(core, store, transport, Address, CallbacksOf(gossip), new BootTime());
+        transport.Unreachable = address => control.Post(new ControlInput.Unreachable(address));
+        Source.Attach(control, () => swim.Snapshot.Counters);
+        gossip.Join([.. core.Topology.Nodes.Where(node => node.Id != identity.Node).Select(node => SwimAddress(node.Endpoints))]);
+        control.Start();
+        stops.Push(NodeHost.Stop(control.Dispose));
+        (Control, Transport) = (control, transport);
+        return null;
+
+        void Receive(PeerIdentity from, ControlMessage message)
+        {
+            control?.Post(new ControlInput.Peer(from, message));
+            if (Source.LivenessOf(from.Node) is NodeLiveness.Dead or NodeLiveness.Unknown
+                && Source.Topology.Find(from.Node) is { } member)
+            {
+                swim?.Post(membership => membership.Reach(member.Id, SwimAddress(member.Endpoints)));
+            }
+        }
+    }
+
+    private static HostPort SwimAddress(NodeEndpoints endpoints) => new(endpoints.Host, endpoints.SwimPort);
+
+    private static ControlConfig ControlOf(NodeConfig config, TimeProvider time) => new()
+    {
+        Bootstrap = config.Bootstrap && !config.MustJoin,
+        Settings =
+        [
+            new("replication_mode", config.ReplicationMode), new("replication_ack", config.ReplicationAck),
+            .. config.RangeSettings,
+        ],
+        Raft = Timing.Raft(config),
+        FoundingLeaseMs = config.LeaseMs,
+        FoundingLevel = config.FeatureLevel,
+        IsManaged = config.IsManaged,
+        IsSharded = config.Sharded,
+        StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
+    };
+
+    private ControlCallbacks CallbacksOf(SwimCommands gossip) => new()
+    {
+        Published = Source.Publish,
+        Fence = Source.Fence,
+        Gossip = gossip.Perform,
+        Leased = (_, until) => Gate.Lease(until),
+        Note = (what, detail) => NodeLog.Control(log, what.ToString(), detail),
+        Late = late => NodeLog.Late(log, late.TotalMilliseconds),
+        Fatal = error => NodeHost.StopAtOnce(log, error),
+    };
+}

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Cluster;
+
+/// <summary>On a node that is being removed, keeps track of the data that no other node has yet.</summary>
+internal sealed class HandOverWatch(IClusterSource cluster) : IAsyncDisposable
+{
+    private const string Settling = "requests in progress";
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    private readonly ConcurrentQueue<Func<string?>> _parts = [];
+    private readonly CancellationTokenSource _stop = new();
+    private Task _running = Task.CompletedTask;
+    private volatile string _unsent = Settling;
+
+    /// <summary>What the node still has to hand over: empty if nothing, null if it is not leaving.</summary>
+    public string? Unsent => !cluster.Topology.IsLeaving(cluster.Self) ? null
+        : cluster.Topology.RangesOwnedBy(cluster.Self) is > 0 and var ranges ? $"{ranges} ranges of claims or points"
+        : _unsent;
+
+    /// <summary>Registers something to hand over. Each call advances it and names what is left, or returns null.</summary>
+    public void Add(Func<string?> part) => _parts.Enqueue(part);
+
+    public void Start(TimeProvider time) => _running = RunAsync(time);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    /// <summary>Nothing is left once two checks in a row say so: a request may have been under way at the first.</summary>
+    private async Task RunAsync(TimeProvider time)
+    {
+        using var timer = new PeriodicTimer(Interval, time);
+        for (var wasEmpty = false; await timer.WaitForNextTickAsync(_stop.Token);)
+        {
+            var (topology, self) = (cluster.Topology, cluster.Self);
+            var left = topology.IsLeaving(self) && topology.RangesOwnedBy(self) == 0 ? Check() : Settling;
+            _unsent = left.Length > 0 || wasEmpty ? left : Settling;
+            wasEmpty = left.Length == 0;
+        }
+    }
+
+    private string Check()
+    {
+        try
+        {
+            return string.Join(", ", _parts.Select(part => part()).OfType<string>());
+        }
+        catch (IOException error)
+        {
+            return $"a store that cannot be read ({error.Message})";
+        }
+    }
+}

@@ -1,0 +1,41 @@
+using System.Collections.Concurrent;
+using Trefoil.Node.Configuration;
+using Trefoil.Node.Recovery;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Node;
+
+/// <summary>Damage that a running node finds in its stores. It turns unready, and its next start repairs them.</summary>
+internal sealed class DamageReports(NodeConfig config)
+{
+    private readonly ConcurrentDictionary<ModelStore, bool> _found = [];
+
+    public IReadOnlyList<string> Reasons => _found.IsEmpty ? [] :
+    [
+        .. ModelStore.All.Where(_found.ContainsKey).Select(store =>
+            $"The store of {store.Name} is damaged. If other nodes have copies, "
+            + (IsStatic ? $"stop this node and move {store.Directories} aside." : "restart this node to fetch them.")),
+    ];
+
+    private bool IsStatic => config.ClusterFile.Length > 0;
+
+    /// <summary>Has every failure of a store noticed, whichever thread meets it.</summary>
+    public void Watch(ModelStore store, IOrderedStore ordered) =>
+        ((RocksStore)ordered).Failed = failure => Notice(store, failure);
+
+    /// <summary>Takes any failure; only corruption counts.</summary>
+    public void Notice(ModelStore store, Exception failure)
+    {
+        if (failure is OrderedStoreFailure { IsCorruption: true } && _found.TryAdd(store, true) && !IsStatic)
+        {
+            try
+            {
+                File.WriteAllText(store.MarkerIn(config.DataDir), failure.Message);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                // The disk is failing. The damage is found again after a restart.
+            }
+        }
+    }
+}

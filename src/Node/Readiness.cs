@@ -1,0 +1,55 @@
+using Trefoil.Assertions.Cluster;
+using Trefoil.Primitives;
+using Trefoil.Replication.Quorums;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
+
+namespace Trefoil.Node;
+
+/// <summary>What a topology means for a node's claims and points. Pure.</summary>
+internal static class Readiness
+{
+    /// <summary>Why the node must not serve: the cluster would not have what it acknowledges. Null if it may.</summary>
+    public static string? Refusal(Topology topology, NodeId self, NodeEndpoints endpoints)
+    {
+        if (topology.IsRemoved())
+        {
+            return "This node was removed from its cluster. Use another node, or add this one to a cluster again";
+        }
+
+        if (topology.IsLeaving(self) && topology.RangesOwnedBy(self) == 0)
+        {
+            return "This node is being removed from its cluster. Use another node";
+        }
+
+        // Its new address may be recorded for another member, and it would count itself as two copies.
+        return topology.Nodes.Count > 1 && topology.Find(self) is { } node
+            && !Departures.SharesAddress(node.Endpoints, endpoints)
+            ? "The cluster has not recorded this node's new address yet. Try again in a moment"
+            : null;
+    }
+
+    /// <summary>Why no range can take a write at the default level; null if one can.</summary>
+    /// <remarks>A single unavailable range is unavailable through every node, so it makes no node unready.</remarks>
+    public static string? Unwritable(Topology topology, RangeKind kind, Func<NodeId, bool> isUp)
+    {
+        var keepers = topology.Nodes.Where(node => node.Keeps(kind)).ToList();
+        var up = keepers.Select(node => node.Id).Where(isUp).ToHashSet();
+        var (ranges, minimum) = (topology.MapOf(kind).Ranges, topology.MinCopies(kind));
+        var level = Consistencies.Of(PointSettings.ModeOf(topology));
+        return up.Count == keepers.Count || !ranges.Any() || ranges.Any(IsWritable) ? null
+            : $"too few nodes are up to store {(kind == RangeKind.Assertions ? "a claim" : "a point")}: "
+                + $"{up.Count} of {keepers.Count}";
+
+        // Hints count as copies of a claim, and of a point only at consistency=any.
+        bool IsWritable(RangeDescriptor range)
+        {
+            var owners = range.Owners.Count(owner => owner.IsServing && up.Contains(owner.Node));
+            var serving = Math.Max(1, range.Serving);
+            return kind == RangeKind.Assertions
+                ? owners > 0 && up.Count >= Math.Max(minimum, AckLevels.CopiesOf(AckLevel.Quorum, serving))
+                : level == Consistency.Any || owners >= Math.Max(minimum, Consistencies.CopiesOf(level, serving));
+        }
+    }
+}

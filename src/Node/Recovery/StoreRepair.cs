@@ -1,0 +1,71 @@
+using Microsoft.Extensions.Logging;
+using Trefoil.ControlPlane;
+using Trefoil.Node.Cluster;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Recovery;
+
+/// <summary>Replaces a damaged store with an empty one, which replication then fills.</summary>
+/// <remarks>
+/// An empty store must never count as a copy. So the node first runs only its control plane, until the cluster has
+/// dropped it from the replica set or from its ranges, which the cluster does only while another copy is up.
+/// </remarks>
+internal sealed class StoreRepair(ModelStore store, string dataDir, ILogger log, TimeProvider time)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>What to do about damage that cannot be repaired from other nodes.</summary>
+    public static string Advice(ModelStore store) =>
+        $"No other node is known to be up with all of these {store.Name}, so this may be the only copy: keep it. "
+        + "If other nodes have them, start those and then this node. To start without them, move "
+        + $"{store.Directories} out of the data directory; the other data models are not affected.";
+
+    /// <summary>Returns null once the store is set aside; otherwise no data has been touched.</summary>
+    public async Task<StartFailure?> RunAsync(ControlHosting hosting, CancellationToken cancellation)
+    {
+        if (store.MarkerIn(dataDir) is var marker && File.Exists(marker))
+        {
+            File.Delete(marker);
+        }
+
+        if (!store.HasCopies(hosting.Stored, hosting.Source.Self))
+        {
+            return StartFailure.Failed(Advice(store));
+        }
+
+        NodeLog.StoreRepairing(log, store.Name);
+        if ((hosting.Start() ?? await AwaitReleaseAsync(hosting, cancellation)) is { } failure)
+        {
+            return failure;
+        }
+
+        NodeLog.StoreSetAside(log, store.Name, store.SetAside(dataDir, time.GetUtcNow()));
+        return null;
+    }
+
+    private async Task<StartFailure?> AwaitReleaseAsync(ControlHosting hosting, CancellationToken cancellation)
+    {
+        if (store.Kind is { } kind)
+        {
+            hosting.Control.Post(new ControlInput.KeepsRanges(kind, Keeps: false));
+        }
+
+        // The stored topology may be old. After a commit of its own, this node shows a current one.
+        var (source, began, isCurrent) = (hosting.Source, time.GetTimestamp(), false);
+        while (!isCurrent || !store.IsReleased(source.Topology, source.Self))
+        {
+            if (time.GetElapsedTime(began) > Patience)
+            {
+                return StartFailure.Failed(Advice(store));
+            }
+
+            await Task.Delay(Poll, time, cancellation);
+            isCurrent = isCurrent || (source.Topology.Find(source.Self) is { } self && await source.ProposeAsync(
+                id => new TopologyCommand.UpdateNode(id, self.Id, source.Endpoints, self.Zone),
+                cancellation) is CommandResult.Done);
+        }
+
+        return null;
+    }
+}

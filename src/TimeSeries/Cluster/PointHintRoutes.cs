@@ -1,0 +1,54 @@
+using Google.Protobuf;
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.TimeSeries.Cluster;
+
+/// <summary>Where hints of points go. Orphaned ones are divided by shard again, and keep their versions.</summary>
+internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, bool> isUp) : IHintRoutes
+{
+    /// <summary>Stores hints whose owner is now this node; true once they are durable, or their database was dropped.</summary>
+    public static async Task<bool> StoreHereAsync(TimeSeriesPump pump, IReadOnlyList<ReadOnlyMemory<byte>> hints)
+    {
+        var results = await Task.WhenAll(Read(hints).Select(hint =>
+            pump.MergeAsync(hint.Write.Database, hint.Write.RetentionPolicy, hint.Points, hint.Write.Version)));
+        return results.All(result => result is WriteResult.Stored or WriteResult.NoDatabase or WriteResult.NoPolicy);
+    }
+
+    public bool IsMember(NodeId node) => router().Find(node) is not null;
+
+    public bool IsUp(NodeId node) => isUp(node);
+
+    public IReadOnlyList<HintParcel>? ToOwners(HintBatch batch)
+    {
+        var groups = new OwnerGroups(router());
+        var parcels = new List<(NodeId To, ReadOnlyMemory<byte> Hint)>();
+        foreach (var (write, points) in Read(batch.Hints))
+        {
+            foreach (var part in new BatchSplitter(groups).Split(points))
+            {
+                if (part.Owners.Closed is not null)
+                {
+                    return null;
+                }
+
+                ReadOnlyMemory<byte> hint =
+                    PointMessages.Write(write.Database, write.RetentionPolicy, write.Version, part.Batch).ToByteArray();
+                parcels.AddRange(part.Owners.Owners.Concat(part.Owners.Joining).Select(owner => (owner, hint)));
+            }
+        }
+
+        return [.. parcels.GroupBy(each => each.To, (to, all) => new HintParcel(to, [.. all.Select(each => each.Hint)]))];
+    }
+
+    private static IEnumerable<(PointWrite Write, PointBatch Points)> Read(IReadOnlyList<ReadOnlyMemory<byte>> hints) =>
+        from hint in hints
+        let write = PointWrite.Parser.ParseFrom(hint.Span)
+        let points = new PointBatch()
+        where points.TryLoad(write.Points.Span)
+        select (write, points);
+}

@@ -1,0 +1,90 @@
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
+using Xunit;
+using static Trefoil.Cluster.Lifecycle.NodeCalls;
+using static Trefoil.Cluster.Managed.SeededNodes;
+
+namespace Trefoil.Cluster.Lifecycle;
+
+/// <summary>Nodes leave a manual cluster. With one copy of claims and points, replication hides no mistake.</summary>
+public sealed class RemovalTests
+{
+    private static readonly string[] OneCopy = ["--assertion-replicas", "1", "--timeseries-replicas", "1"];
+
+    [Fact]
+    public async Task A_node_that_is_removed_under_load_leaves_everything_behind_and_then_refuses()
+    {
+        using var nodes = new SeededNodes("serve", 3, seeds: 3, OneCopy);
+        var ledger = await FormAsync(nodes);
+        var (staying, leaving) = (nodes[0], nodes[2]);
+        for (var i = 0; i < 30; i++)
+        {
+            await ledger.WriteAsync(leaving);
+        }
+
+        var removal = staying.ClusterAsync("remove", leaving.Address);
+        await ledger.WriteDuringAsync(removal, nodes.All);
+        (await removal).Ok();
+
+        Assert.EndsWith("takes no claim; takes no point; ", await ledger.WriteAsync(leaving));
+        Assert.Equal(503, (await GetAsync($"{leaving.Api}/v1/query?prefix=c/")).Status);
+        Assert.Equal(503, (await leaving.QueryAsync("SELECT * FROM m")).Status);
+        Assert.Equal(503, (await GetAsync($"{leaving.Influx}/health")).Status);
+        Assert.Contains("was removed from its cluster", (await GetAsync($"{leaving.Api}/readyz")).Body);
+        leaving.Destroy();
+        Assert.Equal("", await ledger.LackAsync(staying));
+    }
+
+    [Fact]
+    public async Task Hints_for_a_forgotten_node_go_to_the_new_owners_of_its_points()
+    {
+        using var nodes = new SeededNodes("serve", 3, seeds: 3, OneCopy);
+        await FormAsync(nodes);
+        var (staying, lost, ledger) = (nodes[0], nodes[2], new Ledger());
+        lost.Destroy();
+        var written = await Task.WhenAll(Enumerable.Range(0, 60).Select(_ => ledger.WritePointAsync(staying, "any")));
+        Assert.All(written, Assert.True);
+        var check = (await staying.ClusterAsync("check")).Output;
+
+        (await staying.ClusterAsync("forget", lost.Address, "--yes")).Ok();
+
+        await ledger.AwaitWholeAsync(staying);
+        Assert.Contains("claims-unavailable", check);
+        Assert.Contains("points-unavailable", check);
+    }
+
+    [Fact]
+    public async Task One_command_lets_an_emptied_node_take_the_place_of_its_predecessor()
+    {
+        using var nodes = new SeededNodes("serve", 3, seeds: 3);
+        var ledger = await FormAsync(nodes);
+        var (primary, replica) = (nodes[0], nodes[2]);
+        Assert.Equal("OK", await replica.CallAsync("CLUSTER", "REPLICATE", await primary.CallAsync("CLUSTER", "MYID")));
+        await Eventually.Equals("the copy", "up", () => replica.InfoAsync("replication", "master_link_status"), Deadline);
+        await Eventually.See("voters", "three", () => primary.InfoAsync("raft", "raft_voters"),
+            voters => voters.Split(',').Length == 3, Deadline);
+
+        replica.Destroy();
+        await StartAsync(replica);
+        await Eventually.See("joining", "four members", primary.TopologyAsync, seen => seen.Nodes.Count == 4, Deadline);
+        Assert.Contains($"`trefoil cluster replace {replica.Address}`", (await primary.ClusterAsync("check")).Output);
+        (await primary.ClusterAsync("replace", replica.Address)).Ok();
+
+        Assert.Equal(3, (await primary.TopologyAsync()).Nodes.Count);
+        Assert.Equal(await primary.CallAsync("DBSIZE"), await replica.CallAsync("DBSIZE"));
+        await ledger.AwaitWholeAsync(replica);
+    }
+
+    /// <summary>Gives the first node all slots, and waits until every node serves its share of the ranges.</summary>
+    private static async Task<Ledger> FormAsync(SeededNodes nodes)
+    {
+        await StartAsync(nodes.All);
+        await Eventually.See("balancing", "ranges on all three nodes", nodes[0].TopologyAsync, topology =>
+            topology.Nodes.Count == 3 && new[] { topology.Ranges, topology.TimeSeries }.All(map =>
+                map.Ranges.All(range => range.Serving == range.Owners.Count)
+                && topology.Nodes.All(node => map.Ranges.Count(range => range.IsServedBy(node.Id)) is 5 or 6 or 16)),
+            Deadline);
+        Assert.Equal("OK", await nodes[0].CallAsync("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
+        return await Ledger.OpenAsync(nodes.All);
+    }
+}
