@@ -218,6 +218,11 @@ internal sealed partial class SimulatedNode
         }
 
         _world.Note("receive", Index, from, (ulong)frame.Length, message);
+        if (_world.Lifecycle is not null && _control!.Topology.Find(envelope.Sender) is { } member)
+        {
+            _swim!.Reach(member.Id, new HostPort(member.Endpoints.Host, member.Endpoints.SwimPort));
+        }
+
         Post(new ControlInput.Peer(new PeerIdentity(envelope.Sender, envelope.Cluster, envelope.ReplyTo), message));
     }
 

@@ -19,6 +19,7 @@ namespace Trefoil.Simulator;
 /// <remarks>Wired as <c>ControlDriver</c>, <c>SwimDriver</c> and <c>NodeHost</c> wire it, with the world in place of threads and sockets.</remarks>
 internal sealed partial class SimulatedNode
 {
+    private const int RespPort = 7000;
     private const int SwimPort = 7003;
     private const int ControlPort = 7002;
 
@@ -27,7 +28,6 @@ internal sealed partial class SimulatedNode
     private readonly MemoryDisk _disk = new();
     private readonly List<ControlEffect> _effects = [];
     private readonly List<SwimEffect> _swimEffects = [];
-    private readonly NodeEndpoints _endpoints;
     private readonly string _zone;
     private ControlNode? _control;
     private ControlStore? _store;
@@ -43,7 +43,6 @@ internal sealed partial class SimulatedNode
         _random = random;
         Index = index;
         Host = $"10.0.0.{index + 1}";
-        _endpoints = new NodeEndpoints(Host, RespPort: 7000, RpcPort: ControlPort, SwimPort: SwimPort);
         _zone = random.Chance(0.5) ? $"zone-{index % 3}" : "";
         Clock = new SimulatedClock(() => world.Now, world.Plan, new Prng(world.Options.Seed + (ulong)index));
         Keys = new SimulatedKeys(this, world, random.Fork());
@@ -60,11 +59,14 @@ internal sealed partial class SimulatedNode
 
     public int Index { get; }
 
-    public string Host { get; }
+    public string Host { get; private set; }
+
+    /// <summary>The host of its next process; null for the same.</summary>
+    public string? NextHost { get; set; }
 
     public HostPort ControlAddress => new(Host, ControlPort);
 
-    public HostPort RespAddress => new(Host, _endpoints.RespPort);
+    public HostPort RespAddress => new(Host, RespPort);
 
     /// <summary>Its seed discovery; null unless the run has a lifecycle.</summary>
     public SimulatedSeeds? Discovery { get; private set; }
@@ -149,11 +151,13 @@ internal sealed partial class SimulatedNode
         _store = store;
         restore = _world.Sabotage.Restored(this, restore);
         Identity = restore.Identity;
+        Host = NextHost ?? Host;
+        var endpoints = new NodeEndpoints(Host, RespPort: RespPort, RpcPort: ControlPort, SwimPort: SwimPort);
         var address = new HostPort(Host, SwimPort);
         var lifecycle = _world.Lifecycle;
         var config = lifecycle?.ConfigOf(this) ?? _world.Plan.Control;
         Discovery = lifecycle is null ? null : new SimulatedSeeds(this, _disk, lifecycle.SeedsOf(this), _random.Fork());
-        _control = new ControlNode(config, restore, _endpoints, _zone, _random.Fork(), Clock.Now);
+        _control = new ControlNode(config, restore, endpoints, _zone, _random.Fork(), Clock.Now);
         _swim = new Swim(
             SwimConfig.Local, Identity.Node, address, Simulation.ClusterName, Identity.Cluster, Identity.BootEpoch, _random.Fork());
         _swim.Join(Seeds(_control.Topology));

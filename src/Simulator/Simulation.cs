@@ -140,7 +140,7 @@ public sealed class Simulation
     {
         foreach (var node in Nodes)
         {
-            if (node.Host == host)
+            if (node.Host == host && !(node.Gone && Nodes.Any(next => next.Host == host && !next.Gone)))
             {
                 return node;
             }

@@ -27,6 +27,10 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         node.Claims.After(Tick * random.Fraction(), Turn);
     }
 
+    /// <summary>True if it owns no range, and owners have all of its records.</summary>
+    public bool HasGivenAll => node.Claims.Map.Ranges.Ranges.All(range => !range.IsOwnedBy(node.Identity.Node)
+        && Trees.SizeOf(range.Id) is { } size && (size.Records == 0 || _given.GetValueOrDefault(range.Id) == size.Root));
+
     /// <summary>Everything is compared now.</summary>
     public void Hurry() => _plan.Hurry(NodeId.None, node.Clock.Now);
 

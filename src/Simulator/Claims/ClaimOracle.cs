@@ -10,7 +10,8 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.Simulator.Claims;
 
 /// <summary>After healing: the owners of each range have the same records and say the same through every lens, and have all that was acknowledged.</summary>
-/// <remarks>Excused is what only nodes held that are gone for good, or that are in another cluster by now.</remarks>
+/// <remarks>Excused is what only nodes held that are gone for good, or that are in another cluster by now.
+/// Under a lifecycle, only what had a single copy before a disk was wiped is excused.</remarks>
 internal sealed class ClaimOracle(Simulation world)
 {
     /// <summary>All claims are about this, so that they meet.</summary>
@@ -21,6 +22,9 @@ internal sealed class ClaimOracle(Simulation world)
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly List<(Record Record, byte[] Subject, IReadOnlyList<SimulatedNode> Holders)> _acknowledged = [];
+
+    /// <summary>A disk is wiped: claims with one copy so far need not survive.</summary>
+    public void Wiped() => _acknowledged.RemoveAll(each => each.Holders.Count == 1);
 
     public void Acknowledged(Record record, byte[] subject, IReadOnlyList<SimulatedNode> holders) => _acknowledged.Add((record, subject, holders));
 
@@ -63,7 +67,8 @@ internal sealed class ClaimOracle(Simulation world)
     private string? Lost(IReadOnlyList<SimulatedNode> members, MetaRange map)
     {
         var judged = 0;
-        foreach (var (record, subject, holders) in _acknowledged.Where(each => each.Holders.Any(holder => members.Contains(holder) && (Has(holder, each.Record) || holder.Claims.Hints.Keeps(each.Record)))))
+        foreach (var (record, subject, holders) in _acknowledged.Where(each => world.Lifecycle is not null
+            || each.Holders.Any(holder => members.Contains(holder) && (Has(holder, each.Record) || holder.Claims.Hints.Keeps(each.Record)))))
         {
             foreach (var owner in Serving(members, map.Find(subject)!))
             {

@@ -2,10 +2,11 @@ using Trefoil.Consensus;
 using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Simulator.Lifecycles;
 
-/// <summary>An operator who only starts, drains and removes nodes while faults and client traffic go on.</summary>
+/// <summary>An operator who starts, moves, wipes, drains and removes nodes while faults and client traffic go on.</summary>
 internal sealed class ClusterLifecycle
 {
     /// <summary>Nodes start in any order from one seed list, and must form one cluster.</summary>
@@ -14,11 +15,16 @@ internal sealed class ClusterLifecycle
     /// <summary>The cluster grows from one node to all and shrinks back, converging at each step.</summary>
     public const string Scaling = "scaling";
 
+    /// <summary>Of four nodes, one after another returns at a new address, loses its disk, or is removed.</summary>
+    public const string Operations = "operations";
+
+    private const int OperatedNodes = 4;
     private static readonly TimeSpan StepLimit = TimeSpan.FromMinutes(10);
 
     private readonly Simulation _world;
     private readonly Prng _random;
     private readonly bool _isScaling;
+    private readonly bool _isOperated;
     private readonly bool _isManaged;
     private readonly bool _isSharded;
     private readonly int _listed;
@@ -28,7 +34,8 @@ internal sealed class ClusterLifecycle
     {
         var (seed, nodes) = (world.Options.Seed, world.Nodes.Count);
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
-        (_isManaged, _isSharded) = (_isScaling || seed % 3 != 0, seed % 2 == 0);
+        _isOperated = kind == Operations;
+        (_isManaged, _isSharded) = (_isScaling || _isOperated || seed % 3 != 0, seed % 2 == 0);
         _listed = _isScaling ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
     }
 
@@ -38,13 +45,14 @@ internal sealed class ClusterLifecycle
         .MaxBy(node => node.Control.Topology.Version);
 
     public IReadOnlyList<HostPort> SeedsOf(SimulatedNode node) =>
-        [.. _world.Nodes.Take(_listed).Where(seed => seed != node).Select(seed => seed.RespAddress)];
+        [.. (_isOperated ? Present : _world.Nodes.Take(_listed)).Where(seed => seed != node).Select(seed => seed.RespAddress)];
 
     public ControlConfig ConfigOf(SimulatedNode node) => _world.Plan.Control with
     {
         Bootstrap = !_isManaged || SeedsOf(node).Count == 0,
         IsManaged = _isManaged,
         IsSharded = _isSharded,
+        FoundingLevel = _isOperated ? FeatureLevel.Newest : FeatureLevel.First,
     };
 
     public void Elected(SimulatedNode node)
@@ -57,9 +65,9 @@ internal sealed class ClusterLifecycle
 
     public void Run()
     {
-        if (_isScaling)
+        if (_isScaling || _isOperated)
         {
-            Scale();
+            (_isScaling ? (Action)Scale : Operate)();
             return;
         }
 
@@ -89,11 +97,55 @@ internal sealed class ClusterLifecycle
         }
     }
 
-    /// <summary>Drains a node and removes it. In quiet times it may be destroyed first.</summary>
+    /// <summary>One disk is wiped at most, so every write with two copies must survive.</summary>
+    private void Operate()
+    {
+        var (wipeAt, moves) = (OperatedNodes + _random.Below(_world.Nodes.Count), 0);
+        foreach (var next in _world.Nodes)
+        {
+            if (next.Index >= OperatedNodes)
+            {
+                Move(Present[_random.Below(Present.Count)], $"10.0.1.{++moves}");
+                var leaving = Present[_random.Below(Present.Count)];
+                if (next.Index == wipeAt)
+                {
+                    Wipe(leaving, next);
+                }
+                else
+                {
+                    Remove(leaving);
+                }
+            }
+
+            next.Start();
+            AwaitLayout();
+        }
+    }
+
+    private void Move(SimulatedNode node, string host)
+    {
+        node.NextHost = host;
+        Await(_ => node.Up ? null : $"n{node.Index} is down");
+        _world.Faults.CrashAndRestart(node);
+        Await(topology => topology.Find(node.Identity.Node)?.Endpoints.Host == host ? null : $"n{node.Index} is not at {host}");
+        AwaitLayout();
+    }
+
+    /// <summary>Its successor starts empty at the same address, and must take its place unaided.</summary>
+    private void Wipe(SimulatedNode node, SimulatedNode successor)
+    {
+        Await(_ => _world.Faults.Ease > 1 && Present.TrueForAll(each => each.Up) ? null : "the cluster is never quiet");
+        AwaitLayout();
+        successor.NextHost = node.Host;
+        _world.Faults.Lose(node);
+        _world.Claims.Oracle.Wiped();
+    }
+
+    /// <summary>Drains a node and removes it. While scaling, it may be destroyed first in quiet times.</summary>
     private void Remove(SimulatedNode node)
     {
         var id = node.Identity.Node;
-        if (Present.Count >= 3 && _world.Faults.Ease > 1 && Present.TrueForAll(each => each.Up) && _random.Chance(0.4))
+        if (_isScaling && Present.Count >= 3 && _world.Faults.Ease > 1 && Present.TrueForAll(each => each.Up) && _random.Chance(0.4))
         {
             _world.Faults.Lose(node);
         }
@@ -103,6 +155,13 @@ internal sealed class ClusterLifecycle
         {
             Await(topology => topology.IsDraining(id) ? null : $"n{node.Index} is not draining", drain);
             Await(topology => topology.IsDrained(id) ? null : $"n{node.Index} is not drained");
+            if (_isOperated)
+            {
+                Await(
+                    topology => !topology.IsDraining(id) || HasHandedOver(node) ? null : $"n{node.Index} has not handed over",
+                    drain with { Value = Departures.Leaving }, topology => !topology.IsLeaving(id));
+            }
+
             Await(
                 topology => topology.IsDraining(id) ? $"n{node.Index} is not removed" : null,
                 new TopologyCommand.RemoveNode(default, id, Simulation.WallClockStart),
@@ -116,6 +175,9 @@ internal sealed class ClusterLifecycle
         }
     }
 
+    private static bool HasHandedOver(SimulatedNode node) => node.Up && node.Control.Topology.IsLeaving(node.Identity.Node)
+        && node.Claims.Comparisons.HasGivenAll && node.Claims.Hints.IsEmpty;
+
     private void AwaitLayout()
     {
         var nodes = Present;
@@ -125,6 +187,9 @@ internal sealed class ClusterLifecycle
             : Leader!.Control.Raft!.Configuration is var voters
                 && (voters.IsJoint || voters.Incoming.Count < VoterController.TargetCount(nodes.Count))
                 ? "the voters are incomplete"
+            : _isOperated && (topology.Ranges.ShardCount == 0 || topology.Ranges.Ranges.Any(range =>
+                range.Serving < Math.Min(nodes.Count, RangeSettings.Of(topology).Replicas ?? RangeSettings.UsualReplicas)))
+                ? "claims lack copies"
             : _isManaged ? PlacementOracle.Problem(topology, ShardsFor(topology))
             : null);
         _world.Counts.Add(SimulationCounts.Progress.Placed);

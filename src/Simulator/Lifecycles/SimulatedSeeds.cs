@@ -43,7 +43,7 @@ internal sealed class SimulatedSeeds
         var replies = new SortedDictionary<int, SeedAnswer?>();
         var isOver = false;
         After(Timeout, End);
-        foreach (var seed in targets.Select(address => _world.NodeAt(address.Host)!))
+        foreach (var seed in targets.Select(address => _world.NodeAt(address.Host)).OfType<SimulatedNode>())
         {
             _world.Network.Send(_world.Now, _node.Index, seed.Index, () =>
             {

@@ -19,7 +19,7 @@ internal sealed class RangeOperators(Simulation world, Prng random)
         [new("assertion_shards", "3"), new("assertion_replace_after", "10"), new("assertion_moves", "4"), new("assertion_replicas", seed % 4 == 3 ? "2" : "3")];
 
     /// <summary>Some members keep none.</summary>
-    public static bool Keeps(SimulatedNode node) => node.Index % 5 != 4;
+    public static bool Keeps(SimulatedNode node) => node.Index % 5 != 4 || node.World.Lifecycle is not null;
 
     public void Start() => Next();
 
@@ -63,7 +63,7 @@ internal sealed class RangeOperators(Simulation world, Prng random)
 
     private void Next() => world.Queue.At(world.Now + random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(400)), () =>
     {
-        if (!world.IsHealing)
+        if (!world.IsHealing && world.Lifecycle is null)
         {
             if (world.Nodes[random.Below(world.Nodes.Count)] is { Up: true } node && node.Control.Topology.Ranges is { ShardCount: > 0 } map)
             {

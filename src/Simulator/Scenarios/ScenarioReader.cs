@@ -70,7 +70,7 @@ public sealed class ScenarioReader
             Ranges = root.Boolean("ranges", _errors),
             TimeSeries = root.Boolean("timeseries", _errors),
             Points = root.Boolean("points", _errors),
-            Lifecycle = Word(root, "lifecycle", [ClusterLifecycle.Founding, ClusterLifecycle.Scaling]),
+            Lifecycle = Word(root, "lifecycle", [ClusterLifecycle.Founding, ClusterLifecycle.Scaling, ClusterLifecycle.Operations]),
             Mode = Word(root, "mode", Modes),
             Ack = Word(root, "ack", Acks),
             IsCalm = Word(root, "unnamed_faults", Unnamed) == "none",

@@ -14,7 +14,7 @@ public sealed class SimulateTests
     [InlineData("sim --seeds 0", "sim: --seeds must be 1 to 10000000, --nodes 1 to 32, --hours 0 to 10000, --threads 1 to 256.")]
     [InlineData("sim --nodes 33", "sim: --seeds must be 1 to 10000000, --nodes 1 to 32, --hours 0 to 10000, --threads 1 to 256.")]
     [InlineData("sim --seeds 2 --trace", "sim: --trace tells of one seed and one run: name it with --seed, without --seeds and --twice.")]
-    [InlineData("sim --scenario clam", "sim: 'clam' is no file and no scenario: there are all-layers, calm, churn, clocks, disks, founding, moves, partitions, ranges, scaling, time-series.")]
+    [InlineData("sim --scenario clam", "sim: 'clam' is no file and no scenario: there are all-layers, calm, churn, clocks, disks, founding, moves, operations, partitions, ranges, scaling, time-series.")]
     public async Task A_wrong_command_line_is_refused_and_runs_nothing(string line, string expected) =>
         Assert.Equal((2, "", $"trefoil: {expected}\n"), await RunAsync(line));
 

@@ -11,6 +11,7 @@ public sealed class LifecycleSimulationTests
     [Trait(Soak.Trait, "yes")]
     [InlineData("founding", 12, 1)]
     [InlineData("scaling", 2, 10)]
+    [InlineData("operations", 3, 10)]
     public void Managed_clusters_form_and_converge_under_faults(string scenario, int seeds, int layouts)
     {
         var writes = 0L;
