@@ -47,9 +47,9 @@ internal static class ClusterLook
     {
         var replies = await Task.WhenAll(
             NodeReport.Questions.Select(question => calls.LookAsync(node, patience, question, cancellation)));
-        if (replies.Take(replies.Length - 1).Select((reply, i) => NodeCalls.FailureOf(reply, node, NodeReport.Questions[i])).FirstOrDefault(f => f is not null) is { } failure)
+        if (Array.FindIndex(replies[..^1], NodeReport.IsRefusal) is >= 0 and var at)
         {
-            return (null, failure);
+            return (null, NodeCalls.FailureOf(replies[at], node, NodeReport.Questions[at]));
         }
 
         var (report, problem) = NodeReport.Read(node, replies);

@@ -62,10 +62,14 @@ internal sealed record NodeReport(
     public string Signature => string.Join('|', Nodes.Where(line => line.Ranges.Count > 0).OrderBy(line => line.Id, StringComparer.Ordinal)
         .Select(line => $"{line.Id}:{SlotRanges.Show(line.Ranges)}"));
 
+    /// <summary>A primary without a lease answers DBSIZE with CLUSTERDOWN. Its other replies matter all the more.</summary>
+    public static bool IsRefusal(RespReply reply) =>
+        reply.IsError && reply.Text?.StartsWith("CLUSTERDOWN", StringComparison.Ordinal) != true;
+
     /// <summary>Composes the replies to <see cref="Questions"/>; the text says what is wrong with them.</summary>
     public static (NodeReport? Report, string? Problem) Read(HostPort asked, IReadOnlyList<RespReply> replies)
     {
-        if (replies.Take(replies.Count - 1).FirstOrDefault(reply => reply.IsError) is { } error)
+        if (replies.Take(replies.Count - 1).FirstOrDefault(IsRefusal) is { } error)
         {
             return (null, error.Text);
         }

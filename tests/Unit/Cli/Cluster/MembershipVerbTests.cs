@@ -202,6 +202,15 @@ public sealed class MembershipVerbTests
     }
 
     [Fact]
+    public async Task A_node_that_serves_no_keys_still_shows_its_cluster()
+    {
+        await using var cluster = ModelCluster.Formed("0-16383", ">1");
+        cluster.Instead = line => line == "DBSIZE" ? "-CLUSTERDOWN The cluster is down\r\n" : null;
+
+        Assert.Equal((0, ""), CodeAndError(await cluster.RunAsync("status --node @1")));
+    }
+
+    [Fact]
     public async Task A_reply_that_never_comes_is_said_to_be_open()
     {
         await using var cluster = ModelCluster.Formed("0-16383", ">1");
