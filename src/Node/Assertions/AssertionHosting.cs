@@ -15,6 +15,7 @@ using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
+using ClusterView = Trefoil.Assertions.Http.ClusterView;
 
 namespace Trefoil.Node.Assertions;
 

@@ -2,6 +2,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Sharding;
+using ClusterView = Trefoil.Assertions.Http.ClusterView;
 
 namespace Trefoil.Node.Assertions;
 
