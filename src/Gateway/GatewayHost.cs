@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Trefoil.Gateway.Http;
 using Trefoil.Gateway.Keys;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway;
@@ -29,7 +30,9 @@ public sealed class GatewayHost : IAsyncDisposable
         var log = logs.CreateLogger("trefoil");
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         var resp = new IPEndPoint(config.Bind, config.RespPort);
-        if (KeyProxy.Listen(resp, config.Seeds, config.Password, config.MaxClients, time, random.Fork(), out var failure) is not { } keys)
+        var clients = Math.Min(config.MaxClients, Math.Max(1, Descriptors.ClientRoom()));
+        if (KeyProxy.Listen(resp, config.Seeds, config.Password, clients, time, random.Fork(), out var failure)
+            is not { } keys)
         {
             return (null, $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {failure}; choose another with --resp-port");
         }
@@ -40,6 +43,11 @@ public sealed class GatewayHost : IAsyncDisposable
             var http = new IPEndPoint(config.Bind, config.HttpPort);
             host._http = await HttpGateway.StartAsync(http, () => host._topology.Seen, config.Http, host.KeyMetrics, log, time, random);
             GatewayLog.Ready(log, typeof(GatewayHost).Assembly.GetName().Version!.ToString(3), $"{resp}", $"{http}", string.Join(", ", config.Seeds));
+            if (clients < config.MaxClients)
+            {
+                GatewayLog.Limited(log, Descriptors.Lowered("max_clients", config.MaxClients, clients));
+            }
+
             return (host, "");
         }
         catch (IOException error)

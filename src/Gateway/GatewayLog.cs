@@ -14,6 +14,9 @@ internal static partial class GatewayLog
     [LoggerMessage(103, LogLevel.Error, "gateway: request {RequestId} failed inside")]
     public static partial void RequestFaulted(ILogger log, string requestId, Exception fault);
 
+    [LoggerMessage(104, LogLevel.Warning, "gateway: {Warning}")]
+    public static partial void Limited(ILogger log, string warning);
+
     [LoggerMessage(101, LogLevel.Information, "gateway: stopping")]
     public static partial void Stopping(ILogger log);
 }

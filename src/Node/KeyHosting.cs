@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Cluster;
@@ -5,6 +6,7 @@ using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
@@ -33,7 +35,7 @@ internal static class KeyHosting
         stops.Push(NodeHost.Stop(storage.Dispose));
         var settings = new ServerSettings
         {
-            MaxClients = config.MaxClients,
+            ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
             Bind = config.Bind,
             Port = config.RespPort,
             Directory = config.DataDir,
@@ -50,17 +52,13 @@ internal static class KeyHosting
             Gate = gate,
             MaxMemoryChanged = new HeapLimit(log).Apply,
             StopRequested = stopRequested,
+            Warn = warning => KeyNotices.Warning(log, warning),
         };
         server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
         stops.Push(NodeHost.Stop(server.Dispose));
-        if ((server.Configure("maxmemory-policy", config.MaxMemoryPolicy) ?? server.Configure("maxmemory", config.MaxMemory)) is { } wrong)
+        if (Configure(server, config, disk) is { } problem)
         {
-            return StartFailure.Configuration($"maxmemory '{config.MaxMemory}', maxmemory_policy '{config.MaxMemoryPolicy}': {wrong}");
-        }
-
-        if (RewrittenSettings.Attach(server, disk) is { } problem)
-        {
-            return StartFailure.Configuration($"{problem} (in data_dir '{config.DataDir}')");
+            return StartFailure.Configuration(problem);
         }
 
         if (replicate(server) is { } replication)
@@ -79,5 +77,24 @@ internal static class KeyHosting
             return StartFailure.Failed(
                 $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {error.Message}");
         }
+    }
+
+    /// <summary>Applies the configuration, then what CONFIG REWRITE stored; null, or what is wrong.</summary>
+    private static string? Configure(KeyValueServer server, NodeConfig config, IDisk disk)
+    {
+        if (server.Configure("maxclients", config.MaxClients.ToString(CultureInfo.InvariantCulture)) is { } refusal)
+        {
+            return $"max_clients {config.MaxClients}: {refusal}";
+        }
+
+        if ((server.Configure("maxmemory-policy", config.MaxMemoryPolicy)
+            ?? server.Configure("maxmemory", config.MaxMemory)) is { } wrong)
+        {
+            return $"maxmemory '{config.MaxMemory}', maxmemory_policy '{config.MaxMemoryPolicy}': {wrong}";
+        }
+
+        return RewrittenSettings.Attach(server, disk) is { } problem
+            ? $"{problem} (in data_dir '{config.DataDir}')"
+            : null;
     }
 }

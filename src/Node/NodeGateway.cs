@@ -25,7 +25,8 @@ internal static class NodeGateway
         {
             var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
             var gateway = await HttpGateway.StartAsync(
-                new IPEndPoint(IPAddress.Parse(config.Bind), config.GatewayPort), new Sight(cluster).Look, config.HttpGateway, () => "", log, time, random);
+                new IPEndPoint(IPAddress.Parse(config.Bind), config.GatewayPort), new Sight(cluster).Look,
+                config.HttpGateway with { Limits = config.Limits.Http }, () => "", log, time, random);
             stops.Push(gateway.DisposeAsync);
             return null;
         }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -28,7 +29,14 @@ public sealed class AssertionListener : IAsyncDisposable
 
     /// <summary>Listens on <paramref name="endpoint"/>.</summary>
     /// <exception cref="IOException">The address is in use or not ours.</exception>
-    public static async Task<AssertionListener> StartAsync(AssertionApi api, IPEndPoint endpoint, CancellationToken cancellation)
+    public static Task<AssertionListener> StartAsync(
+        AssertionApi api, IPEndPoint endpoint, CancellationToken cancellation) =>
+        StartAsync(api, endpoint, null, cancellation);
+
+    /// <summary>The same, with a host's own limits: <c>limit</c> adjusts Kestrel's and returns the transport.</summary>
+    internal static async Task<AssertionListener> StartAsync(
+        AssertionApi api, IPEndPoint endpoint, Func<KestrelServerLimits, IConnectionListenerFactory>? limit,
+        CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
         var services = new ServiceCollection().AddLogging().BuildServiceProvider();
@@ -39,7 +47,9 @@ public sealed class AssertionListener : IAsyncDisposable
         options.Limits.MaxRequestLineSize = 64 << 10; // a prefix of 1024 bytes percent-encoded, and a trust in many agents
         options.Listen(endpoint, listen => listen.Protocols = HttpProtocols.Http1AndHttp2);
         var logs = services.GetRequiredService<ILoggerFactory>();
-        var kestrel = new KestrelServer(Options.Create(options), new SocketTransportFactory(Options.Create(new SocketTransportOptions()), logs), logs);
+        var transport = limit?.Invoke(options.Limits)
+            ?? new SocketTransportFactory(Options.Create(new SocketTransportOptions()), logs);
+        var kestrel = new KestrelServer(Options.Create(options), transport, logs);
         try
         {
             await kestrel.StartAsync(new Application(api), cancellation);

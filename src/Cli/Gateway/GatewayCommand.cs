@@ -41,7 +41,7 @@ internal static class GatewayCommand
             Bind = bind,
             RespPort = config.RespPort,
             HttpPort = config.GatewayPort,
-            Http = config.HttpGateway,
+            Http = config.HttpGateway with { Limits = config.Limits.Http },
             Seeds = config.Seeds,
             Password = () => config.Password,
             MaxClients = config.MaxClients,

@@ -8,7 +8,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestException;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -24,7 +23,6 @@ public sealed class HttpGateway : IAsyncDisposable
     /// <summary>The longest body, in bytes: a batch of the largest size and some.</summary>
     public const int MostBodyBytes = 17 << 20;
 
-    private const int MostConnections = 10_000;
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(2);
 
@@ -73,15 +71,14 @@ public sealed class HttpGateway : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(time);
         var gateway = new HttpGateway(cluster, options, moreMetrics, log, time, random);
         var settings = new KestrelServerOptions { ApplicationServices = gateway._services, AddServerHeader = false };
-        settings.Limits.MinRequestBodyDataRate = new MinDataRate(16 << 10, TimeSpan.FromSeconds(10)); // as the nodes'
-        settings.Limits.MaxConcurrentConnections = MostConnections;
         settings.Limits.MaxRequestLineSize = 64 << 10; // as the nodes'
         settings.Listen(endpoint, listen => listen.Protocols = HttpProtocols.Http1);
         var logs = gateway._services.GetRequiredService<ILoggerFactory>();
 
         // Nothing here blocks, so a request stays on the thread that read it: each change of threads is a tenth of what a gateway adds.
-        var transport = new SocketTransportOptions { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false };
-        gateway._kestrel = new KestrelServer(Options.Create(settings), new SocketTransportFactory(Options.Create(transport), logs), logs);
+        var transport = options.Limits.Apply(
+            settings.Limits, new() { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false });
+        gateway._kestrel = new KestrelServer(Options.Create(settings), transport, logs);
         try
         {
             await gateway._kestrel.StartAsync(new Application(gateway), CancellationToken.None);

@@ -11,4 +11,6 @@ public sealed record HttpGatewayOptions
 
     /// <summary>As <see cref="ReadsPerSecond"/>, of writes.</summary>
     public int WritesPerSecond { get; init; }
+
+    internal HttpLimits Limits { get; init; } = new();
 }

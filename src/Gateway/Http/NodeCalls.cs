@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Sockets;
 using Trefoil.Gateway.Upstreams;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Http;
@@ -18,6 +20,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines) 
         AllowAutoRedirect = false,
         AutomaticDecompression = DecompressionMethods.None,
         ActivityHeadersPropagator = null, // identity travels as the client gave it
+        ConnectCallback = ConnectAsync,
         ConnectTimeout = TimeSpan.FromSeconds(1),
         PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
         UseCookies = false,
@@ -244,6 +247,26 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines) 
             var may = _hedges.TrySpend();
             _hedged += may ? 1 : 0;
             return may;
+        }
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext to, CancellationToken cancellation)
+    {
+        if (!Descriptors.MayConnect())
+        {
+            throw new SocketException((int)SocketError.TooManyOpenSockets);
+        }
+
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(to.DnsEndPoint, cancellation);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
         }
     }
 }

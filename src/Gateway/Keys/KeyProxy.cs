@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Trefoil.Client;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Keys;
@@ -129,23 +130,10 @@ public sealed class KeyProxy : IAsyncDisposable
 
     private async Task AcceptAsync()
     {
-        while (true)
+        while (await ClientListener.AcceptAsync(
+            _listener, () => Clients < _mostClients, ClientListener.RespRefusal, () => { }) is { } socket)
         {
-            try
-            {
-                var socket = await _listener.AcceptAsync(_stop.Token);
-                socket.NoDelay = true;
-                _ = ServeAsync(socket, Interlocked.Increment(ref _connections));
-            }
-            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
-            {
-                return;
-            }
-            catch (SocketException)
-            {
-                // One that hung up at once, or no descriptor left: the next may fare better, a moment later.
-                await Task.Delay(TimeSpan.FromMilliseconds(10), CancellationToken.None);
-            }
+            _ = ServeAsync(socket, Interlocked.Increment(ref _connections));
         }
     }
 
@@ -154,12 +142,6 @@ public sealed class KeyProxy : IAsyncDisposable
         using var owned = socket;
         try
         {
-            if (_sessions.Count >= _mostClients)
-            {
-                await socket.SendAsync("-ERR max number of clients reached\r\n"u8.ToArray(), SocketFlags.None);
-                return;
-            }
-
             using var session = new Session(this, socket, id);
             _sessions[id] = session;
             await session.RunAsync(_stop.Token);

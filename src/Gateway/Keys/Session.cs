@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Trefoil.Client;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -186,6 +187,14 @@ internal sealed partial class Session : IDisposable
         if (_transaction.IsOpen && treatment != Treatment.Transaction && spec?.Name is not ("quit" or "reset"))
         {
             return Enqueue(spec, treatment, words);
+        }
+
+        var connects = treatment == Treatment.Waiting || (treatment == Treatment.Subscription && _subscription is null)
+            || (spec?.Name == "watch" && !_transaction.IsWatching);
+        if (connects && !Descriptors.MayConnect())
+        {
+            return Error($"ERR the gateway is out of file descriptors, and '{spec!.Name}' needs a connection of its "
+                + "own. Retry, or raise the gateway's limit of open files");
         }
 
         return treatment switch

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Migration;
@@ -19,7 +20,8 @@ internal sealed class SocketLink(string host, string port, TimeProvider time) : 
         _ = int.TryParse(Port, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
         if (number is > 0 and <= ushort.MaxValue)
         {
-            return await AttemptAsync(async cancellation => await _socket.ConnectAsync(Host, number, cancellation), timeout, stopping);
+            return Descriptors.MayConnect() && await AttemptAsync(
+                async cancellation => await _socket.ConnectAsync(Host, number, cancellation), timeout, stopping);
         }
 
         // What is no number is port 0, which nobody listens on.

@@ -95,6 +95,9 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>Told about every change of <c>maxmemory</c>, in bytes: the process' collector should know.</summary>
     public Action<long> MaxMemoryChanged { get; init; } = _ => { };
 
+    /// <summary>Logs what an operator must know, from any thread.</summary>
+    internal Action<string> Warn { get; set; } = _ => { };
+
     /// <summary>Asks the process to end (SHUTDOWN); null: nobody can.</summary>
     public Action? StopRequested { get; init; }
 

@@ -12,6 +12,9 @@ public sealed class ServerSettings
     /// <summary>Clients at a time (1..1 000 000); one more is told so and closed.</summary>
     public int MaxClients { get; set; } = 10_000;
 
+    /// <summary>The most that <see cref="MaxClients"/> can be set to: what the descriptor limit leaves.</summary>
+    internal int ClientRoom { get; init; } = int.MaxValue;
+
     /// <summary>Seconds without a command after which a client is closed; 0: never.</summary>
     public int IdleTimeoutSeconds { get; set; }
 
@@ -89,6 +92,9 @@ public sealed class ServerSettings
 
     /// <summary>Names of the parameters that CONFIG SET changed, now or before a CONFIG REWRITE that was read at the start.</summary>
     internal SortedSet<string> Changed { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Values as they were given, of parameters that a limit may lower. CONFIG REWRITE stores these.</summary>
+    internal Dictionary<string, string> Asked { get; } = [];
 
     /// <summary>Accepted and kept, acted on by nothing yet: what CONFIG GET shows is what CONFIG SET was given.</summary>
     internal SortedDictionary<string, string> Inert { get; } = new(StringComparer.Ordinal);

@@ -241,9 +241,10 @@ internal sealed unsafe class EpollLoop : IDisposable
             var descriptor = LibC.Accept(_listening, address, &length, LibC.SocketNonBlocking | LibC.SocketCloseOnExec);
             if (descriptor < 0)
             {
-                if (Marshal.GetLastPInvokeError() == LibC.TooManyFiles)
+                if (Marshal.GetLastPInvokeError()
+                    is not (LibC.WouldBlock or LibC.Interrupted or LibC.ConnectionAborted))
                 {
-                    // Out of descriptors: the queue stays readable, so look again with the next tick instead of spinning.
+                    // Out of descriptors or memory. The queue stays readable, so wait for the next tick.
                     _accepting = false;
                     _epoll.Modify(_listening, 0);
                 }
@@ -257,12 +258,12 @@ internal sealed unsafe class EpollLoop : IDisposable
 
     private void Welcome(int descriptor, string address)
     {
-        if (_server.Clients.Count >= _server.Settings.MaxClients)
+        if (_server.Clients.Count >= _server.Settings.MaxClients || !Descriptors.Admits(descriptor))
         {
             _server.Statistics.RejectedConnections++;
-            fixed (byte* text = "-ERR max number of clients reached\r\n"u8)
+            fixed (byte* text = ClientListener.RespRefusal)
             {
-                _ = LibC.Send(descriptor, text, 36, LibC.NoSignal);
+                _ = LibC.Send(descriptor, text, ClientListener.RespRefusal.Length, LibC.NoSignal);
             }
 
             _ = LibC.Close(descriptor);

@@ -34,9 +34,13 @@ internal sealed class KestrelTransport : IAsyncDisposable
         var options = new KestrelServerOptions { ApplicationServices = services, AddServerHeader = false };
         options.Limits.MaxConcurrentConnections = null;
         options.Listen(endpoint, listen => listen.UseConnectionHandler<RespConnectionHandler>());
-        var sockets = new SocketTransportOptions { IOQueueCount = 0, UnsafePreferInlineScheduling = true, NoDelay = true, Backlog = 511 };
-        var logs = services.GetRequiredService<ILoggerFactory>();
-        var kestrel = new KestrelServer(Options.Create(options), new SocketTransportFactory(Options.Create(sockets), logs), logs);
+        var sockets = new SocketConnectionFactoryOptions { IOQueueCount = 0, UnsafePreferInlineScheduling = true };
+        var listener = new ClientListener(sockets, ClientListener.RespRefusal, int.MaxValue)
+        {
+            Refused = () => server.Statistics.RejectedConnections++,
+        };
+        var kestrel =
+            new KestrelServer(Options.Create(options), listener, services.GetRequiredService<ILoggerFactory>());
         try
         {
             await kestrel.StartAsync(new NoApplication(), cancellation);

@@ -20,7 +20,7 @@ internal static unsafe partial class LibC
     public const int NoSignal = 0x4000;
     public const int Interrupted = 4;
     public const int WouldBlock = 11;
-    public const int TooManyFiles = 24;
+    public const int ConnectionAborted = 103;
     public const int LevelSocket = 1;
     public const int KeepAlive = 9;
     public const int LevelTcp = 6;
@@ -43,6 +43,18 @@ internal static unsafe partial class LibC
         _ = ClockTime(BootTime, time);
         return (time[0] * TimeSpan.TicksPerSecond) + (time[1] / TimeSpan.NanosecondsPerTick);
     }
+
+    /// <summary>The soft RLIMIT_NOFILE on Linux and macOS; <see cref="int.MaxValue"/> where there is none.</summary>
+    public static int OpenFileLimit()
+    {
+        var limits = stackalloc nuint[2];
+        return OperatingSystem.IsWindows() || ResourceLimit(OperatingSystem.IsLinux() ? 7 : 8, limits) != 0
+            ? int.MaxValue
+            : (int)Math.Min(limits[0], int.MaxValue);
+    }
+
+    [LibraryImport("libc", EntryPoint = "getrlimit")]
+    private static partial int ResourceLimit(int resource, nuint* limits);
 
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     [SuppressGCTransition]

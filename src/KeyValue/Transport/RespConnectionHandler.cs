@@ -19,7 +19,7 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
         if (server.Clients.Count >= server.Settings.MaxClients)
         {
             server.Statistics.RejectedConnections++;
-            await connection.Transport.Output.WriteAsync("-ERR max number of clients reached\r\n"u8.ToArray());
+            await connection.Transport.Output.WriteAsync(ClientListener.RespRefusal);
             return;
         }
 

@@ -1,7 +1,40 @@
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Trefoil.Gateway.Http;
+using Trefoil.KeyValue.Transport;
+using Trefoil.Storage.Ordered;
+
 namespace Trefoil.Node.Configuration;
 
 /// <summary>Limits on a node's connections and memory, with their configuration keys.</summary>
 internal sealed record ResourceLimits
 {
-    public static IEnumerable<ConfigKey> Keys => [];
+    public HttpLimits Http { get; init; } = new();
+
+    /// <summary>The keys, which a gateway has too.</summary>
+    public static IEnumerable<ConfigKey> Keys =>
+    [
+        new ConfigKey.Number(
+            "max_http_connections", "connections at once on each HTTP port; one more gets 503", 1, 1_000_000,
+            c => c.Limits.Http.MaxConnections, (c, v) => With(c, c.Limits.Http with { MaxConnections = v })),
+        new ConfigKey.Number(
+            "upload_grace_ms", "after this time an HTTP body slower than 16 KiB/s gets 503", 1500, 3_600_000,
+            c => c.Limits.Http.UploadGraceMs, (c, v) => With(c, c.Limits.Http with { UploadGraceMs = v })),
+    ];
+
+    /// <summary>Options for each of a node's two RocksDB stores, within the limits of this process.</summary>
+    public static RocksOptions Rocks
+    {
+        get
+        {
+            var full = new RocksOptions();
+            return full with { MaxOpenFiles = Math.Min(full.MaxOpenFiles, Descriptors.Reserve / 8) };
+        }
+    }
+
+    /// <summary>Sets the limits of one of a node's HTTP ports and returns its transport.</summary>
+    public IConnectionListenerFactory Apply(KestrelServerLimits limits) => Http.Apply(limits, new());
+
+    private static NodeConfig With(NodeConfig config, HttpLimits http) =>
+        config with { Limits = config.Limits with { Http = http } };
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -27,7 +28,14 @@ public sealed class TimeSeriesListener : IAsyncDisposable
 
     /// <summary>Listens on <paramref name="endpoint"/>.</summary>
     /// <exception cref="IOException">The address is in use or not ours.</exception>
-    public static async Task<TimeSeriesListener> StartAsync(TimeSeriesApi api, IPEndPoint endpoint, CancellationToken cancellation)
+    public static Task<TimeSeriesListener> StartAsync(
+        TimeSeriesApi api, IPEndPoint endpoint, CancellationToken cancellation) =>
+        StartAsync(api, endpoint, null, cancellation);
+
+    /// <summary>The same, with a host's own limits: <c>limit</c> adjusts Kestrel's and returns the transport.</summary>
+    internal static async Task<TimeSeriesListener> StartAsync(
+        TimeSeriesApi api, IPEndPoint endpoint, Func<KestrelServerLimits, IConnectionListenerFactory>? limit,
+        CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
         var services = new ServiceCollection().AddLogging().BuildServiceProvider();
@@ -38,7 +46,9 @@ public sealed class TimeSeriesListener : IAsyncDisposable
         options.Limits.MaxRequestLineSize = 64 << 10; // queries come by GET, percent-encoded
         options.Listen(endpoint, listen => listen.Protocols = HttpProtocols.Http1AndHttp2);
         var logs = services.GetRequiredService<ILoggerFactory>();
-        var kestrel = new KestrelServer(Options.Create(options), new SocketTransportFactory(Options.Create(new SocketTransportOptions()), logs), logs);
+        var transport = limit?.Invoke(options.Limits)
+            ?? new SocketTransportFactory(Options.Create(new SocketTransportOptions()), logs);
+        var kestrel = new KestrelServer(Options.Create(options), transport, logs);
         try
         {
             await kestrel.StartAsync(new Application(api), cancellation);

@@ -110,8 +110,9 @@ internal static class ConfigCommands
             return;
         }
 
-        var values = context.Server.Settings.Changed
-            .Select(name => new KeyValuePair<string, string>(name, ConfigTable.Find(name)!.Get(context.Server))).ToList();
+        var server = context.Server;
+        var values = server.Settings.Changed.Select(name => KeyValuePair.Create(
+            name, server.Settings.Asked.GetValueOrDefault(name) ?? ConfigTable.Find(name)!.Get(server))).ToList();
         context.Defer(RewriteAsync(file, values));
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using Trefoil.KeyValue.Commands.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Sharding;
 using static Trefoil.KeyValue.Commands.Server.ConfigParameter;
 
@@ -33,7 +34,10 @@ internal static class ConfigTable
 
     private static ConfigParameter[] Acting() =>
     [
-        ConfigParameter.Integer("maxclients", 1, 4294967295, s => s.MaxClients, (s, v) => s.MaxClients = (int)Math.Min(v, int.MaxValue)),
+        ConfigParameter.Integer("maxclients", 1, 4294967295, s => s.MaxClients, (_, _) => { }) with
+        {
+            Apply = SetMaxClients,
+        },
         ConfigParameter.Integer("timeout", 0, int.MaxValue, s => s.IdleTimeoutSeconds, (s, v) => s.IdleTimeoutSeconds = (int)v),
         ConfigParameter.Integer("tcp-keepalive", 0, int.MaxValue, s => s.TcpKeepAliveSeconds, (s, v) => s.TcpKeepAliveSeconds = (int)v),
         Memory("proto-max-bulk-len", 1024 * 1024, long.MaxValue, s => s.Limits.MaxBulk, (s, v) => s.Limits = s.Limits with { MaxBulk = v }),
@@ -82,6 +86,17 @@ internal static class ConfigTable
         Fixed("daemonize", _ => "no"),
         Fixed("tls-port", _ => "0"),
     ];
+
+    private static void SetMaxClients(KeyValueServer server, string value)
+    {
+        var asked = Math.Min(long.Parse(value, CultureInfo.InvariantCulture), int.MaxValue);
+        server.Settings.Asked["maxclients"] = value;
+        server.Settings.MaxClients = (int)Math.Min(asked, server.Settings.ClientRoom);
+        if (server.Settings.MaxClients < asked)
+        {
+            server.Warn(Descriptors.Lowered("maxclients", asked, server.Settings.MaxClients));
+        }
+    }
 
     private static void SetSyncPolicy(KeyValueServer server, SyncPolicy policy)
     {

@@ -1,0 +1,10 @@
+using Microsoft.Extensions.Logging;
+
+namespace Trefoil.Node;
+
+/// <summary>Log events about the limits, settings and imports of keys. Published ids stay.</summary>
+internal static partial class KeyNotices
+{
+    [LoggerMessage(200, LogLevel.Warning, "keys: {Warning}")]
+    public static partial void Warning(ILogger log, string warning);
+}
