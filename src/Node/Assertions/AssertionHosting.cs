@@ -63,7 +63,7 @@ internal sealed class AssertionHosting : IAsyncDisposable
         }
 
         // Before the port: whoever only wants keys, on a machine without RocksDB, gets a node without HTTP.
-        var opened = RocksStore.Open(Path.Combine(config.DataDir, Directory));
+        var opened = RocksStore.Open(Path.Combine(config.DataDir, Directory), ResourceLimits.Rocks);
         if (opened is OrderedOpenResult.LibraryMissing missing)
         {
             if (config.Assertions is null)
@@ -83,7 +83,8 @@ internal sealed class AssertionHosting : IAsyncDisposable
         var api = new AssertionApi(cluster, fault => NodeLog.RequestFaulted(log, fault));
         try
         {
-            var listener = await AssertionListener.StartAsync(api, new IPEndPoint(bind, config.ApiPort), cancellation);
+            var listener = await AssertionListener.StartAsync(
+                api, new IPEndPoint(bind, config.ApiPort), config.Limits.Apply, cancellation);
             var leaf = new AssertionHosting(config, log, ordered, api, listener);
             stops.Push(leaf.DisposeAsync);
             return (leaf, null);

@@ -109,6 +109,7 @@ public static class ConfigKeys
         new ConfigKey.Text("password", "what the nodes ask Redis clients for, and the gateway therefore too; empty: nothing",
             c => c.Password, (c, v) => c with { Password = v }),
         Find("max_clients")!,
+        .. ResourceLimits.Keys,
         Port("gateway_port", "HTTP API of the whole cluster", c => c.GatewayPort, (c, v) => c with { GatewayPort = v }),
         Find("cors_origins")!,
         Find("read_rate")!,

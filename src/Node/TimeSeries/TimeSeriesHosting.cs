@@ -109,7 +109,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
             return (null, null);
         }
 
-        var opened = RocksStore.Open(Path.Combine(config.DataDir, Directory));
+        var opened = RocksStore.Open(Path.Combine(config.DataDir, Directory), ResourceLimits.Rocks);
         if (opened is OrderedOpenResult.LibraryMissing missing)
         {
             if (config.TimeSeries is null)
@@ -129,7 +129,8 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         var api = new TimeSeriesApi(fault => NodeLog.PointRequestFaulted(log, fault));
         try
         {
-            var listener = await TimeSeriesListener.StartAsync(api, new IPEndPoint(IPAddress.Parse(config.Bind), config.LineProtocolPort), cancellation);
+            var listener = await TimeSeriesListener.StartAsync(
+                api, new(IPAddress.Parse(config.Bind), config.LineProtocolPort), config.Limits.Apply, cancellation);
             return (new TimeSeriesHosting(config, log, ordered, api, listener), null);
         }
         catch (IOException error)
