@@ -27,4 +27,7 @@ public sealed record GatewayConfig
 
     /// <summary>Redis clients at once.</summary>
     public int MaxClients { get; init; } = 10_000;
+
+    /// <summary>Bytes of one Redis client's commands, or of its unread replies, that may wait.</summary>
+    internal long QueryBufferLimit { get; init; } = 1L << 30;
 }

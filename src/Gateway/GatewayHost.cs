@@ -31,7 +31,7 @@ public sealed class GatewayHost : IAsyncDisposable
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         var resp = new IPEndPoint(config.Bind, config.RespPort);
         var clients = Math.Min(config.MaxClients, Math.Max(1, Descriptors.ClientRoom()));
-        if (KeyProxy.Listen(resp, config.Seeds, config.Password, clients, time, random.Fork(), out var failure)
+        if (KeyProxy.Listen(resp, config with { MaxClients = clients }, log, time, random.Fork(), out var failure)
             is not { } keys)
         {
             return (null, $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {failure}; choose another with --resp-port");

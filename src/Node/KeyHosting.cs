@@ -36,6 +36,7 @@ internal static class KeyHosting
         var settings = new ServerSettings
         {
             ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
+            Limits = new() { MaxQueryBuffer = config.Limits.QueryBufferBytes },
             Bind = config.Bind,
             Port = config.RespPort,
             Directory = config.DataDir,

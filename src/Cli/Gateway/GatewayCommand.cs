@@ -45,6 +45,7 @@ internal static class GatewayCommand
             Seeds = config.Seeds,
             Password = () => config.Password,
             MaxClients = config.MaxClients,
+            QueryBufferLimit = config.Limits.QueryBufferBytes,
         };
         var (host, failure) = await GatewayHost.StartAsync(settings, logs, time);
         if (host is null)

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Client;
 using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
@@ -16,9 +18,13 @@ public sealed class KeyProxy : IAsyncDisposable
     /// <summary>How long a command waits for a slot whose primary is gone: an election and some.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>With one more reply of the largest size, a buffer this full still fits in an array.</summary>
+    private const long MaxBufferLimit = 1500L << 20;
+
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1);
 
     private readonly Socket _listener;
+    private readonly ILogger _log;
     private readonly IReadOnlyList<HostPort> _seeds;
     private readonly ClusterClient[] _clusters;
     private readonly ConcurrentDictionary<int, Session> _sessions = [];
@@ -31,10 +37,13 @@ public sealed class KeyProxy : IAsyncDisposable
     private int _connections;
     private bool _isReady;
 
-    private KeyProxy(Socket listener, IReadOnlyList<HostPort> seeds, Func<string> password, int mostClients, TimeProvider time, Prng random)
+    private KeyProxy(Socket listener, GatewayConfig config, ILogger log, TimeProvider time, Prng random)
     {
-        (_listener, _seeds, Password, _mostClients, Time, _random) = (listener, seeds, password, mostClients, time, random);
-        var options = new ClusterClientOptions { Deadline = Patience, Password = password };
+        var seeds = config.Seeds;
+        (_listener, _seeds, _log, Time, _random) = (listener, seeds, log, time, random);
+        (Password, _mostClients) = (config.Password, config.MaxClients);
+        BufferLimit = Math.Min(config.QueryBufferLimit, MaxBufferLimit);
+        var options = new ClusterClientOptions { Deadline = Patience, Password = Password };
         _clusters = [new ClusterClient(seeds, options, time), new ClusterClient(seeds, options with { Protocol = 3 }, time)];
         _accepting = AcceptAsync();
         _tending = TendAsync(time);
@@ -64,6 +73,9 @@ public sealed class KeyProxy : IAsyncDisposable
     /// <summary>For time-outs.</summary>
     internal TimeProvider Time { get; }
 
+    /// <summary>Bytes of one client's commands, or of its replies, that may wait.</summary>
+    internal long BufferLimit { get; }
+
     internal Treatments Treatments { get; } = new();
 
     /// <summary>Opens the port; null, and why not.</summary>
@@ -75,7 +87,14 @@ public sealed class KeyProxy : IAsyncDisposable
     /// <param name="random">For RANDOMKEY and the like.</param>
     /// <param name="failure">Why the port cannot be used.</param>
     public static KeyProxy? Listen(
-        IPEndPoint endpoint, IReadOnlyList<HostPort> seeds, Func<string> password, int mostClients, TimeProvider time, Prng random, out string failure)
+        IPEndPoint endpoint, IReadOnlyList<HostPort> seeds, Func<string> password, int mostClients, TimeProvider time,
+        Prng random, out string failure) =>
+        Listen(
+            endpoint, new GatewayConfig { Seeds = seeds, Password = password, MaxClients = mostClients },
+            NullLogger.Instance, time, random, out failure);
+
+    internal static KeyProxy? Listen(
+        IPEndPoint endpoint, GatewayConfig config, ILogger log, TimeProvider time, Prng random, out string failure)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -92,7 +111,7 @@ public sealed class KeyProxy : IAsyncDisposable
         }
 
         failure = "";
-        return new KeyProxy(socket, seeds, password, mostClients, time, random);
+        return new KeyProxy(socket, config, log, time, random);
     }
 
     /// <inheritdoc/>
@@ -139,10 +158,10 @@ public sealed class KeyProxy : IAsyncDisposable
 
     private async Task ServeAsync(Socket socket, int id)
     {
-        using var owned = socket;
+        using var session = new Session(this, socket, id);
+        var address = socket.RemoteEndPoint;
         try
         {
-            using var session = new Session(this, socket, id);
             _sessions[id] = session;
             await session.RunAsync(_stop.Token);
         }
@@ -153,6 +172,11 @@ public sealed class KeyProxy : IAsyncDisposable
         finally
         {
             _sessions.TryRemove(id, out _);
+            if (session.HasOverflowed)
+            {
+                GatewayLog.Limited(_log, $"client {address} is closed: more than {BufferLimit} bytes of its "
+                    + "commands or replies are waiting. Send smaller pipelines, or raise client_query_buffer_limit");
+            }
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed class QueryBuffer : IDisposable
 {
     private const int BlockBytes = 16 * 1024;
     private const int LeastRoom = 4 * 1024;
+    private const int KeptBytes = 4 * 1024 * 1024;
 
     private int _start;
     private int _end;
@@ -49,10 +50,12 @@ internal sealed class QueryBuffer : IDisposable
             _start = _end = 0;
         }
 
-        if (Block.Bytes.Length - _end < LeastRoom)
+        if (Block.Bytes.Length - _end < LeastRoom || (Length == 0 && Block.Bytes.Length > KeptBytes))
         {
             // A bulk gets its whole room at once, but at most four times what has arrived: its length is only a claim.
-            var larger = new Block((int)Math.Min(Math.Max(Length + BlockBytes, Math.Min(needed, 4L * Length)), Array.MaxLength));
+            // Commands that only wait for their turn grow it by half, which keeps the copying linear.
+            var wanted = needed > Length ? Math.Min(needed, 4L * Length) : Length * 3L / 2;
+            var larger = new Block((int)Math.Min(Math.Max(Length + BlockBytes, wanted), Array.MaxLength));
             Rest.CopyTo(larger.Bytes);
             (_start, _end) = (0, Length);
             Block.Release();

@@ -29,12 +29,20 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
     private RespWriter _output = new();
     private RespWriter _sending = new(); // owned by the one running SendAsync
     private TaskCompletionSource? _settled;
+    private TaskCompletionSource? _stalled;
+    private bool _isStalled;
     private Action? _flush;
     private int _unanswered;
     private long _commandBytes;
     private bool _isSending;
     private bool _flushDue; // somebody who reads replies will flush when done
     private bool _closed;
+
+    /// <summary>Bytes of unread replies at which one more reply closes the client.</summary>
+    public long MaxUnreadBytes { get; init; } = long.MaxValue;
+
+    /// <summary>It was closed for exceeding <see cref="MaxUnreadBytes"/>.</summary>
+    public bool HasOverflowed { get; private set; }
 
     public bool IsClosed => Volatile.Read(ref _closed);
 
@@ -163,6 +171,16 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
         }
     }
 
+    /// <summary>Completes when a send waits for the client to read.</summary>
+    public Task StalledAsync()
+    {
+        lock (_lock)
+        {
+            return _isStalled ? Task.CompletedTask
+                : (_stalled ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
     public void Close()
     {
         lock (_lock)
@@ -195,6 +213,13 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
     {
         _commandBytes -= request.Text.Length;
         request.Settle();
+        if (_output.Length > MaxUnreadBytes)
+        {
+            // Replies share a node's connection with other clients', so they cannot wait there.
+            HasOverflowed = true;
+            Close();
+        }
+
         if (!request.IsPart && _places.TryPeek(out var first) && first == request)
         {
             _places.Dequeue();
@@ -267,7 +292,8 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
             {
                 while (_sending.Length > 0)
                 {
-                    _sending.Drain(await socket.SendAsync(_sending.WrittenMemory, SocketFlags.None));
+                    var sent = socket.SendAsync(_sending.WrittenMemory, SocketFlags.None);
+                    _sending.Drain(sent.IsCompleted ? await sent : await StallAsync(sent));
                 }
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -276,6 +302,20 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
                 Close();
             }
         }
+    }
+
+    private async Task<int> StallAsync(ValueTask<int> sending)
+    {
+        lock (_lock)
+        {
+            _isStalled = true;
+            _stalled?.SetResult();
+            _stalled = null;
+        }
+
+        var sent = await sending;
+        Volatile.Write(ref _isStalled, false);
+        return sent;
     }
 
     private async Task TryRefusedAgainAsync()

@@ -14,6 +14,11 @@ namespace Trefoil.Gateway.Keys;
 /// </remarks>
 internal sealed partial class Session : IDisposable
 {
+    /// <summary>
+    /// Time for a blocking command to be answered if it need not wait, though its client's input has ended.
+    /// </summary>
+    private static readonly TimeSpan BlockingGrace = TimeSpan.FromMilliseconds(250);
+
     private readonly KeyProxy _proxy;
     private readonly Socket _socket;
     private readonly ReplyQueue _replies;
@@ -26,6 +31,8 @@ internal sealed partial class Session : IDisposable
     private Subscription? _subscription;
     private Task<int>? _receiving;
     private Func<CancellationToken, Task<byte[]>>? _alone;
+    private bool _mayBlock; // what runs alone is BLPOP or its like
+    private bool _inputEnded;
     private int _taken; // bytes of the command being looked at
     private long _commands;
 
@@ -33,7 +40,11 @@ internal sealed partial class Session : IDisposable
     {
         (_proxy, _socket, Id) = (proxy, socket, id);
         _routes = new Routes(proxy.Cluster(2));
-        _replies = new ReplyQueue(socket, request => _routes.Cluster.ForwardAsync(request.Slot, CommandOf(request), CancellationToken.None));
+        _replies = new ReplyQueue(
+            socket, request => _routes.Cluster.ForwardAsync(request.Slot, CommandOf(request), CancellationToken.None))
+        {
+            MaxUnreadBytes = proxy.BufferLimit,
+        };
         _isAuthenticated = proxy.Password().Length == 0;
         _parser.Unauthenticated = !_isAuthenticated;
     }
@@ -78,22 +89,27 @@ internal sealed partial class Session : IDisposable
                     await Task.Yield(); // A client that never pauses must not keep the thread from the others' sockets.
                 }
 
-                if (await ReceiveAsync() == 0)
+                if (_inputEnded)
                 {
                     await _replies.SettledAsync();
                     return;
                 }
+
+                await ReceiveAsync();
             }
             else
             {
-                await _replies.SettledAsync();
-                if (step == Step.Close || (step == Step.Alone && !await RunAloneAsync(stop)))
+                await SettleAsync();
+                if (_replies.IsClosed || step == Step.Close || (step == Step.Alone && !await RunAloneAsync(stop)))
                 {
                     return;
                 }
             }
         }
     }
+
+    /// <summary>More of its commands or replies were waiting than the gateway's buffer limit allows.</summary>
+    public bool HasOverflowed => _query.Length > _proxy.BufferLimit || _replies.HasOverflowed;
 
     /// <summary>Hangs up.</summary>
     public void Close() => _replies.Close();
@@ -176,6 +192,7 @@ internal sealed partial class Session : IDisposable
         }
 
         var treatment = spec is null ? Treatment.Anywhere : _proxy.Treatments[spec];
+        _mayBlock = treatment == Treatment.Waiting;
         if (_subscription is { IsExclusive: true } && spec?.Name is not ("quit" or "reset" or "hello"))
         {
             // In RESP2 a listener can do little else. Any other command would be told where its key is before it is told that.
@@ -189,7 +206,7 @@ internal sealed partial class Session : IDisposable
             return Enqueue(spec, treatment, words);
         }
 
-        var connects = treatment == Treatment.Waiting || (treatment == Treatment.Subscription && _subscription is null)
+        var connects = _mayBlock || (treatment == Treatment.Subscription && _subscription is null)
             || (spec?.Name == "watch" && !_transaction.IsWatching);
         if (connects && !Descriptors.MayConnect())
         {
@@ -253,16 +270,40 @@ internal sealed partial class Session : IDisposable
         return Step.Alone;
     }
 
-    /// <summary>Runs what has to run alone, and listens meanwhile whether the client is still there; false when it is not.</summary>
+    /// <summary>Waits until everything is answered and sent.</summary>
+    /// <remarks>A client that does not read may be stuck in a write, so its commands are taken meanwhile.</remarks>
+    private async Task SettleAsync()
+    {
+        var settled = _replies.SettledAsync();
+        while (!settled.IsCompleted && !_inputEnded
+            && await Task.WhenAny(settled, _replies.StalledAsync()) != settled
+            && await Task.WhenAny(settled, Receiving()) != settled)
+        {
+            await ReceiveAsync();
+        }
+
+        await settled;
+    }
+
+    /// <summary>
+    /// Runs what has to run alone. False if it blocks and its client may be gone: it must take no element.
+    /// </summary>
     private async Task<bool> RunAloneAsync(CancellationToken stop)
     {
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var work = _alone!(gone.Token);
+        var (began, work) = (_proxy.Time.GetTimestamp(), _alone!(gone.Token));
         Done();
-        while (!work.IsCompleted && _query.Length < ReplyQueue.PauseBytes)
+        while (_mayBlock && !_inputEnded && _query.Length < ReplyQueue.PauseBytes
+            && await Task.WhenAny(work, Receiving()) != work)
         {
-            _receiving ??= _socket.ReceiveAsync(_query.Room(_parser.Needed), SocketFlags.None, CancellationToken.None).AsTask();
-            if (await Task.WhenAny(work, _receiving) == _receiving && await ReceiveAsync() == 0)
+            await ReceiveAsync();
+        }
+
+        if (_mayBlock && _inputEnded)
+        {
+            var left = BlockingGrace - _proxy.Time.GetElapsedTime(began);
+            await Task.WhenAny(work, Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _proxy.Time, gone.Token));
+            if (!work.IsCompleted)
             {
                 await gone.CancelAsync();
                 await work.ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
@@ -274,7 +315,11 @@ internal sealed partial class Session : IDisposable
         return true;
     }
 
-    private async ValueTask<int> ReceiveAsync()
+    private Task<int> Receiving() =>
+        _receiving ??= _socket.ReceiveAsync(_query.Room(_parser.Needed), SocketFlags.None, CancellationToken.None)
+            .AsTask();
+
+    private async ValueTask ReceiveAsync()
     {
         int count;
         if (_receiving is { } receiving)
@@ -288,7 +333,11 @@ internal sealed partial class Session : IDisposable
         }
 
         _query.Added(count);
-        return count;
+        _inputEnded = count == 0 || HasOverflowed;
+        if (HasOverflowed)
+        {
+            Close();
+        }
     }
 
     private Step Error(string text)

@@ -69,8 +69,8 @@ internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
     /// <summary>Ends it as its timeout does.</summary>
     public bool End() => End(timedOut);
 
-    /// <summary>The client is gone: nobody is answered, nothing is taken.</summary>
-    public void Abandon() => End(static _ => { });
+    /// <summary>The client may be gone: nothing is taken, and its connection ends after the earlier replies.</summary>
+    public void Abandon() => End(_ => client.CloseAfterReply = true);
 
     /// <summary>The error with which this node no longer serves what it waits for; null while it does.</summary>
     public virtual string? Redirection() => null;

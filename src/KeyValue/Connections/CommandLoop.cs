@@ -31,6 +31,9 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     /// <summary>Replies pending at which the loop pauses to send, if no larger output limit is configured: what one slow reader can hold.</summary>
     public const int PauseBytes = 1 << 20;
 
+    /// <summary>What one array holds, with room for another read.</summary>
+    public const int MaxHeldBytes = 2000 << 20;
+
     private readonly CommandParser _parser = new();
     private bool _parked;
     private bool _resumed;
@@ -48,9 +51,12 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     public bool HasWorkFailed => Work.IsCompleted && !Work.IsCompletedSuccessfully;
 
     /// <summary>Runs what is complete in <paramref name="buffer"/>[start..end) and moves <paramref name="start"/> past it.</summary>
-    public LoopState Run(byte[] buffer, ref int start, int end)
+    /// <remarks>
+    /// After <paramref name="slice"/> bytes it returns <see cref="LoopState.Full"/>, so that others get a turn.
+    /// </remarks>
+    public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
-        var context = client.Context;
+        var (context, began) = (client.Context, start);
         var nowMs = server.NowMs;
         context.NowMs = nowMs;
         context.StartedTicks = server.Time.GetTimestamp();
@@ -72,6 +78,11 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
 
         while (start < end)
         {
+            if (start - began > slice)
+            {
+                return LoopState.Full;
+            }
+
             var status = _parser.Read(new ReadOnlySpan<byte>(buffer, start, end - start), out var consumed);
             if (status == ParseStatus.Incomplete)
             {
@@ -99,7 +110,23 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
         }
 
         _parser.Trim();
-        return end - start > _parser.Limits.MaxQueryBuffer ? OverQueryLimit() : LoopState.Hungry;
+        return MayHold(end - start) ? LoopState.Hungry : LoopState.Abort;
+    }
+
+    /// <summary>
+    /// Whether so many bytes may wait to be run. If not, that is counted and the connection must be closed.
+    /// </summary>
+    public bool MayHold(int bytes)
+    {
+        if (bytes <= Math.Min(server.Settings.Limits.MaxQueryBuffer, MaxHeldBytes))
+        {
+            return true;
+        }
+
+        server.Statistics.QueryBufferLimitDisconnections++;
+        server.Warn($"client {client.Address} is closed: {bytes} bytes of its commands are waiting to run. "
+            + "Send smaller pipelines, or raise client-query-buffer-limit");
+        return false;
     }
 
     /// <summary>To be called when <see cref="Work"/> has completed, before running on; then its reply is complete, or its command runs again.</summary>
@@ -250,12 +277,6 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
         }
 
         server.Statistics.OutputLimitDisconnections++;
-        return LoopState.Abort;
-    }
-
-    private LoopState OverQueryLimit()
-    {
-        server.Statistics.QueryBufferLimitDisconnections++;
         return LoopState.Abort;
     }
 }

@@ -16,6 +16,7 @@ internal sealed unsafe class EpollConnection : IDisposable
     private LoopState _state;
     private int _interest = LibC.EpollIn;
     private bool _blocked;
+    private bool _inputEnded;
 
     public EpollConnection(int descriptor, string address, string localAddress, KeyValueServer server, EpollLoop loop)
     {
@@ -44,31 +45,49 @@ internal sealed unsafe class EpollConnection : IDisposable
     /// <summary>Acts on what epoll said.</summary>
     public void OnReady(int events)
     {
-        if ((events & LibC.EpollOut) != 0)
+        var isWritable = (events & LibC.EpollOut) != 0;
+        if (isWritable)
         {
             Flush();
         }
 
-        if (!IsClosed && (events & LibC.EpollIn) != 0)
+        if (IsClosed)
         {
-            OnReadable(_loop.Shared);
+            return;
         }
-        else if (!IsClosed && (events & (LibC.EpollError | LibC.EpollHangUp | LibC.EpollReadHangUp)) != 0)
+
+        if ((events & LibC.EpollIn) != 0)
+        {
+            // A client that does not read may be stuck in a write: its commands are taken, and run once it reads.
+            if (_state == LoopState.Hungry || (_state == LoopState.Full && !isWritable))
+            {
+                OnReadable(_loop.Shared);
+            }
+        }
+        else if ((events & (LibC.EpollError | LibC.EpollHangUp)) != 0)
         {
             Close();
+        }
+        else if ((events & LibC.EpollReadHangUp) != 0)
+        {
+            Client.Blocked?.Abandon();
+        }
+    }
+
+    /// <summary>Runs the paused commands, if the replies before them have left.</summary>
+    public void Resume()
+    {
+        if (!IsClosed && _state == LoopState.Full && Client.Output.Length == 0)
+        {
+            Continue(_query.Run(Client));
         }
     }
 
     /// <summary>Takes what the socket has, once: other connections get their turn.</summary>
     private void OnReadable(byte[] shared)
     {
-        if (_state != LoopState.Hungry)
-        {
-            return;
-        }
-
         _server.Statistics.ReadsProcessed++;
-        if (_query.Length > 0)
+        if (_query.Length > 0 || _state == LoopState.Full)
         {
             var needed = Client.Loop.Needed - _query.Length;
             var room = _query.Reserve((int)Math.Clamp(needed, EpollLoop.ReceiveBytes, 1 << 20), Client.Loop.Needed);
@@ -76,7 +95,10 @@ internal sealed unsafe class EpollConnection : IDisposable
             if (count > 0)
             {
                 _query.Added(count);
-                Continue(_query.Run(Client));
+                _query.Report(Client);
+                Continue(_state == LoopState.Hungry ? _query.Run(Client)
+                    : Client.Loop.MayHold(_query.Length) ? LoopState.Full
+                    : LoopState.Abort);
             }
 
             return;
@@ -150,16 +172,17 @@ internal sealed unsafe class EpollConnection : IDisposable
 
             UpdateInterest();
         }
-        else if (_state is LoopState.Closing)
+        else if (_state == LoopState.Closing || (_state == LoopState.Hungry && _inputEnded))
         {
             Close();
         }
-        else if (_state == LoopState.Full)
-        {
-            Continue(_query.Run(Client));
-        }
         else
         {
+            if (_state == LoopState.Full)
+            {
+                _loop.ResumeNextRound(this);
+            }
+
             UpdateInterest();
         }
     }
@@ -210,10 +233,12 @@ internal sealed unsafe class EpollConnection : IDisposable
         _loop.MarkDirty(this);
     }
 
-    /// <summary>Reads only while commands may run; waits for room only while bytes are owed.</summary>
+    /// <summary>
+    /// Reads while commands may run or the client does not read; waits for room only while bytes are owed.
+    /// </summary>
     private void UpdateInterest()
     {
-        var reading = _state == LoopState.Hungry && (Client.Output.Length <= CommandLoop.PauseBytes || _server.Settings.NormalOutput.Hard > 0);
+        var reading = !_inputEnded && (_state == LoopState.Hungry || (_state == LoopState.Full && _blocked));
         // Who blocks may wait for ever, so its end must be noticed without reading on.
         var blocked = _state == LoopState.Deferred && Client.Blocked is not null;
         var interest = (reading ? LibC.EpollIn : 0) | (_blocked ? LibC.EpollOut : 0) | (blocked ? LibC.EpollReadHangUp : 0);
@@ -269,7 +294,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         return true;
     }
 
-    /// <summary>Bytes received; 0 or less: none now, or the connection is closed.</summary>
+    /// <summary>Bytes received; 0 or less: none now, or the input has ended.</summary>
     private int Receive(Span<byte> room)
     {
         nint count;
@@ -282,7 +307,13 @@ internal sealed unsafe class EpollConnection : IDisposable
         {
             _server.Statistics.InputBytes += count;
         }
-        else if (count == 0 || Marshal.GetLastPInvokeError() is not (LibC.WouldBlock or LibC.Interrupted))
+        else if (count == 0)
+        {
+            // Perhaps only half-closed: what it has sent is still answered.
+            _inputEnded = true;
+            _loop.MarkDirty(this);
+        }
+        else if (Marshal.GetLastPInvokeError() is not (LibC.WouldBlock or LibC.Interrupted))
         {
             Close();
         }

@@ -30,6 +30,7 @@ internal sealed unsafe class EpollLoop : IDisposable
     private readonly List<EpollConnection> _dirty = [];
     private readonly List<EpollConnection> _closing = [];
     private readonly List<EpollConnection> _held = [];
+    private readonly Queue<EpollConnection> _resuming = [];
     private readonly Thread _thread;
     private EpollConnection?[] _connections = new EpollConnection?[1024];
     private volatile bool _stopping;
@@ -93,6 +94,9 @@ internal sealed unsafe class EpollLoop : IDisposable
         }
     }
 
+    /// <summary>It has more commands to run; others get their turn first.</summary>
+    public void ResumeNextRound(EpollConnection connection) => _resuming.Enqueue(connection);
+
     public void Interest(int descriptor, int interest) => _epoll.Modify(descriptor, interest);
 
     /// <summary>The descriptor is closed at the end of the round, so that events of this round cannot mean a newcomer.</summary>
@@ -108,7 +112,8 @@ internal sealed unsafe class EpollLoop : IDisposable
         var nextTick = Environment.TickCount64 + TickMs;
         while (!_stopping)
         {
-            var ready = _epoll.Wait((int)Math.Clamp(nextTick - Environment.TickCount64, 0, TickMs));
+            var resuming = _resuming.Count;
+            var ready = _epoll.Wait(resuming > 0 ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, TickMs));
             for (var i = 0; i < ready; i++)
             {
                 var (descriptor, events) = _epoll.Event(i);
@@ -120,6 +125,11 @@ internal sealed unsafe class EpollLoop : IDisposable
                 {
                     Guarded(connection, events, static (connection, events) => connection.OnReady(events));
                 }
+            }
+
+            for (; resuming > 0; resuming--)
+            {
+                Guarded(_resuming.Dequeue(), 0, static (connection, _) => connection.Resume());
             }
 
             FinishRound();

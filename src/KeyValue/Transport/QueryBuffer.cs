@@ -31,7 +31,7 @@ internal sealed class QueryBuffer : IDisposable
     /// <summary>Runs what is complete; gives the buffer back once it is empty.</summary>
     public LoopState Run(Connection client)
     {
-        var state = client.Loop.Run(_bytes, ref _start, _end);
+        var state = client.Loop.Run(_bytes, ref _start, _end, CommandLoop.PauseBytes);
         if (_start == _end && state == LoopState.Hungry)
         {
             Dispose();
@@ -55,7 +55,9 @@ internal sealed class QueryBuffer : IDisposable
         {
             // A bulk whose length is known gets its whole room at once, but only once some of it has arrived, and at most four times what has:
             // a client cannot make us reserve half a gigabyte by announcing one.
-            var wanted = Math.Max(Length + count, Math.Min(needed, 4L * (Length + count)));
+            // Commands that only wait for their turn grow it by half, which keeps the copying linear.
+            var wanted = Math.Max(
+                Length + count, needed > Length ? Math.Min(needed, 4L * (Length + count)) : Length * 3L / 2);
             var larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(Math.Max(wanted, MinBytes), Array.MaxLength));
             _bytes.AsSpan(_start, Length).CopyTo(larger);
             var length = Length;

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Trefoil.Gateway.Http;
+using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Transport;
 using Trefoil.Storage.Ordered;
 
@@ -11,9 +12,23 @@ internal sealed record ResourceLimits
 {
     public HttpLimits Http { get; init; } = new();
 
+    /// <summary>Bytes of one Redis client's commands that may wait to run, with Redis' units.</summary>
+    public string QueryBuffer { get; init; } = "1gb";
+
+    public long QueryBufferBytes => MemoryText.TryParse(QueryBuffer)!.Value;
+
     /// <summary>The keys, which a gateway has too.</summary>
     public static IEnumerable<ConfigKey> Keys =>
     [
+        new ConfigKey.Text(
+            "client_query_buffer_limit",
+            "bytes of a Redis client's commands that may wait to run; beyond it, it is closed",
+            c => c.Limits.QueryBuffer, (c, v) => c with { Limits = c.Limits with { QueryBuffer = v } })
+        {
+            Check = value => MemoryText.TryParse(value) >= 1 << 20
+                ? null
+                : $"client_query_buffer_limit must be a size of at least 1mb, such as 256mb, not '{value}'",
+        },
         new ConfigKey.Number(
             "max_http_connections", "connections at once on each HTTP port; one more gets 503", 1, 1_000_000,
             c => c.Limits.Http.MaxConnections, (c, v) => With(c, c.Limits.Http with { MaxConnections = v })),

@@ -1,0 +1,155 @@
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Server;
+
+namespace Trefoil.KeyValue.Transport;
+
+/// <summary>Carries one connection's bytes between Kestrel's pipes and its <see cref="CommandLoop"/>.</summary>
+internal sealed class PipePump(
+    KeyValueServer server, ConnectionContext connection, Connection client, QueryBuffer query, MailBell bell)
+{
+    private readonly PipeReader _input = connection.Transport.Input;
+    private bool _inputEnded;
+    private bool _hasNewInput;
+
+    /// <summary>Returns when the connection is to be closed.</summary>
+    public async Task RunAsync()
+    {
+        while (query.Run(client) is var state)
+        {
+            if (state == LoopState.Abort)
+            {
+                throw new ConnectionAbortedException();
+            }
+
+            _hasNewInput = false;
+            await SendAsync();
+            if (state == LoopState.Deferred)
+            {
+                await WorkAsync();
+                client.Loop.Resume();
+                await SendAsync();
+            }
+
+            var needsInput = state == LoopState.Hungry && !_hasNewInput;
+            if (state == LoopState.Closing || client.CloseAfterReply || (needsInput && _inputEnded))
+            {
+                return;
+            }
+
+            if (needsInput)
+            {
+                Take(await _input.ReadAsync());
+            }
+        }
+    }
+
+    private void Take(ReadResult read)
+    {
+        server.Statistics.InputBytes += read.Buffer.Length;
+        query.Append(read.Buffer, client.Loop.Needed);
+        query.Report(client);
+        _input.AdvanceTo(read.Buffer.End);
+        (_inputEnded, _hasNewInput) = (read.IsCompleted, true);
+    }
+
+    /// <summary>Waits for the deferred command; messages do not wait for it.</summary>
+    private async Task WorkAsync()
+    {
+        if (connection.ConnectionClosed.IsCancellationRequested)
+        {
+            client.Blocked?.Abandon();
+        }
+
+        var work = client.Loop.Work.AsTask();
+        while (!work.IsCompleted)
+        {
+            bell.Reset();
+            if (client.TakeMail())
+            {
+                await SendAsync();
+            }
+
+            await Task.WhenAny(work, bell.Rung);
+        }
+
+        await work;
+        await Task.Yield(); // Whoever completed it has other things to do than to run this client's next commands.
+    }
+
+    private async ValueTask SendAsync()
+    {
+        if (client.Output.Length == 0)
+        {
+            return;
+        }
+
+        server.CommitLog();
+        if (client.Sendable(server) != client.Output.Length)
+        {
+            await HoldAsync();
+        }
+
+        var pending = client.Output.WrittenMemory;
+        server.Statistics.OutputBytes += pending.Length;
+        var sending = connection.Transport.Output.WriteAsync(pending);
+        if (sending.IsCompletedSuccessfully)
+        {
+            await sending;
+        }
+        else
+        {
+            await ReadAheadAsync(sending.AsTask());
+        }
+
+        client.Sent(pending.Length);
+    }
+
+    /// <summary>
+    /// A client that does not read may be stuck in a write: takes its commands until the send is done.
+    /// </summary>
+    private async Task ReadAheadAsync(Task sending)
+    {
+        while (!sending.IsCompleted && !_inputEnded)
+        {
+            var reading = _input.ReadAsync().AsTask();
+            if (await Task.WhenAny(sending, reading) == sending)
+            {
+                _input.CancelPendingRead();
+            }
+
+            Take(await reading);
+            if (!client.Loop.MayHold(query.Length))
+            {
+                throw new ConnectionAbortedException();
+            }
+        }
+
+        await sending;
+    }
+
+    /// <summary>Waits until all of the output may leave.</summary>
+    /// <exception cref="ConnectionAbortedException">It never may.</exception>
+    private async ValueTask HoldAsync()
+    {
+        while (true)
+        {
+            // First the tasks, then the question: what happens in between completes one of them.
+            var (released, changed) = (server.Store.Log?.NextRelease ?? Task.CompletedTask, server.Gate.Changed);
+            server.CommitLog();
+            var sendable = client.Sendable(server);
+            if (sendable == Connection.Deposed)
+            {
+                throw new ConnectionAbortedException();
+            }
+
+            if (sendable == client.Output.Length)
+            {
+                return;
+            }
+
+            await (server.Store.Log is null ? changed : Task.WhenAny(released, changed));
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.Limits;
+
+/// <summary>A single node or a gateway, started under limits that a shell command sets.</summary>
+internal sealed class LimitedProcess : IDisposable
+{
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
+    private readonly ConcurrentQueue<string> _log = [];
+    private Process? _process;
+
+    public int RespPort { get; } = Ports.Take();
+
+    public int ApiPort { get; } = Ports.Take();
+
+    public int PointPort { get; } = Ports.Take();
+
+    public int GatewayPort { get; } = Ports.Take();
+
+    public static string[] KeysOnly { get; } = ["--assertions", "false", "--timeseries", "false"];
+
+    /// <summary>Both output streams of the latest process.</summary>
+    public string Log => string.Join('\n', _log);
+
+    public int OpenDescriptors => Directory.GetFileSystemEntries($"/proc/{_process!.Id}/fd").Length;
+
+    private int RpcPort { get; } = Ports.Take();
+
+    private int SwimPort { get; } = Ports.Take();
+
+    /// <summary>Returns null once the node serves keys, or its exit code.</summary>
+    public Task<int?> StartNodeAsync(string limits, params string[] options) => StartAsync(
+        limits,
+        [
+            "start", "--data-dir", _directory, "--api-port", $"{ApiPort}", "--line-protocol-port", $"{PointPort}",
+            "--rpc-port", $"{RpcPort}", "--swim-port", $"{SwimPort}", "--lease-ms", "15000", .. options,
+        ]);
+
+    public Task<int?> StartGatewayAsync(string limits, LimitedProcess node, params string[] options) =>
+        StartAsync(limits, ["gateway", "--seeds", $"127.0.0.1:{node.RespPort}", .. options]);
+
+    public Task<string> CallAsync(params string[] command) => RespCall.RunAsync(RespPort, command);
+
+    public Task LogsAsync(string text) => Eventually.See(
+        "the log", text, () => Task.FromResult(Log), log => log.Contains(text, StringComparison.Ordinal), Deadline);
+
+    public void Kill()
+    {
+        _process?.Kill();
+        _process?.WaitForExit();
+        _process?.Dispose();
+        _process = null;
+        TestContext.Current.TestOutputHelper?.WriteLine(Log);
+    }
+
+    public void Dispose()
+    {
+        Kill();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    private async Task<int?> StartAsync(string limits, string[] arguments)
+    {
+        Kill();
+        _log.Clear();
+        var process = _process = Tool.Start(
+            "bash",
+            [
+                "-c", $"ulimit -c 0; {limits}; exec \"$@\" 2>&1", "bash", Tool.Trefoil, .. arguments,
+                "--resp-port", $"{RespPort}", "--gateway-port", $"{GatewayPort}",
+            ]);
+        process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data ?? "");
+        process.BeginOutputReadLine();
+        await Eventually.See(
+            "the start", "a served key", () => CallAsync("EXISTS", "nothing"),
+            reply => reply == "0" || process.HasExited, Deadline);
+        if (!process.HasExited)
+        {
+            return null;
+        }
+
+        await process.WaitForExitAsync();
+        return process.ExitCode;
+    }
+}
