@@ -18,7 +18,7 @@ public sealed class AssertionListener : IAsyncDisposable
 {
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5);
 
-    /// <summary>A body that comes more slowly on average is refused with 408: 16 MiB are held for 17 minutes at most. 128 kbit/s, which a telephone has.</summary>
+    /// <summary>A body that comes more slowly on average is refused with 503: 16 MiB are held for 17 minutes at most. 128 kbit/s, which a telephone has.</summary>
     internal static readonly MinDataRate SlowestBody = new(bytesPerSecond: 16 << 10, gracePeriod: TimeSpan.FromSeconds(10));
 
     private readonly KestrelServer _kestrel;

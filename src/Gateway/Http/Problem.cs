@@ -11,7 +11,7 @@ internal sealed record Problem(int Status, string Code, string Title)
     public static readonly Problem TimedOut = new(504, "upstream_timeout", "No node has answered in time.");
     public static readonly Problem RateLimited = new(429, "rate_limited", "This client asks more often than it may.");
     public static readonly Problem BodyTooLarge = new(413, "body_too_large", "The body is longer than the gateway takes.");
-    public static readonly Problem BodyTooSlow = new(408, "request_too_slow", "The body comes more slowly than the gateway waits for it.");
+    public static readonly Problem BodyTooSlow = new(503, "request_too_slow", "The body comes more slowly than the gateway waits for it.");
     public static readonly Problem BadTimeout = new(400, "bad_timeout", "X-Request-Timeout is no number of seconds.");
     public static readonly Problem OriginNotAllowed = new(403, "origin_not_allowed", "Pages of this origin may not use the gateway.");
     public static readonly Problem Malformed = new(400, "malformed_request", "The request is not HTTP as the gateway reads it.");

@@ -17,7 +17,7 @@ public sealed class TimeSeriesListener : IAsyncDisposable
 {
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5);
 
-    /// <summary>A body that comes more slowly on average is refused with 408, so that nobody holds the memory for bodies for long.</summary>
+    /// <summary>A body that comes more slowly on average is refused with 503, so that nobody holds the memory for bodies for long.</summary>
     internal static readonly MinDataRate SlowestBody = new(bytesPerSecond: 16 << 10, gracePeriod: TimeSpan.FromSeconds(10));
 
     private readonly KestrelServer _kestrel;
