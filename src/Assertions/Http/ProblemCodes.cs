@@ -32,7 +32,7 @@ public static class ProblemCodes
         (UnknownRoute, 404, "No route has this path."),
         (MethodNotAllowed, 405, "The route exists, not with this method."),
         (MalformedRequest, 400, "The request is not HTTP as this server reads it."),
-        (TooSlow, 408, "The body came too slowly; nothing was stored."),
+        (TooSlow, 503, "The body came too slowly; nothing was stored."),
         (BatchTooLong, 413, "The batch has more lines or bytes than one may have."),
         (Busy, 503, "Too much is being done at once; nothing was stored, send it again."),
         (Starting, 503, "The server is still recovering."),

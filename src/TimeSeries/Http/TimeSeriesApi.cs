@@ -85,7 +85,10 @@ public sealed class TimeSeriesApi : IDisposable
         }
         catch (BadHttpRequestException error)
         {
-            await FailAsync(context, new Refusal(error.StatusCode, error.Message));
+            // Agents such as Telegraf drop a batch on any 4xx, and a slow upload may succeed the next time.
+            var isSlow = error.StatusCode == StatusCodes.Status408RequestTimeout;
+            await FailAsync(
+                context, new(isSlow ? StatusCodes.Status503ServiceUnavailable : error.StatusCode, error.Message));
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {

@@ -68,10 +68,10 @@ public class BodyBudgetTests
     [InlineData(413, "body_too_large")]
     [InlineData(400, "malformed_request")]
     [InlineData(431, "malformed_request")]
-    public void What_the_server_below_refuses_keeps_its_status(int status, string code)
+    public void What_the_server_below_refuses_keeps_its_status_unless_a_retry_may_help(int status, string code)
     {
         Assert.Equal(code, AssertionApi.Below(new BadHttpRequestException("no", status)).Code);
-        Assert.Equal(status == 431 ? 400 : status, ProblemCodes.Of(code).Status);
+        Assert.Equal(status switch { 431 => 400, 408 => 503, _ => status }, ProblemCodes.Of(code).Status);
     }
 
     /// <summary>A request whose body comes through a pipe; what reads it goes on inside the writer's call.</summary>
