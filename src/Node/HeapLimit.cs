@@ -16,6 +16,15 @@ internal sealed class HeapLimit(ILogger log)
     private readonly long _machine = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
     private bool _isSet;
 
+    /// <summary>
+    /// The limit that the process started with: 75 % of a container's, or DOTNET_GCHeapHardLimit; 0: none.
+    /// </summary>
+    public static long Given { get; } =
+        GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long bytes ? bytes : 0;
+
+    /// <summary>What keys may take of <see cref="Given"/> at the very most; 0: no limit.</summary>
+    public static long KeyRoom => Given - Math.Min(Given / 4, 256L << 20);
+
     /// <summary>Bytes of heap for this <c>maxmemory</c>; 0: no limit.</summary>
     public static long For(long maxMemory) => maxMemory <= 0 ? 0 : maxMemory > (long.MaxValue - Passing) / 3 * 2 ? long.MaxValue : maxMemory + (maxMemory / 2) + Passing;
 
@@ -24,10 +33,10 @@ internal sealed class HeapLimit(ILogger log)
         var bytes = For(maxMemory);
         if (bytes == 0 || bytes >= _machine)
         {
-            bytes = 0;
+            bytes = Given;
         }
 
-        if (bytes == 0 && !_isSet)
+        if (bytes == Given && !_isSet)
         {
             return;
         }
@@ -43,7 +52,7 @@ internal sealed class HeapLimit(ILogger log)
             }
         }
 
-        _isSet = bytes > 0;
+        _isSet = bytes != Given;
         NodeLog.HeapLimited(log, bytes >> 20);
     }
 

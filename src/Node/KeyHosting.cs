@@ -33,15 +33,7 @@ internal static class KeyHosting
         }
 
         stops.Push(NodeHost.Stop(storage.Dispose));
-        var settings = new ServerSettings
-        {
-            ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
-            Limits = new() { MaxQueryBuffer = config.Limits.QueryBufferBytes },
-            Bind = config.Bind,
-            Port = config.RespPort,
-            Directory = config.DataDir,
-            SavePoints = savePoints,
-        };
+        var settings = SettingsOf(config, savePoints);
         if (source is ConsensusClusterSource member)
         {
             member.Password = () => settings.Password;
@@ -62,6 +54,12 @@ internal static class KeyHosting
             return StartFailure.Configuration(problem);
         }
 
+        if (HeapLimit.Given > 0)
+        {
+            KeyNotices.MemoryLimited(
+                log, HeapLimit.Given >> 20, settings.MaxMemory >> 20, settings.Limits.MaxBulk >> 20);
+        }
+
         if (replicate(server) is { } replication)
         {
             stops.Push(NodeHost.Stop(replication.Dispose));
@@ -78,6 +76,28 @@ internal static class KeyHosting
             return StartFailure.Failed(
                 $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {error.Message}");
         }
+    }
+
+    private static ServerSettings SettingsOf(NodeConfig config, IReadOnlyList<SavePoint> savePoints)
+    {
+        var settings = new ServerSettings
+        {
+            ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
+            MemoryRoom = HeapLimit.KeyRoom,
+            Limits = new() { MaxQueryBuffer = config.Limits.QueryBufferBytes },
+            Bind = config.Bind,
+            Port = config.RespPort,
+            Directory = config.DataDir,
+            SavePoints = savePoints,
+        };
+        if (settings.MemoryRoom / 16 is > 0 and var share)
+        {
+            // A value is copied several times on its way to the log and the replicas.
+            settings.Limits = settings.Limits with { MaxBulk = Math.Min(settings.Limits.MaxBulk, share) };
+            settings.ReplicationBacklogBytes = Math.Min(settings.ReplicationBacklogBytes, share);
+        }
+
+        return settings;
     }
 
     /// <summary>Applies the configuration, then what CONFIG REWRITE stored; null, or what is wrong.</summary>

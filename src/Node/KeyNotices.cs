@@ -7,4 +7,9 @@ internal static partial class KeyNotices
 {
     [LoggerMessage(200, LogLevel.Warning, "keys: {Warning}")]
     public static partial void Warning(ILogger log, string warning);
+
+    [LoggerMessage(201, LogLevel.Information,
+        "memory: this process has a heap of {Heap} MiB; maxmemory is {MaxMemory} MiB, "
+        + "proto-max-bulk-len {MaxBulk} MiB")]
+    public static partial void MemoryLimited(ILogger log, long heap, long maxMemory, long maxBulk);
 }

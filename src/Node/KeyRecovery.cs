@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
@@ -14,7 +15,17 @@ internal static class KeyRecovery
     public static KeyStorage? Open(
         NodeConfig config, ILogger log, IDisk disk, Keyspace keys, TimeProvider time, Prng random, Action<IOException> diskFailed, out StartFailure? failure)
     {
-        var options = new KeyStorageOptions { AppendOnly = config.AppendOnly, Sync = SyncPolicies.Parse(config.AppendFsync)!.Value, Follows = config.ClusterFile.Length == 0 };
+        var policy = RewrittenSettings.ValueOf(disk, "maxmemory-policy") ?? config.MaxMemoryPolicy;
+        var options = new KeyStorageOptions
+        {
+            AppendOnly = config.AppendOnly,
+            Sync = SyncPolicies.Parse(config.AppendFsync)!.Value,
+            Follows = config.ClusterFile.Length == 0,
+            MemoryRoom = HeapLimit.KeyRoom,
+            MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
+                && !known.IsVolatile(),
+            Warn = warning => KeyNotices.Warning(log, warning),
+        };
         var opened = KeyStorage.Open(disk, options, keys, random.Fork(), time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {

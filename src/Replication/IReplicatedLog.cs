@@ -48,6 +48,9 @@ public interface IReplicatedLog
     /// <summary>What was unknown in the last record that <see cref="Append"/> refused.</summary>
     internal string Refused => "a kind";
 
+    /// <summary>Replica: false while memory is full. Records are then ignored, as if they had been lost.</summary>
+    internal bool HasRoom => true;
+
     /// <summary>Replica: hands what was appended to the kernel; afterwards <see cref="LastLsn"/> is the last one appended.</summary>
     void Commit();
 

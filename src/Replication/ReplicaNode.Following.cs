@@ -67,7 +67,7 @@ public sealed partial class ReplicaNode
                 (follow.PrimaryLsn, follow.AckedLsn) = (heartbeat.LastLsn, heartbeat.AckedLsn);
                 follow.AckDue = true;
                 break;
-            case ReplicaMessage.Records records when follow.Receiving is null && _installing is null:
+            case ReplicaMessage.Records records when follow.Receiving is null && _installing is null && _log.HasRoom:
                 if (!TakeRecords(follow, records, effects))
                 {
                     _malformed++;

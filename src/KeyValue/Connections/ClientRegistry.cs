@@ -52,6 +52,7 @@ public sealed class ClientRegistry
         connection.Context.Server.Monitors.Remove(connection);
         connection.Blocked?.Abandon();
         connection.Streaming?.Dispose();
+        connection.QueryCapacity = 0;
         lock (_lock)
         {
             if (_clients.Remove(connection.Id))

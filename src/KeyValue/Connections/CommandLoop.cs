@@ -118,14 +118,15 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     /// </summary>
     public bool MayHold(int bytes)
     {
-        if (bytes <= Math.Min(server.Settings.Limits.MaxQueryBuffer, MaxHeldBytes))
+        var lacksMemory = bytes > PauseBytes && server.Memory.AreQueriesTooLarge;
+        if (bytes <= Math.Min(server.Settings.Limits.MaxQueryBuffer, MaxHeldBytes) && !lacksMemory)
         {
             return true;
         }
 
         server.Statistics.QueryBufferLimitDisconnections++;
         server.Warn($"client {client.Address} is closed: {bytes} bytes of its commands are waiting to run. "
-            + "Send smaller pipelines, or raise client-query-buffer-limit");
+            + $"Send smaller pipelines, or raise {(lacksMemory ? "the memory limit" : "client-query-buffer-limit")}");
         return false;
     }
 

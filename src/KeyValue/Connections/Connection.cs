@@ -76,7 +76,15 @@ public sealed partial class Connection
     public int QueryBytes { get; internal set; }
 
     /// <summary>Bytes that the query buffer occupies.</summary>
-    public int QueryCapacity { get; internal set; }
+    public int QueryCapacity
+    {
+        get;
+        internal set
+        {
+            Context.Server.Memory.QueryBufferChanged(value - field);
+            field = value;
+        }
+    }
 
     /// <summary>Replies not yet taken by the socket.</summary>
     public RespWriter Output { get; } = new();

@@ -61,13 +61,15 @@ public sealed class KeyStorage : IDisposable
         using var workers = new ReplayWorkers(options.Background is not null);
         SnapshotFiles.Forget(disk);
         var isIncoming = disk.Exists(SnapshotFiles.Incoming);
-        var snapshot = SnapshotReader.Load(disk, isIncoming ? SnapshotFiles.Incoming : SnapshotFiles.Current, keys, workers);
+        var limit = options.MemoryRoom > 0 ? new LoadLimit(keys, options.MemoryRoom) : null;
+        var snapshot = SnapshotReader.Load(
+            disk, isIncoming ? SnapshotFiles.Incoming : SnapshotFiles.Current, keys, workers, limit);
         if (snapshot.Refusal is not null)
         {
             return new KeyStorageResult.Refused(snapshot.Refusal);
         }
 
-        var replay = new LogReplay(keys, workers, snapshot);
+        var replay = new LogReplay(keys, workers, snapshot, limit);
         var opened = Wal.Open(
             disk, KeyStorageOptions.LogDirectory,
             new WalOptions { SegmentBytes = options.SegmentBytes, RollsByItself = false, Salt = (uint)random.Next() },
@@ -79,19 +81,22 @@ public sealed class KeyStorage : IDisposable
         }
 
         replay.Finish();
+        if ((replay.Refusal ?? TooLarge(limit, options, wal, snapshot) ?? (isIncoming ? null : Gap(found, snapshot)))
+            is { } refusal)
+        {
+            wal.Dispose();
+            return new KeyStorageResult.Refused(refusal);
+        }
+
         if (isIncoming)
         {
             // The log is of the state that this snapshot replaced.
             wal.Reset(snapshot.Lsn + 1);
             SnapshotFiles.Publish(disk, SnapshotFiles.Incoming, SnapshotFiles.Current);
         }
-        else if ((replay.Refusal ?? Gap(found, snapshot)) is { } refusal)
-        {
-            wal.Dispose();
-            return new KeyStorageResult.Refused(refusal);
-        }
 
         var history = Place(wal, snapshot, replay.History, options, random);
+        history = limit is { IsExceeded: true } ? Evict(wal, limit, history, options, random) : history;
         var log = new KeyLog(options.AppendOnly ? wal : null, wal.NextLsn)
         {
             Policy = options.Sync,
@@ -159,16 +164,41 @@ public sealed class KeyStorage : IDisposable
         // Slots were written one after the other, and no record says what those that were written first missed: what is here is no
         // state that any copy of the log was ever in. It counts as an epoch of its own, which no other copy can share.
         wal.Reset(snapshot.LastLsn + 1);
-        if (!options.Follows)
+        if (options.Follows)
         {
-            return history;
+            history = OwnEpoch(wal, history, random);
+            wal.Commit(sync: true);
         }
 
+        return history;
+    }
+
+    /// <summary>
+    /// Appends the record of an epoch that no other copy shares: from here on this one differs from all.
+    /// </summary>
+    private static EpochHistory OwnEpoch(Wal wal, EpochHistory history, Prng random)
+    {
         var (cluster, lsn) = (ClusterId.Draw(random), wal.NextLsn);
         wal.Append(EpochRecord.Of(cluster, 0));
-        wal.Commit(sync: true);
         return KeyLog.After(history, cluster, 0, lsn);
     }
+
+    private static EpochHistory Evict(
+        Wal wal, LoadLimit limit, EpochHistory history, KeyStorageOptions options, Prng random)
+    {
+        history = options.Follows ? OwnEpoch(wal, history, random) : history;
+        options.Warn($"the stored keys do not fit in memory: those of {limit.Record(wal)} slots were evicted during "
+            + "recovery, as maxmemory-policy allows");
+        return history;
+    }
+
+    /// <summary>Half a copy cannot evict: the records that say so would make it look whole.</summary>
+    private static string? TooLarge(LoadLimit? limit, KeyStorageOptions options, Wal wal, SnapshotLoad snapshot) =>
+        limit is { IsExceeded: true } && (!options.MayEvict || (snapshot.IsShipped && wal.NextLsn <= snapshot.LastLsn))
+            ? $"the keys in {KeyStorageOptions.SnapshotDirectory} and {KeyStorageOptions.LogDirectory} need more than the "
+                + $"{options.MemoryRoom >> 20} MiB that this process has for them. Nothing was changed. Raise the memory "
+                + "limit, or set maxmemory_policy to allkeys-lru if keys may be lost."
+            : null;
 
     /// <summary>A log that begins after the snapshot ends is not this snapshot's.</summary>
     private static string? Gap(WalRecovery log, SnapshotLoad snapshot) => log.FirstLsn <= snapshot.Lsn + 1 || (log.FirstLsn == log.NextLsn && log.NextLsn <= snapshot.LastLsn + 1)

@@ -29,4 +29,13 @@ public sealed record KeyStorageOptions
     /// for a world that has only one.
     /// </summary>
     public Func<string, Action, Action>? Background { get; init; }
+
+    /// <summary>Bytes that keys can take before the process runs out of memory; 0: unknown.</summary>
+    internal long MemoryRoom { get; init; }
+
+    /// <summary>Stored keys beyond <see cref="MemoryRoom"/> are evicted. Otherwise they refuse the start.</summary>
+    internal bool MayEvict { get; init; }
+
+    /// <summary>Logs what an operator must know.</summary>
+    internal Action<string> Warn { get; init; } = _ => { };
 }

@@ -8,7 +8,7 @@ using Trefoil.Storage;
 namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>Applies the records of a log to a store, as they are read: each slot's in their order, different slots at the same time.</summary>
-internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLoad snapshot)
+internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLoad snapshot, LoadLimit? limit)
 {
     private const int BatchBytes = 256 << 10;
     private const int HeaderBytes = sizeof(ulong) + sizeof(int);
@@ -91,7 +91,11 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
         while (batch.Length > 0)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(batch[sizeof(ulong)..]);
-            Apply(BinaryPrimitives.ReadUInt64LittleEndian(batch), batch.Slice(HeaderBytes, length));
+            if (limit?.Skips(BinaryPrimitives.ReadUInt16LittleEndian(batch[HeaderBytes..])) != true)
+            {
+                Apply(BinaryPrimitives.ReadUInt64LittleEndian(batch), batch.Slice(HeaderBytes, length));
+            }
+
             batch = batch[(HeaderBytes + length)..];
         }
     }

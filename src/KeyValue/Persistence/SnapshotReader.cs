@@ -26,7 +26,7 @@ internal readonly record struct SnapshotLoad(
 
 /// <summary>Loads a snapshot, which is an RDB file: ours, with an LSN per slot, or one that a Redis wrote.</summary>
 /// <remarks>The checksum stands at the end, so a damaged file is found out after its keys were taken: the refusal ends the start.</remarks>
-internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorkers workers)
+internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorkers workers, LoadLimit? limit)
 {
     private const int WindowBytes = 1 << 20;
     private const int TrailerBytes = 8;
@@ -49,7 +49,8 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
     private bool _isNewer;
 
     /// <summary>Loads the snapshot at <paramref name="path"/>, if there is one.</summary>
-    public static SnapshotLoad Load(IDisk disk, string path, Keyspace keys, ReplayWorkers workers)
+    public static SnapshotLoad Load(
+        IDisk disk, string path, Keyspace keys, ReplayWorkers workers, LoadLimit? limit = null)
     {
         if (!disk.Exists(path))
         {
@@ -57,7 +58,7 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
         }
 
         using var file = disk.Open(path, create: false);
-        var reader = new SnapshotReader(file, keys, workers);
+        var reader = new SnapshotReader(file, keys, workers, limit);
         var rdb = new RdbReader(file.Length, reader.Refill);
         var problem = reader.Read(ref rdb);
         workers.Drain();
@@ -168,7 +169,11 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
         }
         else if (ValueCodec.ReadBody(ref rdb, type, key, expireAtMs) is { } entry)
         {
-            keys.Table(HashSlot.Of(key)).Load(entry, clock);
+            slot = HashSlot.Of(key);
+            if (limit?.Skips(slot) != true)
+            {
+                keys.Table(slot).Load(entry, clock);
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Replication;
 using Trefoil.Storage;
@@ -11,7 +12,8 @@ namespace Trefoil.KeyValue.Replication;
 /// Until the rename everything is as it was; from there on the next start finishes what a crash cut off (<see cref="KeyStorage.Open"/>).
 /// </remarks>
 internal sealed class IncomingSnapshot(
-    KeyStorage storage, Keyspace keys, Action<IOException> fatal, Action<ReplicaInput> post, Action<string, Action> run) : IDisposable
+    KeyStorage storage, Keyspace keys, MemoryLimit memory, Action<IOException> fatal, Action<ReplicaInput> post,
+    Action<string, Action> run) : IDisposable
 {
     private IDiskFile? _file;
     private ulong _transfer;
@@ -124,7 +126,14 @@ internal sealed class IncomingSnapshot(
             }
 
             using var workers = new ReplayWorkers(storage.RunsInPlace);
-            load = SnapshotReader.Load(storage.Disk, SnapshotFiles.Receiving, aside, workers);
+            var limit = memory.LimitAside(aside);
+            load = SnapshotReader.Load(storage.Disk, SnapshotFiles.Receiving, aside, workers, limit);
+            if (limit is { IsExceeded: true })
+            {
+                memory.WarnOfFullCopy();
+                return false;
+            }
+
             return load is { Refusal: null, IsShipped: true };
         }
         catch (IOException failure) when (failure is not DiskFailure)

@@ -34,7 +34,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
         (_server, _keys, _log) = (server, server.Store, storage.Log);
         _log.BacklogLimit = server.Settings.ReplicationBacklogBytes;
         _outgoing = new OutgoingSnapshots(storage, _keys, server.Time, post, run);
-        _incoming = new IncomingSnapshot(storage, _keys, server.DiskFailed, post, run);
+        _incoming = new IncomingSnapshot(storage, _keys, server.Memory, server.DiskFailed, post, run);
         _log.Commit();
     }
 
@@ -134,6 +134,8 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     }
 
     string IReplicatedLog.Refused => _keys.Refused;
+
+    bool IReplicatedLog.HasRoom => _server.Memory.MayCopyMore();
 
     /// <inheritdoc/>
     public void Commit() => Guarded(() =>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Trefoil.KeyValue.Diagnostics;
+using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Server;
@@ -22,6 +23,8 @@ internal sealed class MemoryLimit(KeyValueServer server)
     private long _bufferBytes;
     private long _buffersLookedMs;
     private long _exceededSince;
+    private long _queryBytes;
+    private long _warnAgainMs;
 
     /// <summary>Bytes that count.</summary>
     public long Used => server.Store.Bytes + server.Store.OverheadBytes + Volatile.Read(ref _bufferBytes);
@@ -34,6 +37,10 @@ internal sealed class MemoryLimit(KeyValueServer server)
 
     /// <summary>More is used than there may be.</summary>
     public bool IsExceeded => server.Settings.MaxMemory > 0 && Used > server.Settings.MaxMemory;
+
+    /// <summary>The query buffers of all clients together take more than the process can spare.</summary>
+    public bool AreQueriesTooLarge =>
+        server.Settings.MemoryRoom is > 0 and var room && Volatile.Read(ref _queryBytes) > room / 4;
 
     /// <summary>Milliseconds during which the limit has been exceeded, since start.</summary>
     public long ExceededMs { get; private set; }
@@ -83,6 +90,37 @@ internal sealed class MemoryLimit(KeyValueServer server)
 
         Peak = Math.Max(Peak, Used);
     }
+
+    /// <summary>For a replica, which cannot evict: whether it has memory for more of its primary's records.</summary>
+    public bool MayCopyMore()
+    {
+        // Below the room itself, so that what was copied can be loaded again at the next start.
+        if (server.Settings.MemoryRoom == 0 || server.Store.Bytes <= server.Settings.MemoryRoom / 8 * 7)
+        {
+            return true;
+        }
+
+        WarnOfFullCopy();
+        return false;
+    }
+
+    /// <summary>The limit of a store that is loaded beside this server's; null if there is none.</summary>
+    public LoadLimit? LimitAside(Keyspace aside) =>
+        server.Settings.MemoryRoom > 0 ? new LoadLimit(aside, server.Settings.MemoryRoom - server.Store.Bytes) : null;
+
+    /// <summary>At most once a minute.</summary>
+    public void WarnOfFullCopy()
+    {
+        if (server.NowMs >= _warnAgainMs)
+        {
+            _warnAgainMs = server.NowMs + 60_000;
+            server.Warn("this replica has no memory for its primary's keys and has stopped copying them. "
+                + "Raise its memory limit and restart it");
+        }
+    }
+
+    /// <summary>A client's query buffer has grown or shrunk.</summary>
+    public void QueryBufferChanged(long bytes) => Interlocked.Add(ref _queryBytes, bytes);
 
     /// <summary>Begins anew what CONFIG RESETSTAT resets.</summary>
     public void ResetStatistics() => ExceededMs = 0;

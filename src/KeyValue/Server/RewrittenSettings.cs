@@ -31,14 +31,7 @@ public sealed class RewrittenSettings(IDisk disk)
             return null;
         }
 
-        string text;
-        using (var file = disk.Open(Path, create: false))
-        {
-            var bytes = new byte[Math.Min(file.Length, MaxBytes)];
-            text = Encoding.UTF8.GetString(bytes.AsSpan(0, file.Read(0, bytes)));
-        }
-
-        var parsed = TomlTable.Parse(text);
+        var parsed = Read(disk);
         if (parsed is not TomlResult.Parsed { Root: var root })
         {
             return $"{Path}: {((TomlResult.Failed)parsed).Error}";
@@ -54,6 +47,15 @@ public sealed class RewrittenSettings(IDisk disk)
 
         return null;
     }
+
+    /// <summary>
+    /// The stored value of one parameter, for whoever needs it before there is a server; null if none.
+    /// </summary>
+    internal static string? ValueOf(IDisk disk, string name) =>
+        disk.Exists(Path) && Read(disk) is TomlResult.Parsed { Root: var root }
+            ? root.Entries.Where(entry => entry.Key == name).Select(entry => (entry.Value as TomlValue.Text)?.Value)
+                .FirstOrDefault()
+            : null;
 
     /// <summary>Replaces the file; durable on return.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
@@ -76,6 +78,13 @@ public sealed class RewrittenSettings(IDisk disk)
 
         disk.Rename(temporary, Path);
         disk.SyncDirectory("");
+    }
+
+    private static TomlResult Read(IDisk disk)
+    {
+        using var file = disk.Open(Path, create: false);
+        var bytes = new byte[Math.Min(file.Length, MaxBytes)];
+        return TomlTable.Parse(Encoding.UTF8.GetString(bytes.AsSpan(0, file.Read(0, bytes))));
     }
 
     private static string? Apply(KeyValueServer server, string name, TomlValue value)

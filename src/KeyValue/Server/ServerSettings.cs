@@ -66,6 +66,11 @@ public sealed class ServerSettings
     /// <summary>Bytes that keys, values and buffers may take; 0: no limit.</summary>
     public long MaxMemory { get; set; }
 
+    /// <summary>
+    /// Bytes that keys can take before the process runs out of memory; 0: unknown. It bounds <see cref="MaxMemory"/>.
+    /// </summary>
+    internal long MemoryRoom { get; init; }
+
     /// <summary>Which keys go when that is reached.</summary>
     internal EvictionPolicy MaxMemoryPolicy { get; set; }
 

@@ -42,8 +42,15 @@ internal sealed record ResourceLimits
     {
         get
         {
-            var full = new RocksOptions();
-            return full with { MaxOpenFiles = Math.Min(full.MaxOpenFiles, Descriptors.Reserve / 8) };
+            // RocksDB lives outside the heap, in the quarter of a container's memory that the runtime leaves. A store
+            // has one cache and up to three write buffers, in the ratio 2:1:1:1.
+            var (full, fifth) = (new RocksOptions(), HeapLimit.Given > 0 ? HeapLimit.Given / 16 / 5 : int.MaxValue);
+            return full with
+            {
+                MaxOpenFiles = Math.Min(full.MaxOpenFiles, Descriptors.Reserve / 8),
+                BlockCacheBytes = Math.Min(full.BlockCacheBytes, 2 * fifth),
+                WriteBufferBytes = Math.Min(full.WriteBufferBytes, fifth),
+            };
         }
     }
 

@@ -26,7 +26,7 @@ internal static class BitCommands
         if (IntegerText.TryParse(counted ? text[1..] : text, out offset))
         {
             offset = counted ? unchecked(offset * unit) : offset;
-            if (offset >= 0 && offset >> 3 < StringWrites.MaxLength)
+            if (offset >= 0 && offset >> 3 < StringWrites.MaxLengthIn(context))
             {
                 return true;
             }

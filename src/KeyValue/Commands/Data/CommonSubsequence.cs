@@ -35,7 +35,7 @@ internal static class CommonSubsequence
 
     private static void Answer(CommandContext context, ReadOnlySpan<byte> left, ReadOnlySpan<byte> right, in Options options)
     {
-        if ((left.Length + 1L) * (right.Length + 1L) * sizeof(int) > StringWrites.MaxLength)
+        if ((left.Length + 1L) * (right.Length + 1L) * sizeof(int) > StringWrites.MaxLengthIn(context))
         {
             context.Reply.Error("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"u8);
             return;

@@ -106,9 +106,13 @@ internal static class StringWrites
         }
     }
 
+    /// <summary>The longest string that a command may make: <c>proto-max-bulk-len</c>, as in Redis.</summary>
+    public static long MaxLengthIn(CommandContext context) =>
+        Math.Min(MaxLength, context.Server.Settings.Limits.MaxBulk);
+
     private static bool IsAllowed(CommandContext context, long offset, int length)
     {
-        if (offset <= MaxLength - length)
+        if (offset <= MaxLengthIn(context) - length)
         {
             return true;
         }

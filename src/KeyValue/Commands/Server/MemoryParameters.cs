@@ -21,10 +21,21 @@ internal static class MemoryParameters
         Clock("lfu-decay-time", clock => clock.DecayMinutes, (clock, value) => clock.DecayMinutes = value),
     ];
 
+    /// <summary>
+    /// Under a memory limit the default is half the room: a replica holds two copies while it resyncs.
+    /// </summary>
     private static void SetMaxMemory(KeyValueServer server, string value)
     {
-        server.Settings.MaxMemory = MemoryText.TryParse(value)!.Value;
-        server.MaxMemoryChanged(server.Settings.MaxMemory);
+        var (settings, asked, room) = (server.Settings, MemoryText.TryParse(value)!.Value, server.Settings.MemoryRoom);
+        settings.Asked["maxmemory"] = value;
+        settings.MaxMemory = room == 0 ? asked : asked == 0 ? room / 2 : Math.Min(asked, room / 4 * 3);
+        if (settings.MaxMemory != asked && (asked > 0 || server.Clients.Count > 0))
+        {
+            server.Warn($"maxmemory is lowered from {(asked > 0 ? asked : "unlimited")} to {settings.MaxMemory} to fit "
+                + "the memory limit of this process. Raise the container's limit to store more");
+        }
+
+        server.MaxMemoryChanged(asked == 0 ? 0 : settings.MaxMemory);
     }
 
     /// <summary>

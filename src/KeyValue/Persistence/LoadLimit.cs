@@ -1,0 +1,49 @@
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Storage;
+
+namespace Trefoil.KeyValue.Persistence;
+
+/// <summary>Keeps a store that is being loaded within the memory of the process, by dropping whole slots.</summary>
+/// <remarks>
+/// Single keys cannot go: a later record would rebuild a part of one. Whoever loads decides afterwards whether a store
+/// with dropped slots is of any use. Each slot is used by one thread at a time.
+/// </remarks>
+internal sealed class LoadLimit(Keyspace keys, long maxBytes)
+{
+    private readonly bool[] _dropped = new bool[HashSlot.Count];
+    private volatile bool _isExceeded;
+
+    public bool IsExceeded => _isExceeded;
+
+    /// <summary>Asked before anything is loaded into a slot: true if the slot is dropped.</summary>
+    public bool Skips(int slot)
+    {
+        // Once over, aim for half: that is the default maxmemory, and leaves room to resync.
+        if (!_dropped[slot] && keys.Bytes > (_isExceeded ? maxBytes / 2 : maxBytes))
+        {
+            (_dropped[slot], _isExceeded) = (true, true);
+            keys.ExistingTable(slot)?.Clear();
+        }
+
+        return _dropped[slot];
+    }
+
+    /// <summary>Logs the dropped slots as emptied, so that no later start brings their old keys back.</summary>
+    /// <returns>How many slots were dropped.</returns>
+    public int Record(Wal wal)
+    {
+        var (effects, slots) = (new EffectWriter(), Enumerable.Range(0, HashSlot.Count).Where(Skips).ToList());
+        foreach (var slot in slots)
+        {
+            keys.Table(slot).LastLsn = wal.NextLsn;
+            effects.Begin(slot, EffectKind.ClearSlot, default);
+            wal.Append(effects.Written);
+            effects.Clear();
+        }
+
+        wal.Commit(sync: true);
+        return slots.Count;
+    }
+}
