@@ -157,6 +157,25 @@ public sealed partial class ControlNode
     private bool IsLeaseOver(NodeId shard) =>
         _now >= _leaderSince + LeaderLease && (!_granted.TryGetValue(shard, out var lease) || _now >= lease.Until);
 
+    /// <summary>
+    /// True once a primary's lease is over and it has been silent for the longest node timeout in its replica set.
+    /// </summary>
+    /// <remarks>
+    /// The timeout only postpones the election. The lease keeps its length, so safety does not depend on it.
+    /// </remarks>
+    private bool HasTimedOut(ShardRecord shard)
+    {
+        if (!IsLeaseOver(shard.Id))
+        {
+            return false;
+        }
+
+        var heard = _granted.TryGetValue(shard.Id, out var lease) ? lease.Until - LeaderLease : _leaderSince;
+        var timeoutMs =
+            shard.ReplicaSet.Max(node => NodeSettings.NumberOf(_machine.Topology, NodeSettings.NodeTimeout, node));
+        return _now - heard >= TimeSpan.FromMilliseconds(timeoutMs ?? 0);
+    }
+
     private TimeSpan Lease => ClusterLease.MsIn(_machine.Topology) is { } ms ? TimeSpan.FromMilliseconds(ms) : _config.Lease;
 
     private TimeSpan LeaderLease => Lease * 1.1;

@@ -14,7 +14,7 @@ internal sealed class BlockedPop(Connection client, int slot, byte[][] keys, Tak
     public Taking Taking => taking;
 
     /// <inheritdoc/>
-    public override string? Redirection() => Router.Redirection(slot, Client.Context.Server.View);
+    public override string? Redirection() => Router.Redirection(slot, Client.Context.Server);
 
     /// <inheritdoc/>
     protected override void Leave()

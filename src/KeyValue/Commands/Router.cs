@@ -144,15 +144,16 @@ internal sealed class Router(KeyValueServer server)
     }
 
     /// <summary>The error that sends on whoever has waited for a key of this slot; null while this node serves it.</summary>
-    public static string? Redirection(int slot, ClusterView view)
+    public static string? Redirection(int slot, KeyValueServer server)
     {
+        var view = server.View;
         if (!view.IsUp)
         {
             return "CLUSTERDOWN The cluster is down";
         }
 
         return view.Serves(slot) ? null
-            : view.Topology.OwnerOf(slot) is { } owner ? Redirection("MOVED", slot, owner)
+            : view.Topology.OwnerOf(slot) is { } owner ? Redirection("MOVED", slot, owner, server)
             : "CLUSTERDOWN Hash slot not served";
     }
 
@@ -247,12 +248,12 @@ internal sealed class Router(KeyValueServer server)
 
     private static int RedirectTo(string kind, CommandContext context, int slot, NodeRecord node)
     {
-        context.Reply.Error(Redirection(kind, slot, node));
+        context.Reply.Error(Redirection(kind, slot, node, context.Server));
         return Refused;
     }
 
-    private static string Redirection(string kind, int slot, NodeRecord node) =>
-        string.Create(CultureInfo.InvariantCulture, $"{kind} {slot} {node.Endpoints.Host}:{node.Endpoints.RespPort}");
+    private static string Redirection(string kind, int slot, NodeRecord node, KeyValueServer server) => string.Create(
+        CultureInfo.InvariantCulture, $"{kind} {slot} {server.Published.EndpointOf(node)}:{node.Endpoints.RespPort}");
 
     /// <summary>Looks whether the command's keys are here, under the lock under which it then runs.</summary>
     private static void Look(CommandContext context, CommandSpec spec, SlotTable table, ref KeyPresence found)

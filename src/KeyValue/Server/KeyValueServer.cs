@@ -49,6 +49,7 @@ public sealed class KeyValueServer : IDisposable
         Store.Clock.Advance(StartedMs);
         Pause = new ClientPause(time);
         Publishes = new PublishLinks(this);
+        Published = new PublishedSettings(this);
         SlowLimitsChanged();
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
         Store.Hidden = _view.Hidden;
@@ -172,6 +173,9 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>The ways of published messages to other nodes.</summary>
     internal PublishLinks Publishes { get; }
 
+    /// <summary>Parameters of this node that others act on, and theirs.</summary>
+    internal PublishedSettings Published { get; }
+
     /// <summary>CLIENT PAUSE.</summary>
     internal ClientPause Pause { get; }
 
@@ -219,6 +223,7 @@ public sealed class KeyValueServer : IDisposable
         PubSub.DropMoved(View);
         Blocked.DropMoved();
         Publishes.Tick();
+        Published.Tick(now);
         Migrations.Links.Tick();
         CommitLog();
         Schedule?.Tick(now / 1000);

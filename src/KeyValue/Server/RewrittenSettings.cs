@@ -101,7 +101,13 @@ public sealed class RewrittenSettings(IDisk disk)
 
         if (parameter.Check(server, text.Value) is { } problem)
         {
-            return $"{name}: {problem}";
+            if (!parameter.WasUnchecked)
+            {
+                return $"{name}: {problem}";
+            }
+
+            server.Warn($"{Path}: {name} is ignored: {problem}");
+            return null;
         }
 
         parameter.Apply(server, text.Value);

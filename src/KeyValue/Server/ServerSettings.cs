@@ -54,6 +54,9 @@ public sealed class ServerSettings
     /// <summary>Reads of own slots go on while the cluster is down (cluster-allow-reads-when-down).</summary>
     public bool AllowReadsWhenDown { get; set; }
 
+    /// <summary>How redirects and slot maps name a node (cluster-preferred-endpoint-type).</summary>
+    internal string EndpointType { get; set; } = "ip";
+
     /// <summary>A write is refused while fewer good replicas than this copy it; 0: never (min-replicas-to-write).</summary>
     public int MinReplicasToWrite { get; set; }
 

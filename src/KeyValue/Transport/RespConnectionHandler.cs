@@ -1,5 +1,8 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 
@@ -28,9 +31,10 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
         using var gone = connection.ConnectionClosed.UnsafeRegister(static client => ((Connection)client!).Blocked?.Abandon(), client);
         try
         {
+            KeepAlive(connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
             await new PipePump(server, connection, client, query, bell).RunAsync();
         }
-        catch (Exception failure) when (failure is IOException or OperationCanceledException or ConnectionAbortedException)
+        catch (Exception failure) when (failure is IOException or OperationCanceledException or SocketException)
         {
             // The client went away, or was sent away: an end like any other. Unsent replies must not hold it open.
             connection.Abort();
@@ -46,6 +50,19 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
             server.Clients.Remove(client);
             query.Dispose();
             client.Output.Dispose();
+        }
+    }
+
+    private void KeepAlive(Socket socket)
+    {
+        // Linux takes at most 32767 seconds.
+        if (Math.Min(server.Settings.TcpKeepAliveSeconds, short.MaxValue) is > 0 and var seconds)
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+            socket.SetSocketOption(
+                SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Math.Max(1, seconds / 3));
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
         }
     }
 

@@ -76,7 +76,8 @@ internal static class ClusterReplies
     {
         var mine = node.Id == context.Cluster.Self;
         var health = mine ? new NodeHealth(NodeLiveness.Alive) : context.Cluster.HealthOf(node.Id);
-        var at = node.Endpoints;
+        var published = context.Server.Published;
+        var at = node.Endpoints with { Host = published.IpOf(node), Hostname = published.HostnameOf(node) };
         text.Append(CultureInfo.InvariantCulture, $"{node.RespId} {at.Host}:{at.RespPort}@{at.SwimPort}");
         text.Append(at.Hostname.Length > 0 ? $",{at.Hostname} " : " ");
         text.Append(mine ? "myself," : "").Append(node.IsPrimary ? "master" : "slave");
@@ -114,7 +115,7 @@ internal static class ClusterReplies
             context.Reply.Integer(range.End);
             foreach (var node in nodes)
             {
-                SlotNode(context.Reply, node);
+                SlotNode(context.Reply, context.Server, node);
             }
         }
     }
@@ -170,33 +171,48 @@ internal static class ClusterReplies
         }
     }
 
-    private static void SlotNode(RespWriter reply, NodeRecord node)
+    /// <summary>
+    /// The preferred endpoint, port and id; then whichever of address and host name is not that endpoint.
+    /// </summary>
+    private static void SlotNode(RespWriter reply, KeyValueServer server, NodeRecord node)
     {
+        var (type, hostname) = (server.Settings.EndpointType, server.Published.HostnameOf(node));
         reply.Array(4);
-        reply.Bulk(node.Endpoints.Host);
-        reply.Integer(node.Endpoints.RespPort);
-        reply.Bulk(node.RespId);
-        if (node.Endpoints.Hostname.Length == 0)
+        if (server.Published.EndpointOf(node) is { Length: > 0 } endpoint)
         {
-            reply.Map(0);
+            reply.Bulk(endpoint);
         }
         else
         {
-            reply.Map(1);
-            Pair(reply, "hostname", node.Endpoints.Hostname);
+            reply.Null();
+        }
+
+        reply.Integer(node.Endpoints.RespPort);
+        reply.Bulk(node.RespId);
+        var (addsIp, addsHostname) = (type != "ip", type != "hostname" && hostname.Length > 0);
+        reply.Map((addsIp ? 1 : 0) + (addsHostname ? 1 : 0));
+        if (addsIp)
+        {
+            Pair(reply, "ip", server.Published.IpOf(node));
+        }
+
+        if (addsHostname)
+        {
+            Pair(reply, "hostname", hostname);
         }
     }
 
     private static void ShardNode(CommandContext context, NodeRecord node)
     {
         var reply = context.Reply;
-        var hostname = node.Endpoints.Hostname;
+        var published = context.Server.Published;
+        var hostname = published.HostnameOf(node);
         reply.Map(hostname.Length > 0 ? 8 : 7);
         Pair(reply, "id", node.RespId);
         reply.Bulk("port"u8);
         reply.Integer(node.Endpoints.RespPort);
-        Pair(reply, "ip", node.Endpoints.Host);
-        Pair(reply, "endpoint", node.Endpoints.Host);
+        Pair(reply, "ip", published.IpOf(node));
+        Pair(reply, "endpoint", published.EndpointOf(node));
         if (hostname.Length > 0)
         {
             Pair(reply, "hostname", hostname);

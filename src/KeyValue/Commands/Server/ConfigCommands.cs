@@ -71,7 +71,24 @@ internal static class ConfigCommands
         }
 
         Apply(context.Server, changes);
+        if (changes.Exists(change => NodeSettings.Names.Contains(change.Parameter.Name)))
+        {
+            context.Defer(PublishAsync(context.Server));
+            return;
+        }
+
         context.Reply.Ok();
+    }
+
+    /// <summary>The value is this node's own, so it stays set even if the cluster cannot take note of it now.</summary>
+    private static async ValueTask<Action<RespWriter>> PublishAsync(KeyValueServer server)
+    {
+        if (await server.Published.PublishAsync() is { } refusal)
+        {
+            server.Warn($"CONFIG SET has no effect on other nodes until the cluster accepts the value: {refusal}");
+        }
+
+        return reply => reply.Ok();
     }
 
     /// <summary>First what the cluster has to agree to; if it does not, nothing else is set either.</summary>

@@ -13,6 +13,9 @@ internal sealed record ConfigParameter(
     /// <summary>How a parameter of the whole cluster is set, by everybody's consent; null for one of this node.</summary>
     public Func<KeyValueServer, string, ValueTask<CommandResult>>? Commit { get; init; }
 
+    /// <summary>Release 0.1.0 took any value, so a bad one that it stored must not stop a start.</summary>
+    public bool WasUnchecked { get; init; }
+
     /// <summary>Shown, never set.</summary>
     public static ConfigParameter Fixed(string name, Func<KeyValueServer, string> get) => new(name, get, (_, _) => null, (_, _) => { }) { IsImmutable = true };
 
@@ -40,12 +43,19 @@ internal sealed record ConfigParameter(
     public static ConfigParameter OneOf(string name, string[] values, Func<KeyValueServer, string> get, Action<KeyValueServer, string> set) => new(
         name, get, (_, value) => CheckOneOf(value, values), set);
 
-    /// <summary>Accepted and shown, acted on by nothing (yet): tools set these and expect OK.</summary>
+    /// <summary>Accepted and shown, acted on by nothing: tools set these and expect OK. The log says so.</summary>
     public static ConfigParameter Inert(string name, string initial, Func<string, string?>? check = null, Func<string, string>? normal = null) => new(
         name,
         server => server.Settings.Inert.GetValueOrDefault(name, initial),
         (_, value) => check?.Invoke(value),
-        (server, value) => server.Settings.Inert[name] = normal is null ? value : normal(value));
+        (server, value) =>
+        {
+            server.Settings.Inert[name] = normal is null ? value : normal(value);
+            server.Warn(HasNoEffect(name));
+        });
+
+    public static string HasNoEffect(string name) =>
+        $"'{name}' is stored but has no effect in Trefoil. See 'Settings without effect' in docs/operating/limits.md";
 
     public static ConfigParameter InertInteger(string name, long initial, long min = int.MinValue, long max = int.MaxValue) =>
         Inert(name, initial.ToString(CultureInfo.InvariantCulture), value => CheckInteger(value, min, max));

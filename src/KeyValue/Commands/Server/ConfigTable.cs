@@ -11,6 +11,8 @@ namespace Trefoil.KeyValue.Commands.Server;
 /// <summary>Every CONFIG parameter this server knows. The first group acts; the inert ones are what clients and redis-cli ask for or set.</summary>
 internal static class ConfigTable
 {
+    private const string EventClasses = "Ag$lshzxeKEtmdn";
+
     private static readonly Dictionary<string, ConfigParameter> ByName;
 
     static ConfigTable()
@@ -18,7 +20,8 @@ internal static class ConfigTable
         All =
         [
             .. Acting(), .. MemoryParameters.All, .. DiagnosticParameters.All, .. ReplicationSettings.All,
-            .. MigrationSettings.All, .. RangeParameters.All, .. PlacementCommands.Parameters, Level(), .. Inert(),
+            .. MigrationSettings.All, .. RangeParameters.All, .. PlacementCommands.Parameters,
+            .. ClusterParameters.All, Level(), .. Inert(),
         ];
         ByName = All.ToDictionary(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
     }
@@ -42,7 +45,8 @@ internal static class ConfigTable
         ConfigParameter.Integer("tcp-keepalive", 0, int.MaxValue, s => s.TcpKeepAliveSeconds, (s, v) => s.TcpKeepAliveSeconds = (int)v),
         Memory("proto-max-bulk-len", 1024 * 1024, long.MaxValue, s => s.Limits.MaxBulk, (s, v) => s.Limits = s.Limits with { MaxBulk = v }),
         Memory("client-query-buffer-limit", 1024 * 1024, long.MaxValue, s => s.Limits.MaxQueryBuffer, (s, v) => s.Limits = s.Limits with { MaxQueryBuffer = v }),
-        new("client-output-buffer-limit", server => OutputLimits.Show(server.Settings), (_, value) => OutputLimits.Problem(value), (server, value) => OutputLimits.Apply(server.Settings, value)),
+        new("client-output-buffer-limit", server => OutputLimits.Show(server.Settings),
+            (_, value) => OutputLimits.Problem(value), OutputLimits.Apply),
         YesNo("cluster-require-full-coverage", s => s.RequireFullCoverage, (server, value) =>
         {
             server.Settings.RequireFullCoverage = value;
@@ -121,12 +125,13 @@ internal static class ConfigTable
     [
         InertYesNo("no-appendfsync-on-rewrite", "no"),
         InertInteger("hz", 10, 1, 500),
-        InertInteger("cluster-node-timeout", 15000, 0),
-        ConfigParameter.Inert("cluster-announce-ip", ""),
-        ConfigParameter.Inert("cluster-announce-hostname", ""),
-        InertOneOf("cluster-preferred-endpoint-type", "ip", "ip", "hostname", "unknown-endpoint"),
         InertOneOf("loglevel", "notice", "debug", "verbose", "notice", "warning"),
-        ConfigParameter.Inert("notify-keyspace-events", ""),
+        ConfigParameter.Inert("notify-keyspace-events", "", value => value.All(EventClasses.Contains)
+            ? null
+            : $"Invalid event class character. Use '{EventClasses}'.") with
+        {
+            WasUnchecked = true,
+        },
         InertYesNo("activedefrag", "no"),
         InertYesNo("lazyfree-lazy-expire", "no"),
         InertYesNo("lazyfree-lazy-eviction", "no"),

@@ -33,9 +33,9 @@ internal static class OutputLimits
         return null;
     }
 
-    public static void Apply(ServerSettings settings, string value)
+    public static void Apply(KeyValueServer server, string value)
     {
-        var words = Words(value);
+        var (settings, words) = (server.Settings, Words(value));
         for (var i = 0; i < words.Length; i += 4)
         {
             var limit = Limit(words, i)!.Value;
@@ -48,6 +48,11 @@ internal static class OutputLimits
                     settings.PubSubOutput = limit;
                     break;
                 default:
+                    if (limit != settings.ReplicaOutput)
+                    {
+                        server.Warn(ConfigParameter.HasNoEffect("client-output-buffer-limit replica"));
+                    }
+
                     settings.ReplicaOutput = limit;
                     break;
             }

@@ -39,8 +39,6 @@ internal static class ReplicationSettings
         InertInteger("repl-diskless-sync-delay", 5, 0),
         InertOneOf("repl-diskless-load", "disabled", "disabled", "on-empty-db", "swapdb"),
         InertYesNo("repl-disable-tcp-nodelay", "no"),
-        InertInteger("cluster-migration-barrier", 1, 0),
-        InertYesNo("cluster-allow-replica-migration", "yes"),
     ];
 
     /// <summary>The mode's name in commands, configuration and INFO.</summary>

@@ -127,6 +127,8 @@ internal sealed class LoopbackClient(Socket socket) : IDisposable
         return text.ToString();
     }
 
+    public void HalfClose() => socket.Shutdown(SocketShutdown.Send);
+
     public void Dispose() => socket.Dispose();
 
     private static string Show(RespReply reply) => reply.Items is { } items

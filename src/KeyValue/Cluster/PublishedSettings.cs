@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using Trefoil.KeyValue.Server;
+using Trefoil.Sharding;
+
+namespace Trefoil.KeyValue.Cluster;
+
+/// <summary>This node's <see cref="NodeSettings"/>, and their copy in the topology.</summary>
+/// <remarks>
+/// As in Redis the node's own values count: they can be set without a majority or before it joins a cluster, and end
+/// with the process unless CONFIG REWRITE stored them. The topology is brought in line whenever it differs.
+/// </remarks>
+internal sealed class PublishedSettings(KeyValueServer server)
+{
+    private const int RetryMs = 1000;
+
+    private readonly ConcurrentDictionary<string, string> _own = [];
+    private volatile Topology? _compared;
+    private Task _publishing = Task.CompletedTask;
+    private long _retryAtMs;
+
+    /// <summary>This node's value; null if it has none.</summary>
+    public string? Own(string name) => _own.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
+
+    public void Set(string name, string value) => (_own[name], _compared) = (value, null);
+
+    /// <summary>The address that clients are told.</summary>
+    public string IpOf(NodeRecord node) => Of(NodeSettings.Ip, node) ?? node.Endpoints.Host;
+
+    /// <summary>Empty if the node has none.</summary>
+    public string HostnameOf(NodeRecord node) => Of(NodeSettings.Hostname, node) ?? node.Endpoints.Hostname;
+
+    /// <summary>
+    /// The host in redirects and slot maps; empty for <c>unknown-endpoint</c>: the client keeps the one it has.
+    /// </summary>
+    public string EndpointOf(NodeRecord node) => server.Settings.EndpointType switch
+    {
+        "hostname" when HostnameOf(node) is { Length: > 0 } name => name,
+        "unknown-endpoint" => "",
+        _ => IpOf(node),
+    };
+
+    public void Tick(long nowMs)
+    {
+        if (!ReferenceEquals(_compared, server.Cluster.Topology) && _publishing.IsCompleted && nowMs >= _retryAtMs)
+        {
+            _publishing = PublishAsync();
+        }
+    }
+
+    /// <summary>Proposes what differs; null, or why the cluster refused. It is then tried again.</summary>
+    public async Task<string?> PublishAsync()
+    {
+        var topology = _compared = server.Cluster.Topology;
+        foreach (var (key, value) in Differences(topology))
+        {
+            var result = await server.Cluster.ProposeAsync(
+                request => new TopologyCommand.SetSetting(request, key, value), CancellationToken.None);
+            if (result is CommandResult.Refused refused)
+            {
+                (_compared, _retryAtMs) = (null, server.NowMs + RetryMs);
+                return refused.Error;
+            }
+        }
+
+        return null;
+    }
+
+    private string? Of(string name, NodeRecord node) =>
+        node.Id == server.Cluster.Self ? Own(name) : NodeSettings.Of(server.Cluster.Topology, name, node.Id);
+
+    /// <summary>Own values that the topology lacks, and those of removed nodes, which are deleted.</summary>
+    private IEnumerable<Setting> Differences(Topology topology)
+    {
+        var self = server.Cluster.Self;
+        return topology.Find(self) is null ? [] : NodeSettings.Names
+            .Where(name => Own(name) != NodeSettings.Of(topology, name, self))
+            .Select(name => new Setting(NodeSettings.KeyOf(name, self), Own(name) ?? ""))
+            .Concat(topology.Settings
+                .Where(setting => NodeSettings.OwnerOf(setting.Key) is { } node && topology.Find(node) is null)
+                .Select(setting => new Setting(setting.Key, "")));
+    }
+}

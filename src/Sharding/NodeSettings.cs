@@ -1,0 +1,34 @@
+using System.Globalization;
+using Trefoil.Primitives;
+
+namespace Trefoil.Sharding;
+
+/// <summary>
+/// CONFIG parameters of one node that other nodes act on. Each is the cluster setting <c>name.node-id</c>.
+/// </summary>
+/// <remarks>They are ordinary settings, so release 0.1.0 stores and ignores them.</remarks>
+internal static class NodeSettings
+{
+    public const string Ip = "cluster-announce-ip";
+    public const string Hostname = "cluster-announce-hostname";
+    public const string NodeTimeout = "cluster-node-timeout";
+    public const string MigrationBarrier = "cluster-migration-barrier";
+    public const string AllowsMigration = "cluster-allow-replica-migration";
+
+    public static IReadOnlyList<string> Names { get; } = [Ip, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration];
+
+    public static string KeyOf(string name, NodeId node) => $"{name}.{node}";
+
+    /// <summary>The node that a setting belongs to; null if it is none of these.</summary>
+    public static NodeId? OwnerOf(string key) =>
+        key.Split('.') is [var name, var id] && Names.Contains(name) && NodeId.TryParse(id, out var node) ? node : null;
+
+    public static string? Of(Topology topology, string name, NodeId node) => topology.SettingOf(KeyOf(name, node));
+
+    public static int? NumberOf(Topology topology, string name, NodeId node) =>
+        int.TryParse(Of(topology, name, node), CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    /// <summary>Whether this replica may move to another shard, if its own has so many living replicas.</summary>
+    public static bool MayMigrate(Topology topology, NodeId replica, int living) =>
+        Of(topology, AllowsMigration, replica) != "no" && living > (NumberOf(topology, MigrationBarrier, replica) ?? 1);
+}
