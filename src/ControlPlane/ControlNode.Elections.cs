@@ -128,7 +128,7 @@ public sealed partial class ControlNode
 
         foreach (var shard in _machine.Topology.Shards)
         {
-            if (!shard.IsElecting && shard.ReplicaSet.Count > 1 && IsLeaseOver(shard.Id))
+            if (!shard.IsElecting && shard.ReplicaSet.Count > 1 && HasTimedOut(shard))
             {
                 BeginElection(shard, NodeId.None, effects);
             }

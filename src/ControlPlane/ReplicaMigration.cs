@@ -5,7 +5,7 @@ namespace Trefoil.ControlPlane;
 
 /// <summary>Gives a primary that has lost all its replicas one from a shard that has two to spare: a pure function of topology and health.</summary>
 /// <remarks>
-/// Redis' replica migration with a barrier of 1. A primary that never had a replica is left as its operator made it: only one whose replicas are all dead is
+/// Redis' replica migration with a barrier of 1 unless the replica has another. A primary that never had a replica is left as its operator made it: only one whose replicas are all dead is
 /// an orphan. The dead ones stay members, so when they return they are replicas again.
 /// </remarks>
 internal static class ReplicaMigration
@@ -26,12 +26,11 @@ internal static class ReplicaMigration
         }
     }
 
-    /// <summary>The replica to give away: of the shard with the most living ones, at least two, the one with the smallest id; null if there is none.</summary>
+    /// <summary>The replica to give away: of the shard with the most living ones, the smallest id whose settings allow it; null if there is none.</summary>
     public static NodeRecord? Spare(Topology topology, Func<NodeId, bool> isAlive) => topology.Shards
         .Where(shard => !shard.IsElecting)
         .Select(shard => topology.MembersOf(shard).Where(node => node.Id != shard.Primary && isAlive(node.Id)).ToList())
-        .Where(living => living.Count >= 2)
         .OrderByDescending(living => living.Count)
-        .Select(living => living[0])
+        .SelectMany(living => living.Where(node => NodeSettings.MayMigrate(topology, node.Id, living.Count)))
         .FirstOrDefault();
 }

@@ -76,6 +76,38 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public void A_node_timeout_delays_the_failover_and_leaves_the_lease_as_it_is()
+    {
+        var bench = WithReplica(out var leader, out var primary, out var replica);
+        var key = $"cluster-node-timeout.{ControlBench.IdOf(replica)}";
+        bench.Await(bench.Propose(leader, id => new TopologyCommand.SetSetting(id, key, "8000")), leader);
+        bench.Cut = (from, to) => from == primary || to == primary;
+        var cutAt = bench.Now;
+
+        var promotedAt = RunUntil(
+            bench, () => bench[leader].Core.Topology.Find(ControlBench.IdOf(replica))!.IsPrimary);
+
+        Assert.InRange((promotedAt - cutAt).TotalSeconds, 7.5, 8.8);
+        Assert.True(bench[primary].Lease.Until < cutAt + LeaderLease);
+    }
+
+    [Theory]
+    [InlineData("cluster-migration-barrier", "1", true)]
+    [InlineData("cluster-migration-barrier", "2", false)]
+    [InlineData("cluster-allow-replica-migration", "no", false)]
+    public void A_replica_migrates_only_if_its_settings_allow_it(string name, string value, bool migrates)
+    {
+        var cluster = new KeyValue.Server.ScriptedCluster(3);
+        foreach (var node in new[] { 1, 2 })
+        {
+            cluster.Follow(node, 0);
+            cluster.Commit(id => new TopologyCommand.SetSetting(id, $"{name}.{cluster.Ids[node]}", value));
+        }
+
+        Assert.Equal(migrates, ReplicaMigration.Spare(cluster.Topology, _ => true) is not null);
+    }
+
+    [Fact]
     public void A_new_leader_promotes_nobody_before_every_lease_of_the_old_one_is_over()
     {
         var bench = WithReplica(out var leader, out var primary, out var replica, leaderIsPrimary: true);
