@@ -27,7 +27,9 @@ internal static class KeyHosting
             return StartFailure.Configuration($"save must be pairs of seconds and changes such as '3600 1 60 10000', not '{config.Save}'");
         }
 
-        if (KeyRecovery.Open(config, log, disk, keys, time, random, error => NodeHost.StopAtOnce(log, error), out var failure) is not { } storage)
+        if (KeyRecovery.Open(
+            config, log, disk, keys, source, time, random, error => NodeHost.StopAtOnce(log, error), out var failure)
+            is not { } storage)
         {
             return failure;
         }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -13,14 +14,19 @@ internal static class KeyRecovery
 {
     /// <summary>Opens the storage of keys; null, and why, if it may not be used.</summary>
     public static KeyStorage? Open(
-        NodeConfig config, ILogger log, IDisk disk, Keyspace keys, TimeProvider time, Prng random, Action<IOException> diskFailed, out StartFailure? failure)
+        NodeConfig config, ILogger log, IDisk disk, Keyspace keys, IClusterSource cluster, TimeProvider time,
+        Prng random,
+        Action<IOException> diskFailed, out StartFailure? failure)
     {
+        var topology = cluster.Topology;
         var policy = RewrittenSettings.ValueOf(disk, "maxmemory-policy") ?? config.MaxMemoryPolicy;
         var options = new KeyStorageOptions
         {
             AppendOnly = config.AppendOnly,
             Sync = SyncPolicies.Parse(config.AppendFsync)!.Value,
             Follows = config.ClusterFile.Length == 0,
+            HasPeers = config.ClusterFile.Length == 0 && topology.ShardOf(cluster.Self) is { } shard
+                && topology.MembersOf(shard).Count() > 1,
             MemoryRoom = HeapLimit.KeyRoom,
             MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
                 && !known.IsVolatile(),

@@ -81,6 +81,16 @@ public sealed class KeyStorage : IDisposable
         }
 
         replay.Finish();
+        if (!isIncoming && options.HasPeers && replay.Refusal is null && IsPlaced(snapshot, replay, wal, options))
+        {
+            // No other copy knows these keys. This one starts as empty, and KeyImport writes them through the primary.
+            wal.Reset(1);
+            wal.Dispose();
+            SnapshotFiles.Publish(disk, SnapshotFiles.Current, SnapshotFiles.Import);
+            keys.Adopt(new Keyspace());
+            return Open(disk, options, keys, random, time);
+        }
+
         if ((replay.Refusal ?? TooLarge(limit, options, wal, snapshot) ?? (isIncoming ? null : Gap(found, snapshot)))
             is { } refusal)
         {
@@ -95,22 +105,7 @@ public sealed class KeyStorage : IDisposable
             SnapshotFiles.Publish(disk, SnapshotFiles.Incoming, SnapshotFiles.Current);
         }
 
-        var history = Place(wal, snapshot, replay.History, options, random);
-        history = limit is { IsExceeded: true } ? Evict(wal, limit, history, options, random) : history;
-        var log = new KeyLog(options.AppendOnly ? wal : null, wal.NextLsn)
-        {
-            Policy = options.Sync,
-            SavedLsn = snapshot.Lsn,
-            Size = replay.Bytes,
-            History = history,
-            ConsistentLsn = snapshot.LastLsn,
-            IsFollowing = options.Follows,
-        };
-        if (!options.AppendOnly)
-        {
-            wal.Dispose();
-        }
-
+        var log = LogOf(wal, snapshot, replay, limit, options, random);
         keys.Log = log;
         var recovery = new KeyRecovery(
             snapshot.Keys, snapshot.Bytes, snapshot.Lsn, replay.Records, replay.Bytes, found.TornBytes, found.TornAt, keys.Count,
@@ -138,6 +133,43 @@ public sealed class KeyStorage : IDisposable
             wal.Reset(nextLsn);
             wal.Dispose();
         }
+    }
+
+    private static KeyLog LogOf(
+        Wal wal, SnapshotLoad snapshot, LogReplay replay, LoadLimit? limit, KeyStorageOptions options, Prng random)
+    {
+        var history = Place(wal, snapshot, replay.History, options, random);
+        history = limit is { IsExceeded: true } ? Evict(wal, limit, history, options, random) : history;
+        var log = new KeyLog(options.AppendOnly ? wal : null, wal.NextLsn)
+        {
+            Policy = options.Sync,
+            SavedLsn = snapshot.Lsn,
+            Size = replay.Bytes,
+            History = history,
+            ConsistentLsn = snapshot.LastLsn,
+            IsFollowing = options.Follows,
+        };
+        if (!options.AppendOnly)
+        {
+            wal.Dispose();
+        }
+
+        return log;
+    }
+
+    /// <summary>
+    /// Whether an operator put this snapshot here: another server's file, or a backup that is ahead of the log.
+    /// </summary>
+    private static bool IsPlaced(SnapshotLoad snapshot, LogReplay replay, Wal wal, KeyStorageOptions options)
+    {
+        if (snapshot.IsForeign && replay.HasChanges)
+        {
+            options.Warn($"{SnapshotFiles.Current} is another server's, and the log was applied on top of it. "
+                + "If the file is new, replicas do not get its keys: import it as docs/operating/durability.md says");
+        }
+
+        return snapshot.IsForeign
+            ? !replay.HasChanges : snapshot.Keys > 0 && options.AppendOnly && wal.NextLsn <= snapshot.Lsn;
     }
 
     private static Action OnThread(string name, Action work)
@@ -195,9 +227,9 @@ public sealed class KeyStorage : IDisposable
     /// <summary>Half a copy cannot evict: the records that say so would make it look whole.</summary>
     private static string? TooLarge(LoadLimit? limit, KeyStorageOptions options, Wal wal, SnapshotLoad snapshot) =>
         limit is { IsExceeded: true } && (!options.MayEvict || (snapshot.IsShipped && wal.NextLsn <= snapshot.LastLsn))
-            ? $"the keys in {KeyStorageOptions.SnapshotDirectory} and {KeyStorageOptions.LogDirectory} need more than the "
-                + $"{options.MemoryRoom >> 20} MiB that this process has for them. Nothing was changed. Raise the memory "
-                + "limit, or set maxmemory_policy to allkeys-lru if keys may be lost."
+            ? $"the keys in {KeyStorageOptions.SnapshotDirectory} and {KeyStorageOptions.LogDirectory} need more "
+                + $"than the {options.MemoryRoom >> 20} MiB that this process has for them. Nothing was changed. "
+                + "Raise the memory limit, or set maxmemory_policy to allkeys-lru if keys may be lost."
             : null;
 
     /// <summary>A log that begins after the snapshot ends is not this snapshot's.</summary>

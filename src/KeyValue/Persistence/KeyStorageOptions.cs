@@ -36,6 +36,11 @@ public sealed record KeyStorageOptions
     /// <summary>Stored keys beyond <see cref="MemoryRoom"/> are evicted. Otherwise they refuse the start.</summary>
     internal bool MayEvict { get; init; }
 
+    /// <summary>
+    /// The node's shard has other members, so a file from elsewhere must be imported and not just loaded.
+    /// </summary>
+    internal bool HasPeers { get; init; }
+
     /// <summary>Logs what an operator must know.</summary>
     internal Action<string> Warn { get; init; } = _ => { };
 }

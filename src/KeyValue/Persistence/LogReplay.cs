@@ -22,6 +22,9 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
 
     public long Records { get; private set; }
 
+    /// <summary>A record changed keys; the others only begin epochs.</summary>
+    public bool HasChanges { get; private set; }
+
     public long Bytes { get; private set; }
 
     /// <summary>Why the log cannot be used, once <see cref="Finish"/> has returned; null if it can.</summary>
@@ -46,6 +49,7 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
             return;
         }
 
+        HasChanges = true;
         var slot = record.Length < sizeof(ushort) ? int.MaxValue : BinaryPrimitives.ReadUInt16LittleEndian(record);
         if (slot >= HashSlot.Count)
         {

@@ -10,6 +10,7 @@ namespace Trefoil.KeyValue.Persistence;
 /// receiving.rdb    one that a primary is sending: forgotten
 /// incoming.rdb     one that was received, synced and checked: it counts instead of dump.rdb, and the log does not
 /// sending-N.rdb    one on its way to a replica: forgotten
+/// import.rdb       one that an operator put here, waiting to be written to the shard (KeyImport)
 /// </code>
 /// </remarks>
 internal static class SnapshotFiles
@@ -18,6 +19,9 @@ internal static class SnapshotFiles
     public const string Temporary = Current + ".tmp";
     public const string Receiving = KeyStorageOptions.SnapshotDirectory + "/receiving.rdb";
     public const string Incoming = KeyStorageOptions.SnapshotDirectory + "/incoming.rdb";
+    public const string Import = KeyStorageOptions.SnapshotDirectory + "/import.rdb";
+    public const string Imported = KeyStorageOptions.SnapshotDirectory + "/imported.rdb";
+    public const string NotImported = KeyStorageOptions.SnapshotDirectory + "/not-imported.rdb";
     private const string SendingPrefix = "sending-";
 
     /// <summary>Where the snapshot for a transfer is kept while it is sent.</summary>

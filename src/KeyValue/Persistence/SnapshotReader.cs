@@ -20,6 +20,9 @@ namespace Trefoil.KeyValue.Persistence;
 internal readonly record struct SnapshotLoad(
     long Keys, long Bytes, ulong Lsn, ulong LastLsn, EpochHistory History, bool IsShipped, string? Refusal)
 {
+    /// <summary>Another server wrote it, and it has keys.</summary>
+    public bool IsForeign { get; init; }
+
     /// <summary>No file.</summary>
     public static SnapshotLoad None { get; } = new(0, 0, 0, 0, EpochHistory.Empty, false, null);
 }
@@ -71,7 +74,10 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
             problem is null ? null
             : reader._isNewer ? UnknownFormat.Refusal($"{path} has {problem}")
             : $"{path} is damaged: {problem}. Nothing was changed. "
-                + "Restore the file from a backup, or this node from a replica.");
+                + "Restore the file from a backup, or this node from a replica.")
+        {
+            IsForeign = lsn != reader._lsn,
+        };
     }
 
     private string? Read(ref RdbReader rdb)

@@ -102,6 +102,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
             _server.Storage!.Snapshots.TryStart(isRewrite: false, out _); // Without a log the next start would find the half copy again.
         }
 
+        _server.Import!.Run();
         return lsn;
     });
 

@@ -50,6 +50,8 @@ public sealed class KeyValueServer : IDisposable
         Pause = new ClientPause(time);
         Publishes = new PublishLinks(this);
         Published = new PublishedSettings(this);
+        Import = storage is null ? null : new KeyImport(this, storage);
+        Unowned = new UnownedKeys(this);
         SlowLimitsChanged();
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
         Store.Hidden = _view.Hidden;
@@ -176,6 +178,10 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>Parameters of this node that others act on, and theirs.</summary>
     internal PublishedSettings Published { get; }
 
+    internal KeyImport? Import { get; }
+
+    internal UnownedKeys Unowned { get; }
+
     /// <summary>CLIENT PAUSE.</summary>
     internal ClientPause Pause { get; }
 
@@ -224,6 +230,8 @@ public sealed class KeyValueServer : IDisposable
         Blocked.DropMoved();
         Publishes.Tick();
         Published.Tick(now);
+        Import?.Tick(now);
+        Unowned.Tick();
         Migrations.Links.Tick();
         CommitLog();
         Schedule?.Tick(now / 1000);

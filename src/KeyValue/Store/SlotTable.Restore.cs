@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Values;
+using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Store;
 
@@ -20,6 +21,27 @@ public sealed partial class SlotTable
 
         // It is another value, not a newer one of the same: how often the old one was used says nothing.
         KeyedValue.SetClock(entry, _owner.Clock.Initial);
+    }
+
+    /// <summary>
+    /// Restores every key of <paramref name="other"/>, which is nobody's afterwards, each as one record.
+    /// </summary>
+    internal void RestoreAll(SlotTable other)
+    {
+        using var value = new RdbWriter();
+        var entries = new List<object>(other.Count);
+        other._index.Collect(0, int.MaxValue, entries);
+        foreach (var entry in entries)
+        {
+            value.Clear();
+            value.Byte(ValueCodec.TypeOf(new KeyEntry(entry)));
+            ValueCodec.WriteBody(value, new KeyEntry(entry));
+            Restore(entry, value.Written);
+            if (_owner.Log is { WaitingBytes: > 1 << 20 } log)
+            {
+                log.Commit();
+            }
+        }
     }
 
     private bool ApplyRestore(ref EffectReader effect)

@@ -167,6 +167,11 @@ internal static class InfoSections
             text.Add("cluster_zone", zone);
         }
 
+        if (server.Unowned.Count() is > 0 and var unowned)
+        {
+            text.Add("cluster_unowned_keys", unowned);
+        }
+
         if (FeatureLevel.Of(server.Cluster.Topology) is > FeatureLevel.First and var level)
         {
             text.Add(FeatureLevel.InfoField, level);

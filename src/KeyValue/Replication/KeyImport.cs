@@ -1,0 +1,94 @@
+using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Server;
+using Trefoil.Primitives;
+using Trefoil.Replication;
+
+namespace Trefoil.KeyValue.Replication;
+
+/// <summary>Brings the keys of a file that an operator gave one member into its whole shard.</summary>
+/// <remarks>
+/// Loaded keys are in no log, so no election can count them, and the winner's snapshot would replace them. They wait in
+/// <see cref="SnapshotFiles.Import"/> until this node begins an epoch, and are then written as ordinary records. A
+/// replica asks for a hand-over to get there. A shard that has keys is left as it is. The file is never deleted.
+/// </remarks>
+internal sealed class KeyImport(KeyValueServer server, KeyStorage storage)
+{
+    private const int RetryMs = 1000;
+
+    private int _isPending = storage.Disk.Exists(SnapshotFiles.Import) ? 1 : 0;
+    private Task _handOver = Task.CompletedTask;
+    private long _askAtMs;
+
+    /// <summary>On the I/O thread, about ten times a second.</summary>
+    public void Tick(long nowMs)
+    {
+        if (Volatile.Read(ref _isPending) == 0 || !_handOver.IsCompleted || nowMs < _askAtMs)
+        {
+            return;
+        }
+
+        if (_askAtMs == 0)
+        {
+            _askAtMs = nowMs;
+            server.Warn($"{SnapshotFiles.Import} is imported once this node is the primary. Until then, write no keys");
+        }
+
+        if (server.Store.TotalCount > 0 && TryClaim())
+        {
+            _handOver = Task.Run(() => Refuse("its shard has keys already. Run FLUSHALL there first"));
+        }
+        else if (server.View.IsInSet && server.Replication.Status is
+            { Role: ReplicaRole.Replica, LinkUp: true, Consistent: true, LastLsn: > 0 } status
+            && status.LastLsn >= status.PrimaryLsn)
+        {
+            _askAtMs = nowMs + RetryMs;
+            _handOver = server.Cluster.HandOverAsync(CancellationToken.None).AsTask();
+        }
+    }
+
+    /// <summary>On the replica's thread, when an epoch has begun and before the gate opens.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public void Run()
+    {
+        if (server.Store.TotalCount > 0 || !TryClaim())
+        {
+            return;
+        }
+
+        var aside = server.Store.Another();
+        var limit = server.Memory.LimitAside(aside);
+        using var workers = new ReplayWorkers(storage.RunsInPlace);
+        var load = SnapshotReader.Load(storage.Disk, SnapshotFiles.Import, aside, workers, limit);
+        if ((limit is { IsExceeded: true } ? "it does not fit. Raise the memory limit" : load.Refusal) is { } problem)
+        {
+            Refuse(problem);
+            return;
+        }
+
+        foreach (var from in Enumerable.Range(0, HashSlot.Count).Select(aside.ExistingTable)
+            .Where(table => table is not null))
+        {
+            var table = server.Store.Table(from!.Slot);
+            lock (table)
+            {
+                table.RestoreAll(from);
+            }
+        }
+
+        storage.Log.CommitAll();
+        storage.Log.WaitUntilDurable();
+        SnapshotFiles.Publish(storage.Disk, SnapshotFiles.Import, SnapshotFiles.Imported);
+        server.Schedule!.IsScheduled = !storage.Log.IsWritten; // without a log, only a snapshot keeps them
+        server.Warn($"{load.Keys} keys were imported. "
+            + $"{SnapshotFiles.Imported} can be deleted once the replicas have them");
+    }
+
+    private bool TryClaim() => Interlocked.Exchange(ref _isPending, 0) == 1;
+
+    private void Refuse(string problem)
+    {
+        server.Warn($"the keys of {SnapshotFiles.NotImported} are not imported: {problem}. "
+            + "Then stop this node, rename the file to import.rdb and start it again");
+        SnapshotFiles.Publish(storage.Disk, SnapshotFiles.Import, SnapshotFiles.NotImported);
+    }
+}
