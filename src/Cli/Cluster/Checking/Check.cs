@@ -85,6 +85,13 @@ internal static class Check
 
         foreach (var member in view.Members)
         {
+            if (member.Report?.Info.GetValueOrDefault("cluster_unowned_keys") is { } keys)
+            {
+                yield return new Finding(
+                    Severity.Error, "keys-unowned", $"{member.Address} has {keys} keys in slots that it does not own.",
+                    "Clients cannot read them. See 'Loading a dump file' in docs/operating/durability.md.");
+            }
+
             if (member.Report?.Self.Marks is { Count: > 0 } marks)
             {
                 var open = SlotRanges.Normal(marks.Select(mark => SlotRanges.ReadOne(mark.TrimStart('[').Split('-')[0])).OfType<Sharding.SlotRange>());
