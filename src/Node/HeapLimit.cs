@@ -23,7 +23,7 @@ internal sealed class HeapLimit(ILogger log)
         GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long bytes ? bytes : 0;
 
     /// <summary>What keys may take of <see cref="Given"/> at the very most; 0: no limit.</summary>
-    public static long KeyRoom => Given - Math.Min(Given / 4, 256L << 20);
+    public static long KeyRoom => Math.Max(Given / 4, Given - Math.Clamp(Given / 4, 64L << 20, 256L << 20));
 
     /// <summary>Bytes of heap for this <c>maxmemory</c>; 0: no limit.</summary>
     public static long For(long maxMemory) => maxMemory <= 0 ? 0 : maxMemory > (long.MaxValue - Passing) / 3 * 2 ? long.MaxValue : maxMemory + (maxMemory / 2) + Passing;

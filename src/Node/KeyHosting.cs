@@ -95,7 +95,11 @@ internal static class KeyHosting
         if (settings.MemoryRoom / 16 is > 0 and var share)
         {
             // A value is copied several times on its way to the log and the replicas.
-            settings.Limits = settings.Limits with { MaxBulk = Math.Min(settings.Limits.MaxBulk, share) };
+            settings.Limits = new()
+            {
+                MaxBulk = Math.Min(settings.Limits.MaxBulk, share),
+                MaxQueryBuffer = Math.Min(settings.Limits.MaxQueryBuffer, 4 * share),
+            };
             settings.ReplicationBacklogBytes = Math.Min(settings.ReplicationBacklogBytes, share);
         }
 

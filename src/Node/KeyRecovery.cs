@@ -32,7 +32,7 @@ internal static class KeyRecovery
                 && !known.IsVolatile(),
             Warn = warning => KeyNotices.Warning(log, warning),
         };
-        var opened = KeyStorage.Open(disk, options, keys, random.Fork(), time);
+        var opened = Load(disk, options, keys, random.Fork(), time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {
             failure = StartFailure.Failed(((KeyStorageResult.Refused)opened).Refusal);
@@ -51,5 +51,19 @@ internal static class KeyRecovery
         }
 
         return storage;
+    }
+
+    /// <summary>The limit counts keys, not the buffers of a very large record or slot.</summary>
+    private static KeyStorageResult Load(
+        IDisk disk, KeyStorageOptions options, Keyspace keys, Prng random, TimeProvider time)
+    {
+        try
+        {
+            return KeyStorage.Open(disk, options, keys, random, time);
+        }
+        catch (Exception error) when (error.GetBaseException() is OutOfMemoryException)
+        {
+            return new KeyStorageResult.Refused("memory ran out while the keys were loaded. Raise the memory limit");
+        }
     }
 }
