@@ -78,7 +78,7 @@ internal sealed class KeyImport(KeyValueServer server, KeyStorage storage)
         storage.Log.CommitAll();
         storage.Log.WaitUntilDurable();
         SnapshotFiles.Publish(storage.Disk, SnapshotFiles.Import, SnapshotFiles.Imported);
-        server.Schedule!.IsScheduled = !storage.Log.IsWritten; // without a log, only a snapshot keeps them
+        server.Schedule!.IsScheduled |= !storage.Log.IsWritten; // without a log, only a snapshot keeps them
         server.Warn($"{load.Keys} keys were imported. "
             + $"{SnapshotFiles.Imported} can be deleted once the replicas have them");
     }
