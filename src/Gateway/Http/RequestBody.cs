@@ -11,6 +11,9 @@ internal sealed class RequestBody : IDisposable
     private const int Least = 4 << 10; // held where there is no memory for more
     private const int First = 64 << 10;
 
+    /// <summary>All bodies together stay below this too, which matters in a small container.</summary>
+    private static readonly long HeapShare = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4;
+
     private readonly HttpRequest _request;
     private readonly BodyMemory _memory;
     private byte[] _buffer = []; // never from a pool: the kernel may still read it for a node that is not waited for any more
@@ -98,7 +101,7 @@ internal sealed class RequestBody : IDisposable
     /// <summary>False if there is no memory for it; the first time there always is for a little.</summary>
     private bool Grow(int size)
     {
-        if (!_memory.TryTake(size - _taken))
+        if (_memory.Taken + size - _taken > HeapShare || !_memory.TryTake(size - _taken))
         {
             _buffer = _length == 0 ? new byte[Math.Min(size, Least)] : _buffer;
             return false;

@@ -38,7 +38,7 @@ internal sealed class KeyImport(KeyValueServer server, KeyStorage storage)
             _handOver = Task.Run(() => Refuse("its shard has keys already. Run FLUSHALL there first"));
         }
         else if (server.View.IsInSet && server.Replication.Status is
-            { Role: ReplicaRole.Replica, LinkUp: true, Consistent: true, LastLsn: > 0 } status
+        { Role: ReplicaRole.Replica, LinkUp: true, Consistent: true, LastLsn: > 0 } status
             && status.LastLsn >= status.PrimaryLsn)
         {
             _askAtMs = nowMs + RetryMs;

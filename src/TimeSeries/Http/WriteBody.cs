@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Compression;
+using System.Numerics;
 using Microsoft.AspNetCore.Http;
 
 namespace Trefoil.TimeSeries.Http;
@@ -11,6 +12,10 @@ internal sealed class WriteBody(BodyMemory memory) : IDisposable
     public const int MaxBytes = 32 << 20;
 
     private const int Smallest = 64 << 10;
+
+    /// <summary>All bodies together stay below this too, which matters in a small container.</summary>
+    private static readonly long HeapShare = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4;
+
     private byte[] _bytes = [];
     private int _length;
 
@@ -77,13 +82,14 @@ internal sealed class WriteBody(BodyMemory memory) : IDisposable
 
     private bool TryGrow(int size)
     {
-        var larger = ArrayPool<byte>.Shared.Rent(size);
-        if (!memory.TryTake(larger.Length))
+        // Taken before it is allocated; the pool's sizes are powers of two.
+        size = (int)BitOperations.RoundUpToPowerOf2((uint)size);
+        if (memory.Taken + size > HeapShare || !memory.TryTake(size))
         {
-            ArrayPool<byte>.Shared.Return(larger);
             return false;
         }
 
+        var larger = ArrayPool<byte>.Shared.Rent(size);
         Text.CopyTo(larger);
         Release(_bytes);
         _bytes = larger;

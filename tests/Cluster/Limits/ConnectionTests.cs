@@ -109,7 +109,7 @@ public sealed class ConnectionTests(ConnectionTests.Servers servers) : IClassFix
         {
             for (var i = 0; i < 200; i++)
             {
-                await client.SendAsync(echo).WaitAsync(TimeSpan.FromSeconds(20));
+                await client.SendAsync(echo).WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
             }
         });
 
@@ -136,6 +136,21 @@ public sealed class ConnectionTests(ConnectionTests.Servers servers) : IClassFix
         }));
 
         Assert.All(answers, answer => Assert.Matches("(?s)^HTTP/1.1 503 .*Retry-After: 1.*(slow|SLOW)", answer));
+    }
+
+    [Fact]
+    public async Task Bodies_take_a_quarter_of_a_limited_heap_at_most()
+    {
+        var answers = await Task.WhenAll(Enumerable.Range(0, 6).Select(async _ =>
+        {
+            using var client = Connect(servers.PortOf("node points"));
+            await client.SendAsync(Encoding.ASCII.GetBytes(
+                "POST /write?db=d HTTP/1.1\r\nHost: a\r\nContent-Length: 30000000\r\n\r\nm"));
+            var answer = new byte[4096];
+            return Encoding.ASCII.GetString(answer, 0, await client.ReceiveAsync(answer));
+        }));
+
+        Assert.Contains(answers, answer => answer.Contains("too many writes", StringComparison.Ordinal));
     }
 
     private static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
@@ -176,7 +191,8 @@ public sealed class ConnectionTests(ConnectionTests.Servers servers) : IClassFix
         public async ValueTask InitializeAsync()
         {
             Assert.Null(await Node.StartNodeAsync(
-                "ulimit -n 512", ["--gateway", "--appendfsync", "always", .. Options]));
+                "ulimit -n 512; export DOTNET_GCHeapHardLimit=0x20000000",
+                ["--gateway", "--appendfsync", "always", .. Options]));
             await Node.LogsAsync("ready:");
             Assert.Null(await Gateway.StartGatewayAsync("ulimit -n 512", Node, Options));
             await Gateway.LogsAsync("Redis clients at");
