@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Cluster;
@@ -5,6 +6,7 @@ using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
@@ -25,20 +27,15 @@ internal static class KeyHosting
             return StartFailure.Configuration($"save must be pairs of seconds and changes such as '3600 1 60 10000', not '{config.Save}'");
         }
 
-        if (KeyRecovery.Open(config, log, disk, keys, time, random, error => NodeHost.StopAtOnce(log, error), out var failure) is not { } storage)
+        if (KeyRecovery.Open(
+            config, log, disk, keys, source, time, random, error => NodeHost.StopAtOnce(log, error), out var failure)
+            is not { } storage)
         {
             return failure;
         }
 
         stops.Push(NodeHost.Stop(storage.Dispose));
-        var settings = new ServerSettings
-        {
-            MaxClients = config.MaxClients,
-            Bind = config.Bind,
-            Port = config.RespPort,
-            Directory = config.DataDir,
-            SavePoints = savePoints,
-        };
+        var settings = SettingsOf(config, savePoints);
         if (source is ConsensusClusterSource member)
         {
             member.Password = () => settings.Password;
@@ -50,17 +47,19 @@ internal static class KeyHosting
             Gate = gate,
             MaxMemoryChanged = new HeapLimit(log).Apply,
             StopRequested = stopRequested,
+            Warn = warning => KeyNotices.Warning(log, warning),
         };
         server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
         stops.Push(NodeHost.Stop(server.Dispose));
-        if ((server.Configure("maxmemory-policy", config.MaxMemoryPolicy) ?? server.Configure("maxmemory", config.MaxMemory)) is { } wrong)
+        if (Configure(server, config, disk) is { } problem)
         {
-            return StartFailure.Configuration($"maxmemory '{config.MaxMemory}', maxmemory_policy '{config.MaxMemoryPolicy}': {wrong}");
+            return StartFailure.Configuration(problem);
         }
 
-        if (RewrittenSettings.Attach(server, disk) is { } problem)
+        if (HeapLimit.Given > 0)
         {
-            return StartFailure.Configuration($"{problem} (in data_dir '{config.DataDir}')");
+            KeyNotices.MemoryLimited(
+                log, HeapLimit.Given >> 20, settings.MaxMemory >> 20, settings.Limits.MaxBulk >> 20);
         }
 
         if (replicate(server) is { } replication)
@@ -79,5 +78,50 @@ internal static class KeyHosting
             return StartFailure.Failed(
                 $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {error.Message}");
         }
+    }
+
+    private static ServerSettings SettingsOf(NodeConfig config, IReadOnlyList<SavePoint> savePoints)
+    {
+        var settings = new ServerSettings
+        {
+            ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
+            MemoryRoom = HeapLimit.KeyRoom,
+            Limits = new() { MaxQueryBuffer = config.Limits.QueryBufferBytes },
+            Bind = config.Bind,
+            Port = config.RespPort,
+            Directory = config.DataDir,
+            SavePoints = savePoints,
+        };
+        if (settings.MemoryRoom / 16 is > 0 and var share)
+        {
+            // A value is copied several times on its way to the log and the replicas.
+            settings.Limits = new()
+            {
+                MaxBulk = Math.Min(settings.Limits.MaxBulk, share),
+                MaxQueryBuffer = Math.Min(settings.Limits.MaxQueryBuffer, 4 * share),
+            };
+            settings.ReplicationBacklogBytes = Math.Min(settings.ReplicationBacklogBytes, share);
+        }
+
+        return settings;
+    }
+
+    /// <summary>Applies the configuration, then what CONFIG REWRITE stored; null, or what is wrong.</summary>
+    private static string? Configure(KeyValueServer server, NodeConfig config, IDisk disk)
+    {
+        if (server.Configure("maxclients", config.MaxClients.ToString(CultureInfo.InvariantCulture)) is { } refusal)
+        {
+            return $"max_clients {config.MaxClients}: {refusal}";
+        }
+
+        if ((server.Configure("maxmemory-policy", config.MaxMemoryPolicy)
+            ?? server.Configure("maxmemory", config.MaxMemory)) is { } wrong)
+        {
+            return $"maxmemory '{config.MaxMemory}', maxmemory_policy '{config.MaxMemoryPolicy}': {wrong}";
+        }
+
+        return RewrittenSettings.Attach(server, disk) is { } problem
+            ? $"{problem} (in data_dir '{config.DataDir}')"
+            : null;
     }
 }

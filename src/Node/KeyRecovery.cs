@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
@@ -12,10 +14,25 @@ internal static class KeyRecovery
 {
     /// <summary>Opens the storage of keys; null, and why, if it may not be used.</summary>
     public static KeyStorage? Open(
-        NodeConfig config, ILogger log, IDisk disk, Keyspace keys, TimeProvider time, Prng random, Action<IOException> diskFailed, out StartFailure? failure)
+        NodeConfig config, ILogger log, IDisk disk, Keyspace keys, IClusterSource cluster, TimeProvider time,
+        Prng random,
+        Action<IOException> diskFailed, out StartFailure? failure)
     {
-        var options = new KeyStorageOptions { AppendOnly = config.AppendOnly, Sync = SyncPolicies.Parse(config.AppendFsync)!.Value, Follows = config.ClusterFile.Length == 0 };
-        var opened = KeyStorage.Open(disk, options, keys, random.Fork(), time);
+        var topology = cluster.Topology;
+        var policy = RewrittenSettings.ValueOf(disk, "maxmemory-policy") ?? config.MaxMemoryPolicy;
+        var options = new KeyStorageOptions
+        {
+            AppendOnly = config.AppendOnly,
+            Sync = SyncPolicies.Parse(config.AppendFsync)!.Value,
+            Follows = config.ClusterFile.Length == 0,
+            HasPeers = config.ClusterFile.Length == 0 && topology.ShardOf(cluster.Self) is { } shard
+                && topology.MembersOf(shard).Count() > 1,
+            MemoryRoom = HeapLimit.KeyRoom,
+            MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
+                && !known.IsVolatile(),
+            Warn = warning => KeyNotices.Warning(log, warning),
+        };
+        var opened = Load(disk, options, keys, random.Fork(), time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {
             failure = StartFailure.Failed(((KeyStorageResult.Refused)opened).Refusal);
@@ -34,5 +51,19 @@ internal static class KeyRecovery
         }
 
         return storage;
+    }
+
+    /// <summary>The limit counts keys, not the buffers of a very large record or slot.</summary>
+    private static KeyStorageResult Load(
+        IDisk disk, KeyStorageOptions options, Keyspace keys, Prng random, TimeProvider time)
+    {
+        try
+        {
+            return KeyStorage.Open(disk, options, keys, random, time);
+        }
+        catch (Exception error) when (error.GetBaseException() is OutOfMemoryException)
+        {
+            return new KeyStorageResult.Refused("memory ran out while the keys were loaded. Raise the memory limit");
+        }
     }
 }

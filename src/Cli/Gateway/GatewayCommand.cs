@@ -41,10 +41,11 @@ internal static class GatewayCommand
             Bind = bind,
             RespPort = config.RespPort,
             HttpPort = config.GatewayPort,
-            Http = config.HttpGateway,
+            Http = config.HttpGateway with { Limits = config.Limits.Http },
             Seeds = config.Seeds,
             Password = () => config.Password,
             MaxClients = config.MaxClients,
+            QueryBufferLimit = config.Limits.QueryBufferBytes,
         };
         var (host, failure) = await GatewayHost.StartAsync(settings, logs, time);
         if (host is null)

@@ -8,7 +8,7 @@ using Trefoil.Storage;
 namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>Applies the records of a log to a store, as they are read: each slot's in their order, different slots at the same time.</summary>
-internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLoad snapshot)
+internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLoad snapshot, LoadLimit? limit)
 {
     private const int BatchBytes = 256 << 10;
     private const int HeaderBytes = sizeof(ulong) + sizeof(int);
@@ -21,6 +21,9 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
     public EpochHistory History { get; private set; } = snapshot.History;
 
     public long Records { get; private set; }
+
+    /// <summary>A record changed keys; the others only begin epochs.</summary>
+    public bool HasChanges { get; private set; }
 
     public long Bytes { get; private set; }
 
@@ -46,6 +49,7 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
             return;
         }
 
+        HasChanges = true;
         var slot = record.Length < sizeof(ushort) ? int.MaxValue : BinaryPrimitives.ReadUInt16LittleEndian(record);
         if (slot >= HashSlot.Count)
         {
@@ -91,7 +95,11 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
         while (batch.Length > 0)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(batch[sizeof(ulong)..]);
-            Apply(BinaryPrimitives.ReadUInt64LittleEndian(batch), batch.Slice(HeaderBytes, length));
+            if (limit?.Skips(BinaryPrimitives.ReadUInt16LittleEndian(batch[HeaderBytes..])) != true)
+            {
+                Apply(BinaryPrimitives.ReadUInt64LittleEndian(batch), batch.Slice(HeaderBytes, length));
+            }
+
             batch = batch[(HeaderBytes + length)..];
         }
     }

@@ -49,6 +49,9 @@ public sealed class KeyValueServer : IDisposable
         Store.Clock.Advance(StartedMs);
         Pause = new ClientPause(time);
         Publishes = new PublishLinks(this);
+        Published = new PublishedSettings(this);
+        Import = storage is null ? null : new KeyImport(this, storage);
+        Unowned = new UnownedKeys(this);
         SlowLimitsChanged();
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
         Store.Hidden = _view.Hidden;
@@ -94,6 +97,9 @@ public sealed class KeyValueServer : IDisposable
 
     /// <summary>Told about every change of <c>maxmemory</c>, in bytes: the process' collector should know.</summary>
     public Action<long> MaxMemoryChanged { get; init; } = _ => { };
+
+    /// <summary>Logs what an operator must know, from any thread.</summary>
+    internal Action<string> Warn { get; set; } = _ => { };
 
     /// <summary>Asks the process to end (SHUTDOWN); null: nobody can.</summary>
     public Action? StopRequested { get; init; }
@@ -169,6 +175,13 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>The ways of published messages to other nodes.</summary>
     internal PublishLinks Publishes { get; }
 
+    /// <summary>Parameters of this node that others act on, and theirs.</summary>
+    internal PublishedSettings Published { get; }
+
+    internal KeyImport? Import { get; }
+
+    internal UnownedKeys Unowned { get; }
+
     /// <summary>CLIENT PAUSE.</summary>
     internal ClientPause Pause { get; }
 
@@ -216,6 +229,9 @@ public sealed class KeyValueServer : IDisposable
         PubSub.DropMoved(View);
         Blocked.DropMoved();
         Publishes.Tick();
+        Published.Tick(now);
+        Import?.Tick(now);
+        Unowned.Tick();
         Migrations.Links.Tick();
         CommitLog();
         Schedule?.Tick(now / 1000);

@@ -1,7 +1,62 @@
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Trefoil.Gateway.Http;
+using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Transport;
+using Trefoil.Storage.Ordered;
+
 namespace Trefoil.Node.Configuration;
 
 /// <summary>Limits on a node's connections and memory, with their configuration keys.</summary>
 internal sealed record ResourceLimits
 {
-    public static IEnumerable<ConfigKey> Keys => [];
+    public HttpLimits Http { get; init; } = new();
+
+    /// <summary>Bytes of one Redis client's commands that may wait to run, with Redis' units.</summary>
+    public string QueryBuffer { get; init; } = "1gb";
+
+    public long QueryBufferBytes => MemoryText.TryParse(QueryBuffer)!.Value;
+
+    /// <summary>The keys, which a gateway has too.</summary>
+    public static IEnumerable<ConfigKey> Keys =>
+    [
+        new ConfigKey.Text(
+            "client_query_buffer_limit",
+            "bytes of a Redis client's commands that may wait to run; beyond it, it is closed",
+            c => c.Limits.QueryBuffer, (c, v) => c with { Limits = c.Limits with { QueryBuffer = v } })
+        {
+            Check = value => MemoryText.TryParse(value) >= 1 << 20
+                ? null
+                : $"client_query_buffer_limit must be a size of at least 1mb, such as 256mb, not '{value}'",
+        },
+        new ConfigKey.Number(
+            "max_http_connections", "connections at once on each HTTP port; one more gets 503", 1, 1_000_000,
+            c => c.Limits.Http.MaxConnections, (c, v) => With(c, c.Limits.Http with { MaxConnections = v })),
+        new ConfigKey.Number(
+            "upload_grace_ms", "after this time an HTTP body slower than 16 KiB/s gets 503", 1500, 3_600_000,
+            c => c.Limits.Http.UploadGraceMs, (c, v) => With(c, c.Limits.Http with { UploadGraceMs = v })),
+    ];
+
+    /// <summary>Options for each of a node's two RocksDB stores, within the limits of this process.</summary>
+    public static RocksOptions Rocks
+    {
+        get
+        {
+            // RocksDB lives outside the heap, in the quarter of a container's memory that the runtime leaves. A store
+            // has one cache and up to three write buffers, in the ratio 2:1:1:1.
+            var (full, fifth) = (new RocksOptions(), HeapLimit.Given > 0 ? HeapLimit.Given / 16 / 5 : int.MaxValue);
+            return full with
+            {
+                MaxOpenFiles = Math.Min(full.MaxOpenFiles, Descriptors.Reserve / 8),
+                BlockCacheBytes = Math.Min(full.BlockCacheBytes, 2 * fifth),
+                WriteBufferBytes = Math.Min(full.WriteBufferBytes, fifth),
+            };
+        }
+    }
+
+    /// <summary>Sets the limits of one of a node's HTTP ports and returns its transport.</summary>
+    public IConnectionListenerFactory Apply(KestrelServerLimits limits) => Http.Apply(limits, new());
+
+    private static NodeConfig With(NodeConfig config, HttpLimits http) =>
+        config with { Limits = config.Limits with { Http = http } };
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Trefoil.KeyValue.Commands.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Sharding;
 using static Trefoil.KeyValue.Commands.Server.ConfigParameter;
 
@@ -10,6 +11,8 @@ namespace Trefoil.KeyValue.Commands.Server;
 /// <summary>Every CONFIG parameter this server knows. The first group acts; the inert ones are what clients and redis-cli ask for or set.</summary>
 internal static class ConfigTable
 {
+    private const string EventClasses = "Ag$lshzxeKEtmdn";
+
     private static readonly Dictionary<string, ConfigParameter> ByName;
 
     static ConfigTable()
@@ -17,7 +20,8 @@ internal static class ConfigTable
         All =
         [
             .. Acting(), .. MemoryParameters.All, .. DiagnosticParameters.All, .. ReplicationSettings.All,
-            .. MigrationSettings.All, .. RangeParameters.All, .. PlacementCommands.Parameters, Level(), .. Inert(),
+            .. MigrationSettings.All, .. RangeParameters.All, .. PlacementCommands.Parameters,
+            .. ClusterParameters.All, Level(), .. Inert(),
         ];
         ByName = All.ToDictionary(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
     }
@@ -33,12 +37,16 @@ internal static class ConfigTable
 
     private static ConfigParameter[] Acting() =>
     [
-        ConfigParameter.Integer("maxclients", 1, 4294967295, s => s.MaxClients, (s, v) => s.MaxClients = (int)Math.Min(v, int.MaxValue)),
+        ConfigParameter.Integer("maxclients", 1, 4294967295, s => s.MaxClients, (_, _) => { }) with
+        {
+            Apply = SetMaxClients,
+        },
         ConfigParameter.Integer("timeout", 0, int.MaxValue, s => s.IdleTimeoutSeconds, (s, v) => s.IdleTimeoutSeconds = (int)v),
         ConfigParameter.Integer("tcp-keepalive", 0, int.MaxValue, s => s.TcpKeepAliveSeconds, (s, v) => s.TcpKeepAliveSeconds = (int)v),
         Memory("proto-max-bulk-len", 1024 * 1024, long.MaxValue, s => s.Limits.MaxBulk, (s, v) => s.Limits = s.Limits with { MaxBulk = v }),
         Memory("client-query-buffer-limit", 1024 * 1024, long.MaxValue, s => s.Limits.MaxQueryBuffer, (s, v) => s.Limits = s.Limits with { MaxQueryBuffer = v }),
-        new("client-output-buffer-limit", server => OutputLimits.Show(server.Settings), (_, value) => OutputLimits.Problem(value), (server, value) => OutputLimits.Apply(server.Settings, value)),
+        new("client-output-buffer-limit", server => OutputLimits.Show(server.Settings),
+            (_, value) => OutputLimits.Problem(value), OutputLimits.Apply),
         YesNo("cluster-require-full-coverage", s => s.RequireFullCoverage, (server, value) =>
         {
             server.Settings.RequireFullCoverage = value;
@@ -83,6 +91,17 @@ internal static class ConfigTable
         Fixed("tls-port", _ => "0"),
     ];
 
+    private static void SetMaxClients(KeyValueServer server, string value)
+    {
+        var asked = Math.Min(long.Parse(value, CultureInfo.InvariantCulture), int.MaxValue);
+        server.Settings.Asked["maxclients"] = value;
+        server.Settings.MaxClients = (int)Math.Min(asked, server.Settings.ClientRoom);
+        if (server.Settings.MaxClients < asked)
+        {
+            server.Warn(Descriptors.Lowered("maxclients", asked, server.Settings.MaxClients));
+        }
+    }
+
     private static void SetSyncPolicy(KeyValueServer server, SyncPolicy policy)
     {
         if (server.Storage is { } storage)
@@ -106,12 +125,13 @@ internal static class ConfigTable
     [
         InertYesNo("no-appendfsync-on-rewrite", "no"),
         InertInteger("hz", 10, 1, 500),
-        InertInteger("cluster-node-timeout", 15000, 0),
-        ConfigParameter.Inert("cluster-announce-ip", ""),
-        ConfigParameter.Inert("cluster-announce-hostname", ""),
-        InertOneOf("cluster-preferred-endpoint-type", "ip", "ip", "hostname", "unknown-endpoint"),
         InertOneOf("loglevel", "notice", "debug", "verbose", "notice", "warning"),
-        ConfigParameter.Inert("notify-keyspace-events", ""),
+        ConfigParameter.Inert("notify-keyspace-events", "", value => value.All(EventClasses.Contains)
+            ? null
+            : $"Invalid event class character. Use '{EventClasses}'.") with
+        {
+            WasUnchecked = true,
+        },
         InertYesNo("activedefrag", "no"),
         InertYesNo("lazyfree-lazy-expire", "no"),
         InertYesNo("lazyfree-lazy-eviction", "no"),
