@@ -29,6 +29,10 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
         server.Clients.Add(client);
         var query = new QueryBuffer();
         using var gone = connection.ConnectionClosed.UnsafeRegister(static client => ((Connection)client!).Blocked?.Abandon(), client);
+
+        // Kestrel waits for every connection when it stops, also for one that came after the others were dropped.
+        using var stopping = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()
+            .ConnectionClosedRequested.UnsafeRegister(static client => ((Connection)client!).Abort(), client);
         try
         {
             KeepAlive(connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
