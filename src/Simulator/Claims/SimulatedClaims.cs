@@ -135,7 +135,7 @@ internal sealed class SimulatedClaims
             if (life == _node.Life && isOpen && !_node.PostponedWhilePaused(() => Once(answer)))
             {
                 isOpen = false;
-                answered(answer);
+                _node.Keys.Guarded(() => answered(answer));
             }
         }
     }

@@ -109,12 +109,22 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
 
     private void End(HintSend send, bool isStored, SimulatedNode? to)
     {
-        if (!_delivery!.Answered(send, isStored, node.Clock.WallMs))
+        var isDelivered = true; // Only deleting a delivered batch writes to the disk, which may fail.
+        try
         {
-            return;
+            isDelivered = _delivery!.Answered(send, isStored, node.Clock.WallMs);
         }
+        finally
+        {
+            if (isDelivered)
+            {
+                GiveUp(send.Batch, to);
+            }
+        }
+    }
 
-        var batch = send.Batch;
+    private void GiveUp(HintBatch batch, SimulatedNode? to)
+    {
         foreach (var hint in batch.Hints)
         {
             // After a restart some come again.
