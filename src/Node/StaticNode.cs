@@ -5,6 +5,7 @@ using Trefoil.Drivers.Peers;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
@@ -78,6 +79,7 @@ internal static class StaticNode
         }
 
         stops.Push(NodeHost.Stop(transport.Dispose));
+        transport.DescriptorCeiling = Descriptors.PeerCeiling;
         var calls = await PeerCalls.ServeAsync(config, transport, log, time, stops, cancellation);
         failure = ModelStore.Keys.Blame(await KeyHosting.ServeAsync(
             config, bind, log, directory.Disk, new Keyspace(), source, ServingGate.AlwaysOpen(), time, random, stops, stopRequested, _ => null, cancellation));

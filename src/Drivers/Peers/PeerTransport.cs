@@ -43,7 +43,7 @@ public sealed class PeerTransport : IDisposable
 {
     private const int MaxConnections = 2048;
     private static readonly TimeSpan FirstFrameDeadline = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
     private static readonly byte[] Http2 = "PRI "u8.ToArray(); // what every client begins with (RFC 9113, 3.4)
 
     private readonly object _backOff = new();
@@ -80,6 +80,9 @@ public sealed class PeerTransport : IDisposable
 
     /// <summary>Takes over connections that begin with HTTP/2, of which nothing has been read; null: they are closed.</summary>
     public Action<Socket>? Http2Accepted { get; set; }
+
+    /// <summary>A connection whose descriptor is this high is closed: the rest is reserved for files.</summary>
+    internal int DescriptorCeiling { get; set; } = int.MaxValue;
 
     /// <summary>Told the name of each envelope version and message kind that cannot be read, once per name.</summary>
     internal Action<string, EndPoint?>? Unreadable { get; set; }
@@ -202,7 +205,7 @@ public sealed class PeerTransport : IDisposable
                 return;
             }
 
-            if (_inbound.Count >= MaxConnections)
+            if (_inbound.Count >= MaxConnections || socket.Handle >= DescriptorCeiling)
             {
                 Interlocked.Increment(ref Counters.RefusedConnections);
                 socket.Dispose();

@@ -9,6 +9,7 @@ using Trefoil.Drivers.Peers;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Membership;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Replicas;
@@ -120,6 +121,7 @@ internal sealed class ControlHosting(
         }
 
         stops.Push(NodeHost.Stop(transport.Dispose));
+        transport.DescriptorCeiling = Descriptors.PeerCeiling;
         transport.Unreadable = (what, peer) => NodeLog.PeerUnreadable(log, what, peer?.ToString());
         var binding = SwimSockets.Bind(bind, config.SwimPort);
         if (binding is not SwimBinding.Bound { Sockets: var sockets })

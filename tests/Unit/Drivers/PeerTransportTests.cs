@@ -33,6 +33,18 @@ public sealed class PeerTransportTests : IDisposable
     }
 
     [Fact]
+    public async Task A_connection_that_would_use_a_reserved_descriptor_is_refused()
+    {
+        var (port, received, listener) = Listen("a", "secret");
+        listener.DescriptorCeiling = 0;
+
+        Listen("a", "secret").Transport.Send(new HostPort("127.0.0.1", port), Envelope("a"), new ControlMessage.Pull(1));
+
+        await Eventually.True("it was refused", () => listener.Counters.Refused > 0, Deadline);
+        Assert.Empty(received);
+    }
+
+    [Fact]
     public async Task Every_address_of_a_name_is_tried()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
