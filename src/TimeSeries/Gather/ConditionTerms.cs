@@ -1,5 +1,6 @@
 using Google.Protobuf.Collections;
 using Trefoil.TimeSeries.InfluxQl;
+using Trefoil.TimeSeries.Patterns;
 
 namespace Trefoil.TimeSeries.Gather;
 
@@ -31,23 +32,27 @@ internal static class ConditionTerms
         terms.Add(TermOf(condition));
     }
 
-    /// <summary>Reads a condition, null if there are no terms. False if they are none.</summary>
-    public static bool TryRead(IEnumerable<Messages.Term> terms, out Expression? condition)
+    /// <summary>Reads a condition, null if there are no terms. False if they are none, or too deep.</summary>
+    /// <remarks>Release 0.1.0 sends runs of AND and OR as deep as they are long: those are balanced here.</remarks>
+    public static bool TryRead(IEnumerable<Messages.Term> terms, out Expression? condition) =>
+        TryRead(terms, balances: false, out condition) || TryRead(terms, balances: true, out condition);
+
+    private static bool TryRead(IEnumerable<Messages.Term> terms, bool balances, out Expression? condition)
     {
-        var operands = new Stack<Expression>();
+        var (operands, patterns) = (new Stack<Chain>(), new PatternCompiler());
         foreach (var term in terms)
         {
-            if (Read(term, operands) is not { } read)
+            if (Read(term, operands, patterns) is not { } read)
             {
                 condition = null;
                 return false;
             }
 
-            operands.Push(read);
+            operands.Push(balances ? read : new Chain(read.Result));
         }
 
-        condition = operands.Count == 1 ? operands.Peek() : null;
-        return operands.Count <= 1;
+        condition = operands.Count == 1 ? operands.Peek().Result : null;
+        return operands.Count <= 1 && (condition?.Height() ?? 0) <= Expression.MaxHeight;
     }
 
     public static Messages.Reference Write(Expression.Reference reference) =>
@@ -75,7 +80,24 @@ internal static class ConditionTerms
         _ => new() { DurationNs = 0 }, // a wildcard: like a duration it compares with nothing
     };
 
-    private static Expression? Read(Messages.Term term, Stack<Expression> operands)
+    private static Chain? Read(Messages.Term term, Stack<Chain> operands, PatternCompiler patterns)
+    {
+        if (term.TermCase != Messages.Term.TermOneofCase.Operator)
+        {
+            return ReadOperand(term, operands, patterns) is { } operand ? new Chain(operand) : null;
+        }
+
+        if (!operands.TryPop(out var right) || !operands.TryPop(out var left)
+            || Operators.Parse(term.Operator) is not (>= 0 and var op))
+        {
+            return null;
+        }
+
+        left.Add(op, right.Result);
+        return left;
+    }
+
+    private static Expression? ReadOperand(Messages.Term term, Stack<Chain> operands, PatternCompiler patterns)
     {
         switch (term.TermCase)
         {
@@ -96,18 +118,14 @@ internal static class ConditionTerms
             case Messages.Term.TermOneofCase.TimeNs:
                 return new Expression.Time(term.TimeNs);
             case Messages.Term.TermOneofCase.Pattern:
-                return Quoting.Pattern(term.Pattern) is { } regex ? new Expression.Pattern(regex, term.Pattern) : null;
+                return Expression.Pattern.Compile(term.Pattern, patterns, allowsDotNet: true, out _);
             case Messages.Term.TermOneofCase.Parentheses:
-                return operands.TryPop(out var inner) ? new Expression.Paren(inner) : null;
-            case Messages.Term.TermOneofCase.Operator:
-                return operands.TryPop(out var right) && operands.TryPop(out var left) && Operators.Parse(term.Operator) is >= 0 and var op
-                    ? new Expression.Binary(op, left, right)
-                    : null;
+                return operands.TryPop(out var inner) ? new Expression.Paren(inner.Result) : null;
             case Messages.Term.TermOneofCase.Call when term.Call.Arguments <= Math.Min(operands.Count, MaxArguments):
                 var arguments = new Expression[term.Call.Arguments];
                 for (var i = arguments.Length - 1; i >= 0; i--)
                 {
-                    arguments[i] = operands.Pop();
+                    arguments[i] = operands.Pop().Result;
                 }
 
                 return new Expression.Call(term.Call.Name, arguments);

@@ -64,6 +64,13 @@ public sealed class Gatherer : IDisposable
         return new GatheredPoints(reader, question =>
         {
             question.Placement = PlacementCodec.Describe(map.Placement);
+            if (question.CalculateSize() > GrpcFrame.MaxMessageBytes - (64 << 10)) // room for the shards
+            {
+                throw new QueryFailure(
+                    $"the query needs more than the {GrpcFrame.MaxMessageBytes} bytes that nodes send each other at "
+                    + "once: shorten its condition or its list of columns");
+            }
+
             var gathering = new Gathering(owners, (node, part, news) => _open(node, part, news, budget.Stop), budget);
             gathering.Ask(question, owners.Shards);
             return gathering;

@@ -1,5 +1,6 @@
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Patterns;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 
@@ -55,10 +56,13 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
     private static IEnumerable<Part> Schema(Messages.SchemaQuestion question, StoreReader reader, Budget budget)
     {
         var points = new StoredPoints(reader, budget);
+        var compiler = new PatternCompiler();
         IReadOnlyList<Source> named =
         [
             .. question.Names.Select(name => new Source.Measurement("", "", name)),
-            .. question.Patterns.Select(pattern => new Source.Measurement("", "", "", new Expression.Pattern(Quoting.Pattern(pattern) ?? throw AskedGroups.Unknown("a pattern"), pattern))),
+            .. question.Patterns.Select(pattern => new Source.Measurement("", "", "",
+                Expression.Pattern.Compile(pattern, compiler, allowsDotNet: true, out _)
+                ?? throw AskedGroups.Unknown("a pattern"))),
         ];
         foreach (var (place, name) in question.Policies.Index())
         {

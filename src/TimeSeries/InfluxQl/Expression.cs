@@ -1,11 +1,16 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
+using Trefoil.TimeSeries.Patterns;
 
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>A piece of a condition, a column or a dimension. <see cref="object.ToString"/> gives it as InfluxQL, and is what tells two of them apart.</summary>
 public abstract record Expression
 {
+    /// <summary>The deepest tree that is accepted from outside. Walks over expressions recurse.</summary>
+    internal const int MaxHeight = 1000;
+
     private Expression()
     {
     }
@@ -70,8 +75,65 @@ public abstract record Expression
     }
 
     /// <summary>/pattern/</summary>
-    public sealed record Pattern(Regex Regex, string Source) : Literal
+    public sealed record Pattern : Literal
     {
+        private readonly PatternMatcher? _matcher;
+        private readonly Lazy<Regex> _regex;
+
+        /// <summary>A pattern that matches as <paramref name="Regex"/> does.</summary>
+        public Pattern(Regex Regex, string Source) => (_regex, this.Source) = (new Lazy<Regex>(Regex), Source);
+
+        internal Pattern(PatternMatcher matcher, string source) =>
+            (_matcher, _regex, Source) = (matcher, new Lazy<Regex>(() => DotNetRegex(source)), source);
+
+        /// <summary>The source as .NET reads it. Parsed queries do not use it: their patterns are RE2.</summary>
+        public Regex Regex
+        {
+            get => _regex.Value;
+            init => (_matcher, _regex) = (null, new Lazy<Regex>(value));
+        }
+
+        /// <summary>The text between the slashes.</summary>
+        public string Source { get; init; }
+
+        /// <summary>Gives both parts.</summary>
+        public void Deconstruct(out Regex Regex, out string Source) => (Regex, Source) = (this.Regex, this.Source);
+
+        /// <inheritdoc/>
+        public bool Equals(Pattern? other) =>
+            other is not null && Source == other.Source && _matcher == other._matcher
+            && (_matcher is not null || Regex == other.Regex);
+
+        /// <inheritdoc/>
+        public override int GetHashCode() => Source.GetHashCode(StringComparison.Ordinal);
+
+        /// <summary>Compiles a pattern in RE2 syntax; null and the reason if it is none.</summary>
+        /// <param name="source">The text between the slashes.</param>
+        /// <param name="compiler">One for all patterns of a query.</param>
+        /// <param name="allowsDotNet">Release 0.1.0 may have written it: what is not RE2 is read as .NET's.</param>
+        /// <param name="error">Why it is no RE2 pattern.</param>
+        internal static Pattern? Compile(string source, PatternCompiler compiler, bool allowsDotNet, out string error)
+        {
+            try
+            {
+                return compiler.Compile(source, out error) is { } matcher ? new Pattern(matcher, source)
+                    : allowsDotNet ? new Pattern(DotNetRegex(source), source)
+                    : null;
+            }
+            catch (Exception refusal) when (refusal is ArgumentException or NotSupportedException)
+            {
+                error = refusal.Message;
+                return null;
+            }
+        }
+
+        internal bool IsMatch(string text, CancellationToken stop = default) =>
+            _matcher?.IsMatch(text, stop) ?? Regex.IsMatch(text);
+
+        private static Regex DotNetRegex(string source) => new(
+            source.Replace("(?P<", "(?<", StringComparison.Ordinal),
+            RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+
         /// <inheritdoc/>
         public override string ToString() => $"/{Source.Replace("/", "\\/", StringComparison.Ordinal)}/";
     }
@@ -92,42 +154,25 @@ public abstract record Expression
     public sealed record Call(string Name, IReadOnlyList<Expression> Arguments) : Expression
     {
         /// <inheritdoc/>
-        public override string ToString() => $"{Name}({string.Join(", ", Arguments)})";
+        public override string ToString() => Print(new StringBuilder()).ToString();
     }
 
     /// <summary>left op right</summary>
     public sealed record Binary(Operator Op, Expression Left, Expression Right) : Expression
     {
         /// <inheritdoc/>
-        public override string ToString() => $"{Side(Left, Op.Precedence())} {Op.Text()} {Side(Right, Op.Precedence() + 1)}";
-
-        /// <summary>-x is a product, and folding leaves parentheses out: they stand where it would be read otherwise.</summary>
-        private static string Side(Expression side, int precedence) => side is Binary inner && inner.Op.Precedence() < precedence ? $"({side})" : $"{side}";
+        public override string ToString() => Print(new StringBuilder()).ToString();
     }
 
     /// <summary>(inner): kept, for errors quote what was written.</summary>
     public sealed record Paren(Expression Inner) : Expression
     {
         /// <inheritdoc/>
-        public override string ToString() => $"({Inner})";
+        public override string ToString() => Print(new StringBuilder()).ToString();
     }
 
     /// <summary>This and all that is in it, from the outside in.</summary>
-    public IEnumerable<Expression> All()
-    {
-        yield return this;
-        IEnumerable<Expression> parts = this switch
-        {
-            Call call => call.Arguments,
-            Binary binary => [binary.Left, binary.Right],
-            Paren paren => [paren.Inner],
-            _ => [],
-        };
-        foreach (var inner in parts.SelectMany(part => part.All()))
-        {
-            yield return inner;
-        }
-    }
+    public IEnumerable<Expression> All() => Walk().Select(step => step.Part);
 
     /// <summary>The same with each part replaced by what <paramref name="replace"/> gives for it; null means: look inside.</summary>
     public Expression Rewrite(Func<Expression, Expression?> replace)
@@ -148,4 +193,52 @@ public abstract record Expression
         DataType.AnyField => "field",
         _ => type.ToString().ToLowerInvariant(),
     };
+
+    /// <summary>The levels of the tree, measured without recursion.</summary>
+    internal int Height() => Walk().Max(step => step.Level);
+
+    private IEnumerable<(Expression Part, int Level)> Walk()
+    {
+        var pending = new Stack<(Expression Part, int Level)>([(this, 1)]);
+        while (pending.TryPop(out var step))
+        {
+            yield return step;
+            IReadOnlyList<Expression> parts = step.Part switch
+            {
+                Call call => call.Arguments,
+                Binary binary => [binary.Left, binary.Right],
+                Paren paren => [paren.Inner],
+                _ => [],
+            };
+            for (var i = parts.Count - 1; i >= 0; i--)
+            {
+                pending.Push((parts[i], step.Level + 1));
+            }
+        }
+    }
+
+    /// <summary>-x is a product, and folding drops parentheses: they are added where precedence needs them.</summary>
+    private StringBuilder Print(StringBuilder text, int precedence = 0)
+    {
+        switch (this)
+        {
+            case Binary binary when binary.Op.Precedence() < precedence:
+                return Print(text.Append('(')).Append(')');
+            case Binary(var op, var left, var right):
+                left.Print(text, op.Precedence()).Append(' ').Append(op.Text()).Append(' ');
+                return right.Print(text, op.Precedence() + 1);
+            case Paren paren:
+                return paren.Inner.Print(text.Append('(')).Append(')');
+            case Call call:
+                text.Append(call.Name).Append('(');
+                for (var i = 0; i < call.Arguments.Count; i++)
+                {
+                    call.Arguments[i].Print(text.Append(i == 0 ? "" : ", "));
+                }
+
+                return text.Append(')');
+            default:
+                return text.Append(ToString());
+        }
+    }
 }

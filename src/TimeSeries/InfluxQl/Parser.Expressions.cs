@@ -7,6 +7,20 @@ internal sealed partial class Parser
 {
     private static readonly Expression Nothing = new Expression.Boolean(false);
 
+    /// <summary>A whole expression, which is refused if its tree is too deep to walk.</summary>
+    private Expression WholeFormula()
+    {
+        var place = _lexer.Position;
+        var formula = Formula();
+        if (formula.Height() <= Expression.MaxHeight)
+        {
+            return formula;
+        }
+
+        Fail($"an expression has more than {Expression.MaxHeight} levels of operators: shorten the one", place);
+        return Nothing;
+    }
+
     /// <summary>Operands with operators between them; which binds tighter decides how they are put together.</summary>
     private Expression Formula(int precedence = 0)
     {
@@ -15,7 +29,7 @@ internal sealed partial class Parser
             Fail($"the query is nested deeper than {MaxDepth} levels");
         }
 
-        var left = Operand();
+        var chain = new Chain(Operand());
         while (true)
         {
             var token = _lexer.Next();
@@ -23,10 +37,10 @@ internal sealed partial class Parser
             {
                 _lexer.Back(token);
                 _depth--;
-                return left;
+                return chain.Result;
             }
 
-            left = new Expression.Binary(op, left, op is Operator.Matches or Operator.MatchesNot ? RequirePattern() : Formula(op.Precedence()));
+            chain.Add(op, op is Operator.Matches or Operator.MatchesNot ? RequirePattern() : Formula(op.Precedence()));
         }
     }
 
@@ -239,12 +253,12 @@ internal sealed partial class Parser
             return Nothing;
         }
 
-        if (Quoting.Pattern(token.Text) is { } regex)
+        if (Expression.Pattern.Compile(token.Text, _patterns, AllowsDotNetPatterns, out var error) is { } pattern)
         {
-            return new Expression.Pattern(regex, token.Text);
+            return pattern;
         }
 
-        Fail($"error parsing regexp: `{token.Text}` is no regular expression this server knows", token.Place);
+        Fail($"error parsing regexp: {error}", token.Place);
         return Nothing;
     }
 
@@ -269,6 +283,9 @@ internal sealed partial class Parser
 
         switch (parameters?.GetValueOrDefault(token.Text[1..]))
         {
+            case string value when (_boundLength += value.Length) > MaxBoundLength:
+                Fail($"the bound parameters add more than {MaxBoundLength} characters to the query", token.Place);
+                return Nothing;
             case string value:
                 return new Expression.Text(value);
             case double value:

@@ -114,8 +114,8 @@ internal sealed partial class Parser
                 var different = Name();
                 return key => key != different;
             case "=~" or "!~":
-                var regex = (RequirePattern() as Expression.Pattern)?.Regex;
-                return key => regex?.IsMatch(key) == (token.Text == "=~");
+                var pattern = RequirePattern() as Expression.Pattern;
+                return key => pattern?.IsMatch(key) == (token.Text == "=~");
             default:
                 Expected(token, "IN", "=", "=~");
                 return _ => false;

@@ -34,7 +34,7 @@ internal sealed partial class Parser
         {
             var first = _lexer.Next();
             _lexer.Back(first);
-            expression = Formula();
+            expression = WholeFormula();
             if (expression.All().OfType<Expression.Binary>().FirstOrDefault(binary => binary.Op.IsLogical() || binary.Op.IsComparison()) is { } wrong)
             {
                 var (line, character) = _lexer.Locate(first.Place);
@@ -103,7 +103,7 @@ internal sealed partial class Parser
             : Named(names);
     }
 
-    private Expression? Condition() => Accept("WHERE") ? Formula() : null;
+    private Expression? Condition() => Accept("WHERE") ? WholeFormula() : null;
 
     private List<Expression> Dimensions()
     {
@@ -116,7 +116,7 @@ internal sealed partial class Parser
         Require("BY");
         do
         {
-            dimensions.Add(Pattern() ?? Formula());
+            dimensions.Add(Pattern() ?? WholeFormula());
         }
         while (AcceptSign(","));
         return dimensions;
@@ -127,7 +127,9 @@ internal sealed partial class Parser
     {
         var token = _lexer.Next();
         _lexer.Back(token);
-        return token.Kind == TokenKind.Identifier && token.Text.Equals(name, StringComparison.OrdinalIgnoreCase) ? Formula() : null;
+        return token.Kind == TokenKind.Identifier && token.Text.Equals(name, StringComparison.OrdinalIgnoreCase)
+            ? WholeFormula()
+            : null;
     }
 
     private Fill Fill()

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.TimeSeries.Patterns;
 
 namespace Trefoil.TimeSeries.InfluxQl;
 
@@ -15,9 +16,17 @@ internal sealed partial class Parser(string text, IReadOnlyDictionary<string, ob
     /// <summary>How deep parentheses, calls and subqueries may be nested: each level costs stack.</summary>
     private const int MaxDepth = 200;
 
+    /// <summary>Characters of bound parameters, counted each time one is used.</summary>
+    private const int MaxBoundLength = 4 << 20;
+
     private readonly Lexer _lexer = new(text);
+    private readonly PatternCompiler _patterns = new();
     private string? _error;
     private int _depth;
+    private long _boundLength;
+
+    /// <summary>Release 0.1.0 may have written the text, so its patterns may be in .NET's syntax.</summary>
+    public bool AllowsDotNetPatterns { get; init; }
 
     public ParsedQuery Run()
     {

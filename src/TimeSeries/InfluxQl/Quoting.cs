@@ -1,5 +1,3 @@
-using System.Text.RegularExpressions;
-
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>Names and texts as a query writes them.</summary>
@@ -17,20 +15,6 @@ public static class Quoting
     {
         ArgumentNullException.ThrowIfNull(text);
         return $"'{Escape(text, '\'')}'";
-    }
-
-    /// <summary>A pattern in the syntax of InfluxDB; null if it is none.</summary>
-    /// <remarks>Without backtracking: a pattern comes from outside, and may not cost more than its text is long.</remarks>
-    internal static Regex? Pattern(string pattern)
-    {
-        try
-        {
-            return new Regex(pattern.Replace("(?P<", "(?<", StringComparison.Ordinal), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
-        }
-        catch (Exception error) when (error is ArgumentException or NotSupportedException)
-        {
-            return null;
-        }
     }
 
     private static string Escape(string text, char quote) =>

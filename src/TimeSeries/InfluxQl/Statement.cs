@@ -112,7 +112,7 @@ public abstract record Source
     public sealed record Measurement(string Database, string Policy, string Name, Expression.Pattern? Pattern = null) : Source
     {
         /// <summary>Whether it means the measurement of this name.</summary>
-        public bool Has(string measurement) => Pattern?.Regex.IsMatch(measurement) ?? Name == measurement;
+        public bool Has(string measurement) => Pattern?.IsMatch(measurement) ?? Name == measurement;
     }
 
     /// <summary>(SELECT ...)</summary>

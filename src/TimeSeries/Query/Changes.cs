@@ -40,6 +40,11 @@ internal static class Changes
         }
 
         var series = SeriesSelector.Of(delete.Sources, condition);
+        if (SeriesSelector.TryParse(series.Text) is null)
+        {
+            throw new QueryFailure("the deletion is too long or too deeply nested to be stored: delete in parts");
+        }
+
         if (!delete.WholeSeries)
         {
             return new StoreChange.Delete(database, series, range.From ?? TimeRange.Earliest, range.To ?? TimeRange.Latest);

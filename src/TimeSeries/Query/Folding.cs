@@ -36,7 +36,8 @@ internal sealed class Folding(long? nowNs, TimeZoneInfo? zone)
         }
     }
 
-    private Expression FoldBinary(Expression.Binary binary)
+    /// <summary>Folds one operator whose sides are folded already.</summary>
+    public Expression FoldBinary(Expression.Binary binary)
     {
         var (op, left, right) = binary;
         if (op.IsLogical())

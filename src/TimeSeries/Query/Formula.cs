@@ -12,7 +12,9 @@ internal static class Formulas
     /// <param name="expression">What to compute.</param>
     /// <param name="slotOf">The slot that has the value of an expression; negative if it is to be computed.</param>
     /// <param name="floatDivision">See <see cref="Arithmetic.Compute"/>.</param>
-    public static Formula Compile(Expression expression, Func<Expression, int> slotOf, bool floatDivision)
+    /// <param name="stop">Interrupts patterns.</param>
+    public static Formula Compile(
+        Expression expression, Func<Expression, int> slotOf, bool floatDivision, CancellationToken stop = default)
     {
         var slot = slotOf(expression);
         if (slot >= 0)
@@ -20,7 +22,7 @@ internal static class Formulas
             return slots => slots[slot];
         }
 
-        Formula Inner(Expression inner) => Compile(inner, slotOf, floatDivision);
+        Formula Inner(Expression inner) => Compile(inner, slotOf, floatDivision, stop);
         switch (expression)
         {
             case Expression.Paren paren:
@@ -28,7 +30,9 @@ internal static class Formulas
             case Expression.Binary { Right: Expression.Pattern pattern } binary:
                 var text = Inner(binary.Left);
                 var wanted = binary.Op == Operator.Matches;
-                return slots => text(slots) is { Kind: CellKind.Text } cell ? Cell.Of(pattern.Regex.IsMatch(cell.Text) == wanted) : default;
+                return slots => text(slots) is { Kind: CellKind.Text } cell
+                    ? Cell.Of(pattern.IsMatch(cell.Text, stop) == wanted)
+                    : default;
             case Expression.Binary binary:
                 var (op, left, right) = (binary.Op, Inner(binary.Left), Inner(binary.Right));
                 return slots => Arithmetic.Compute(op, left(slots), right(slots), floatDivision);

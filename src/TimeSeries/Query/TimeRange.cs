@@ -23,15 +23,23 @@ internal readonly record struct TimeRange(long? From, long? To)
     /// <remarks>As InfluxDB does it: all times count together, even those on the two sides of an OR.</remarks>
     public static (Expression? Remaining, TimeRange Range) Split(Expression? condition, Folding folding)
     {
+        var (remaining, range) = Separate(condition, folding);
+        return (remaining is Expression.Boolean { Value: true } ? null : remaining, range);
+    }
+
+    private static (Expression? Remaining, TimeRange Range) Separate(Expression? condition, Folding folding)
+    {
         switch (condition)
         {
             case null:
                 return (null, default);
             case Expression.Binary { Op: Operator.And or Operator.Or } binary:
-                var (left, leftRange) = Split(binary.Left, folding);
-                var (right, rightRange) = Split(binary.Right, folding);
-                var both = left is null || right is null ? left ?? right : folding.Fold(new Expression.Binary(binary.Op, left, right));
-                return (both is Expression.Boolean { Value: true } ? null : both, leftRange.And(rightRange));
+                var (left, leftRange) = Separate(binary.Left, folding);
+                var (right, rightRange) = Separate(binary.Right, folding);
+                var both = left is null || right is null
+                    ? left ?? right
+                    : folding.FoldBinary(new Expression.Binary(binary.Op, left, right));
+                return (both, leftRange.And(rightRange));
             case Expression.Binary { Left: Expression.Reference name } binary when IsTime(name):
                 return (null, Of(binary.Op, binary.Right, folding));
             case Expression.Binary { Right: Expression.Reference name } binary when IsTime(name):
@@ -39,10 +47,10 @@ internal readonly record struct TimeRange(long? From, long? To)
             case Expression.Binary:
                 return (folding.Fold(condition), default);
             case Expression.Paren paren:
-                var (inner, range) = Split(paren.Inner, folding);
+                var (inner, range) = Separate(paren.Inner, folding);
                 return (inner is Expression.Binary ? new Expression.Paren(inner) : inner, range);
             case Expression.Boolean boolean:
-                return (boolean.Value ? null : boolean, default);
+                return (boolean, default);
             default:
                 throw new QueryFailure($"invalid condition expression: {condition}");
         }

@@ -10,7 +10,7 @@ internal static class Wildcards
         [.. dimensions.SelectMany(dimension => dimension switch
         {
             Expression.Reference reference => [reference.Name],
-            Expression.Pattern pattern => schema.Tags.Where(tag => pattern.Regex.IsMatch(tag)),
+            Expression.Pattern pattern => schema.Tags.Where(tag => pattern.IsMatch(tag)),
             _ => schema.Tags,
         }).Distinct().Order(StringComparer.Ordinal)];
 
@@ -23,7 +23,7 @@ internal static class Wildcards
             Expression.Wildcard wildcard => all.Value
                 .Where(column => wildcard.Type == DataType.Unknown || (column.Type == DataType.Tag) == (wildcard.Type == DataType.Tag))
                 .Select(column => new SelectField(column)),
-            Expression.Pattern pattern => all.Value.Where(column => pattern.Regex.IsMatch(column.Name)).Select(column => new SelectField(column)),
+            Expression.Pattern pattern => all.Value.Where(column => pattern.IsMatch(column.Name)).Select(column => new SelectField(column)),
             Expression.Call call when !MathFunctions.Has(call.Name) && Innermost(call) is { } inner && inner.Arguments[0] is Expression.Wildcard or Expression.Pattern =>
                 Calls(field, call, inner, all.Value),
             Expression.Call call when call.All().OfType<Expression.Wildcard>().Any() => throw new QueryFailure($"unsupported expression with wildcard: {call}"),
@@ -52,7 +52,7 @@ internal static class Wildcards
             throw new QueryFailure($"unable to use tag wildcard in {inner.Name}()");
         }
 
-        var pattern = (inner.Arguments[0] as Expression.Pattern)?.Regex;
+        var pattern = inner.Arguments[0] as Expression.Pattern;
         return columns
             .Where(column => column.Type != DataType.Tag && Functions.Takes(inner.Name, column.Type) && pattern?.IsMatch(column.Name) != false)
             .Select(column => new SelectField(

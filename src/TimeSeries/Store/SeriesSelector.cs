@@ -35,8 +35,9 @@ public sealed class SeriesSelector
     public static SeriesSelector? TryParse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
+        var parser = new Parser($"DELETE {text}", parameters: null) { AllowsDotNetPatterns = true };
         return text.Length == 0 ? All
-            : ParsedQuery.Parse($"DELETE {text}") is ParsedQuery.Parsed { Statements: [Statement.Delete delete] } && TagConditions.Rest(delete.Condition) is null
+            : parser.Run() is ParsedQuery.Parsed { Statements: [Statement.Delete delete] } && TagConditions.Rest(delete.Condition) is null
                 ? Of(delete.Sources, delete.Condition)
             : null;
     }

@@ -43,13 +43,17 @@ public sealed class StoreReader : IDisposable
 
     /// <summary>The series of a measurement that a predicate holds for, null meaning all, in the order of their keys.</summary>
     /// <remarks>One whose points lie in several shards comes once for each, one after the other.</remarks>
-    public IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? where = null)
+    public IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? where = null) =>
+        Select(measurement, where, CancellationToken.None);
+
+    internal IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? where, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(measurement);
         var found = new List<Series>();
         var candidates = where is null ? measurement.Index.All : where.Narrow(measurement.Index);
         foreach (var series in candidates is null ? [] : candidates.InOrder)
         {
+            stop.ThrowIfCancellationRequested();
             if (Sees(series) && where?.Holds(series) != false)
             {
                 found.Add(series);
@@ -74,7 +78,7 @@ public sealed class StoreReader : IDisposable
     }
 
     /// <summary>The values of a field of a series.</summary>
-    /// <param name="series">What <see cref="Select"/> gave.</param>
+    /// <param name="series">What <see cref="Select(Measurement, TagPredicate?)"/> gave.</param>
     /// <param name="field">Of the series' measurement.</param>
     /// <param name="fromNs">The first time, included; <see cref="long.MinValue"/> for the beginning.</param>
     /// <param name="toNs">The last time, included; <see cref="long.MaxValue"/> for the end.</param>

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.TimeSeries.Store;
 
@@ -57,6 +58,18 @@ public abstract record TagPredicate
     public sealed record Or(TagPredicate Left, TagPredicate Right) : TagPredicate
     {
         internal override bool Holds(Series series) => Left.Holds(series) || Right.Holds(series);
+    }
+
+    /// <summary>A pattern of a query is found in the tag's value.</summary>
+    internal sealed record Finds(string Key, Expression.Pattern Pattern, CancellationToken Stop) : TagPredicate
+    {
+        internal override bool Holds(Series series) => Pattern.IsMatch(series[Key], Stop);
+    }
+
+    /// <summary>The tag has one of these values: many comparisons joined by OR, as one lookup.</summary>
+    internal sealed record OneOf(string Key, HashSet<string> Values) : TagPredicate
+    {
+        internal override bool Holds(Series series) => Values.Contains(series[Key]);
     }
 
     /// <summary>Whether the series is meant. One thread at a time: patterns remember what they were asked.</summary>

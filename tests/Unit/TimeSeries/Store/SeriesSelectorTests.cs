@@ -48,7 +48,8 @@ public sealed class SeriesSelectorTests
         if (random.Chance(0.3))
         {
             var pattern = Pick(random, "a/b", "^x$", "\\/", "[ab]\\.c", "(?:y|z)");
-            return new Expression.Binary(random.Chance(0.5) ? Operator.Matches : Operator.MatchesNot, tag, new Expression.Pattern(Quoting.Pattern(pattern)!, pattern));
+            var compiled = Expression.Pattern.Compile(pattern, new(), allowsDotNet: false, out _)!;
+            return new Expression.Binary(random.Chance(0.5) ? Operator.Matches : Operator.MatchesNot, tag, compiled);
         }
 
         var (op, text) = (random.Chance(0.5) ? Operator.Equal : Operator.NotEqual, new Expression.Text(Any(random)));
