@@ -11,11 +11,14 @@ internal static class AskedGroups
 {
     /// <param name="question">The message.</param>
     /// <param name="measurements">Those that its sources name.</param>
+    /// <param name="budget">Of the question.</param>
     /// <exception cref="QueryFailure">It is none that this node knows.</exception>
-    public static GroupRequest Read(Messages.GroupQuestion question, IReadOnlyList<Measurement> measurements)
+    public static GroupRequest Read(
+        Messages.GroupQuestion question, IReadOnlyList<Measurement> measurements, Budget budget)
     {
         var condition = Condition(question.Condition);
-        return new GroupRequest(measurements, condition, question.Tags, [.. question.Reads.Select((read, i) => Read(read, i, condition))])
+        var reads = question.Reads.Select((read, i) => Read(read, i, condition, budget));
+        return new GroupRequest(measurements, condition, question.Tags, [.. reads])
         {
             Descending = question.Descending,
             First = Read(question.First, question.Tags),
@@ -31,7 +34,7 @@ internal static class AskedGroups
         : name.Values.Count == tags.Count ? new Group(name.Measurement, [.. tags.Zip(name.Values, (key, value) => new Tag(key, value))])
         : throw Unknown("a group");
 
-    private static PointRead Read(Messages.Read read, int index, Expression? condition)
+    private static PointRead Read(Messages.Read read, int index, Expression? condition, Budget budget)
     {
         TimeZoneInfo? zone = null;
         if (read.Zone.Length > 0 && !TimeZoneInfo.TryFindSystemTimeZoneById(read.Zone, out zone))
@@ -39,13 +42,16 @@ internal static class AskedGroups
             throw new QueryFailure($"unable to find time zone {read.Zone} on a node");
         }
 
-        if ((read.Function.Length > 0 && !PartialWindows.Has(read.Function)) || read.End is not ("" or "first" or "last") || read.IntervalNs < 0 || (read.Cells.Count == 0 && read.HasDriver))
+        if ((read.Function.Length > 0 && (!PartialWindows.Has(read.Function) || read.Cells.Count != 1))
+            || read.End is not ("" or "first" or "last") || read.IntervalNs < 0
+            || (read.Cells.Count == 0 && read.HasDriver))
         {
             throw Unknown("what to read");
         }
 
         IReadOnlyList<Expression.Reference> cells = [.. read.Cells.Select(cell => ConditionTerms.Read(cell) ?? throw Unknown($"the type {cell.Type}"))];
-        return new PointRead(index, new ReadRequest(cells, read.HasDriver, condition), new Query.Windows(read.IntervalNs, read.OffsetNs, zone, read.FromNs, read.ToNs))
+        var windows = new Query.Windows(read.IntervalNs, read.OffsetNs, zone, read.FromNs, read.ToNs);
+        return new PointRead(index, new ReadRequest(cells, read.HasDriver, condition, budget), windows)
         {
             Function = read.Function,
             End = read.End,

@@ -10,13 +10,18 @@ namespace Trefoil.TimeSeries.Gather;
 /// rows in the same order.
 /// </remarks>
 /// <param name="reader">This node's store, for databases and policies.</param>
+/// <param name="budget">Of the statement.</param>
 /// <param name="ask">Begins to ask.</param>
-internal sealed class GatheredPoints(StoreReader reader, Func<Messages.Question, Gathering> ask) : IPoints
+internal sealed class GatheredPoints(StoreReader reader, Budget budget, Func<Messages.Question, Gathering> ask)
+    : IPoints
 {
     /// <summary>Bytes of measurements' names in one question: far below the longest message.</summary>
     private const int NameBytes = 1 << 20;
 
     private readonly Dictionary<Measurement, IReadOnlyList<string>> _tagKeys = [];
+
+    /// <summary>See <see cref="Gatherer.StreamsPoints"/>.</summary>
+    public bool StreamsPoints { get; init; }
 
     public Database? Find(string database) => reader.Find(database);
 
@@ -105,34 +110,65 @@ internal sealed class GatheredPoints(StoreReader reader, Func<Messages.Question,
             : request.Measurements.OrderBy(measurement => measurement.Name, StringComparer.Ordinal);
         foreach (var some in Slices(byName))
         {
-            using var gathering = ask(Questions.Of(request with { Measurements = some }));
+            var question = Questions.Of(request with { Measurements = some });
+            question.Groups.ByTime = StreamsPoints
+                && request is { Paging: { Limit: 0, Offset: 0 }, Reads: [{ Request.HasDriver: false }] };
+            using var gathering = ask(question);
             gathering.CountsSeries = isNew;
-            while (true)
+            foreach (var group in Merged(gathering, request.Descending))
             {
-                while (gathering.Next(lane => !lane.IsWhole) is not null)
-                {
-                }
-
-                var waiting = gathering.Lanes.Where(lane => lane.Group is not null).ToList();
-                if ((request.Descending ? waiting.MaxBy(lane => lane.Group) : waiting.MinBy(lane => lane.Group))?.Group is not { } next)
-                {
-                    break;
-                }
-
-                var group = new Group(next.Name, next.Tags);
-                group.Sources.AddRange(waiting.Where(lane => lane.Group!.CompareTo(next) == 0).SelectMany(lane => lane.TakeGroup()).Order());
                 yield return group;
             }
+        }
+    }
+
+    /// <summary>A group whose points come by time is given several times, each with what all nodes have sent.</summary>
+    private static IEnumerable<Group> Merged(Gathering gathering, bool descending)
+    {
+        var (group, given) = (default(Group), long.MinValue);
+        bool IsAtGroup(Lane lane) => group is not null && lane.Group?.CompareTo(group) == 0;
+        while (true)
+        {
+            while (gathering.Next(lane => !lane.IsWhole && lane.Through <= (IsAtGroup(lane) ? given : long.MinValue))
+                is { } part)
+            {
+                // A node that replaces a lost one begins the group again: what was given already is dropped.
+                foreach (var lane in part is Part.Progress ? gathering.Lanes.Where(IsAtGroup) : [])
+                {
+                    lane.TakeGroup(given, given);
+                    lane.Release();
+                }
+            }
+
+            var waiting = gathering.Lanes.Where(lane => lane.Group is not null).ToList();
+            if ((descending ? waiting.MaxBy(lane => lane.Group) : waiting.MinBy(lane => lane.Group)) is not { } next)
+            {
+                yield break;
+            }
+
+            if (!IsAtGroup(next))
+            {
+                (group, given) = (new Group(next.Group!.Name, next.Group.Tags), long.MinValue);
+            }
+
+            waiting = waiting.FindAll(IsAtGroup);
+            var through = waiting.Min(lane => lane.Through);
+            group!.Sources.Clear();
+            group.Sources.AddRange(waiting.SelectMany(lane => lane.TakeGroup(given, through)).Order());
+            given = through;
+            yield return group;
+            waiting.ForEach(lane => lane.Release());
         }
     }
 
     /// <summary>SLIMIT: which groups there are is asked first, then those are read which are wanted.</summary>
     private IEnumerable<Group> Cut(GroupRequest request)
     {
-        var groups = new GroupSet();
+        var groups = new GroupSet(budget);
         foreach (var measurement in request.Measurements)
         {
-            var one = request with { Measurements = [measurement], Paging = default };
+            var paging = request.Paging with { SeriesLimit = 0, SeriesOffset = 0 };
+            var one = request with { Measurements = [measurement], Paging = paging };
             var wanted = request.Paging.CutSeries(Merged(one with { Reads = [], Descending = false }, isNew: true)).Select(group => new Group(group.Name, group.Tags)).ToList();
             if (wanted.Count > 0)
             {

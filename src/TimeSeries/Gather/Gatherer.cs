@@ -48,6 +48,9 @@ public sealed class Gatherer : IDisposable
     /// <summary>What this node answers to others.</summary>
     public IReadOnlyList<RpcHandler> Handlers { get; }
 
+    /// <summary>Whether the feature level allows asking for points by time. Else a group is held whole.</summary>
+    internal Func<bool> StreamsPoints { get; init; } = static () => false;
+
     /// <inheritdoc/>
     public void Dispose() => _service?.Dispose();
 
@@ -61,7 +64,7 @@ public sealed class Gatherer : IDisposable
         }
 
         var owners = new OwnerChoice(_router, _absences);
-        return new GatheredPoints(reader, question =>
+        return new GatheredPoints(reader, budget, question =>
         {
             question.Placement = PlacementCodec.Describe(map.Placement);
             if (question.CalculateSize() > GrpcFrame.MaxMessageBytes - (64 << 10)) // room for the shards
@@ -74,6 +77,7 @@ public sealed class Gatherer : IDisposable
             var gathering = new Gathering(owners, (node, part, news) => _open(node, part, news, budget.Stop), budget);
             gathering.Ask(question, owners.Shards);
             return gathering;
-        });
+        })
+        { StreamsPoints = StreamsPoints() };
     }
 }

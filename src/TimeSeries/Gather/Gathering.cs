@@ -60,7 +60,7 @@ internal sealed class Gathering(OwnerChoice owners, Func<NodeId, Messages.Questi
                 }
 
                 _lanes.Remove(lane);
-                lane.Stream.Dispose();
+                lane.Dispose();
                 Ask(lane.Rest(), lane.Shards.Select(shard => (int)shard));
                 _news.Set();
                 break;
@@ -75,7 +75,7 @@ internal sealed class Gathering(OwnerChoice owners, Func<NodeId, Messages.Questi
     /// <summary>Whoever is not at its end is told to stop.</summary>
     public void Dispose()
     {
-        _lanes.ForEach(lane => lane.Stream.Dispose());
+        _lanes.ForEach(lane => lane.Dispose());
         _news.Dispose();
     }
 

@@ -9,10 +9,12 @@ namespace Trefoil.TimeSeries.Gather;
 /// <param name="question">What.</param>
 /// <param name="stream">The answer.</param>
 /// <param name="budget">Of the query.</param>
-internal sealed class Lane(NodeId node, Messages.Question question, PartStream stream, Budget budget)
+internal sealed class Lane(NodeId node, Messages.Question question, PartStream stream, Budget budget) : IDisposable
 {
     private readonly List<GatheredSource> _sources = [];
+    private readonly Lease _memory = new(budget);
     private Group? _next;
+    private long _progress = long.MinValue;
     private bool _hasEnded;
 
     public NodeId Node => node;
@@ -29,6 +31,9 @@ internal sealed class Lane(NodeId node, Messages.Question question, PartStream s
 
     /// <summary>All of the group is here; or there is none any more.</summary>
     public bool IsWhole => _hasEnded || _next is not null;
+
+    /// <summary>The <see cref="RowTable.Order"/> up to which all points of the group are here.</summary>
+    public long Through => IsWhole ? long.MaxValue : _progress;
 
     /// <summary>What was not taken, as a question; its shards are the same.</summary>
     public Messages.Question Rest()
@@ -52,10 +57,19 @@ internal sealed class Lane(NodeId node, Messages.Question question, PartStream s
                 (Group, _next) = Group is null ? (group, null) : (Group, group);
                 break;
             case Part.Sums sums:
-                _sources.Add(new GatheredSource(sums, budget));
+                Add(new GatheredSource(sums, budget));
                 break;
             case Part.Rows rows:
-                _sources.Add(new GatheredSource(rows));
+                Add(new GatheredSource(rows));
+                break;
+            case Part.Progress progress:
+                _progress = RowTable.Order(progress.Time, question.Groups.Descending);
+                break;
+            case Part.Tagged tagged:
+                budget.Hold(128 + GatheredSource.BytesOf(tagged.Tags));
+                break;
+            case Part.Schema schema:
+                budget.Hold(256 * (4L + schema.Fields.Count + schema.TagKeys.Count));
                 break;
             case Part.End:
                 _hasEnded = true;
@@ -63,12 +77,35 @@ internal sealed class Lane(NodeId node, Messages.Question question, PartStream s
         }
     }
 
-    /// <summary>Gives the group away once it is whole, and goes on to the next.</summary>
-    public IReadOnlyList<GatheredSource> TakeGroup()
+    /// <summary>Gives away a span of time of the group. After the last it goes on to the next group.</summary>
+    public List<GatheredSource> TakeGroup(long after, long through)
     {
-        GatheredSource[] taken = [.. _sources];
-        _sources.Clear();
-        (Group, _next) = (_next, null);
+        var taken = _sources.Select(source => source.Take(after, through, question.Groups.Descending))
+            .OfType<GatheredSource>().ToList();
+        if (through == long.MaxValue)
+        {
+            (Group, _next, _progress) = (_next, null, long.MinValue);
+        }
+
         return taken;
+    }
+
+    /// <summary>What was taken is not needed any more.</summary>
+    public void Release()
+    {
+        _memory.Take(-_sources.Where(source => source.IsUsedUp).Sum(source => source.Bytes));
+        _sources.RemoveAll(source => source.IsUsedUp);
+    }
+
+    public void Dispose()
+    {
+        stream.Dispose();
+        _memory.Dispose();
+    }
+
+    private void Add(GatheredSource source)
+    {
+        _memory.Take(source.Bytes);
+        _sources.Add(source);
     }
 }

@@ -43,6 +43,10 @@ internal abstract record Part
     /// <param name="Table">In the direction of the query.</param>
     public sealed record Rows(int Read, int Source, IReadOnlyList<Tag> Tags, RowTable Table) : Part;
 
+    /// <summary>All points of the group up to this time, in the query's direction, have been sent.</summary>
+    /// <remarks>Sent only when a question asks for points by time.</remarks>
+    public sealed record Progress(long Time) : Part;
+
     /// <summary>There is no answer, and would be none elsewhere: a limit was met.</summary>
     public sealed record Refused(string Error) : Part;
 

@@ -24,7 +24,7 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
         }
 
         using var reader = store.Read(question.Shards.Select(shard => (int)shard).ToHashSet());
-        var budget = new Budget(limits with { MaxSeries = int.MaxValue }, stop);
+        using var budget = new Budget(limits with { MaxSeries = int.MaxValue }, stop);
         using var parts = Parts(question, reader, budget).GetEnumerator();
         var (points, series) = (0L, 0);
         Part part;
@@ -81,11 +81,14 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
     private static IEnumerable<Part> Groups(Messages.GroupQuestion question, StoreReader reader, Budget budget)
     {
         var found = Find(question.Sources, reader);
-        var request = AskedGroups.Read(question, [.. found.Select(source => source.Measurement)]);
+        var request = AskedGroups.Read(question, [.. found.Select(source => source.Measurement)], budget);
         foreach (var group in new StoredPoints(reader, budget).Groups(request))
         {
             yield return new Part.Begin(group.Name, [.. group.Tags.Select(tag => tag.Value)]);
-            foreach (var part in request.Reads.SelectMany(read => read.Function.Length > 0 ? Sums(read, group, budget) : Rows(read, group, request.Descending)))
+            var parts = request.Reads.SelectMany(read => read.Function.Length > 0
+                ? Sums(read, group, budget)
+                : Rows(read, group, question, budget));
+            foreach (var part in parts)
             {
                 yield return part is Part.Rows rows ? rows with { Source = found[rows.Source].Place } : part;
             }
@@ -94,50 +97,67 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
 
     private static IEnumerable<Part> Sums(PointRead read, Group group, Budget budget)
     {
-        var partials = new PartialWindows(read.Function, read.Windows);
+        using var memory = new Lease(budget);
+        var partials = new PartialWindows(read.Function, read.Windows, memory);
         foreach (var source in group.Sources)
         {
             if (!source.TryAdd(read, partials) && Typing.FieldOf(read.Request.Shown[0].Type) is { } type)
             {
                 // Elsewhere the field has another type, and values count as what the query takes them for.
-                read.Space.Clear();
-                source.Read(read, read.Space);
-                partials.Add(read.Space, type, budget);
+                partials.Add(source, read, type, budget);
             }
         }
 
-        return partials.Sums(PartWriter.MaxRows).Select(windows => new Part.Sums(read.Index, windows));
+        foreach (var windows in partials.Sums(PartWriter.MaxRows))
+        {
+            yield return new Part.Sums(read.Index, windows);
+        }
     }
 
-    /// <summary>Series by series, and long ones in pieces: each goes on where the one before ended.</summary>
-    private static IEnumerable<Part> Rows(PointRead read, Group group, bool descending)
+    /// <summary>Pages of points, series by series; or by time: the series that is furthest behind goes next.</summary>
+    private static IEnumerable<Part> Rows(PointRead read, Group group, Messages.GroupQuestion question, Budget budget)
     {
-        var atOnce = Math.Clamp(PartWriter.MaxCells / Math.Max(1, read.Request.Width), 1, PartWriter.MaxRows);
-        foreach (var source in group.Sources.Cast<SeriesSource>())
+        var (width, count) = (read.Request.Width, group.Sources.Count);
+        using var memory = new Lease(budget);
+        var room = new RowTable(width, memory) { PageRows = budget.PageRows(width, question.ByTime ? count : 1) };
+        var (sent, behind) = (0, new PriorityQueue<(SeriesSource Source, IEnumerator<RowTable>? Pages), long>());
+        foreach (var (place, source) in group.Sources.Cast<SeriesSource>().Index())
         {
-            var (left, over) = (read.End.Length > 0 ? 1 : read.MaxRows == 0 ? long.MaxValue : read.MaxRows, read.Windows);
-            while (left > 0)
+            behind.Enqueue((source, null), question.ByTime ? long.MinValue : place);
+        }
+
+        memory.Take((long)count * RowMerge.BytesPerSource);
+        while (behind.TryDequeue(out var next, out var order))
+        {
+            if (question.ByTime && sent >= count && order > long.MinValue)
             {
-                var rows = new RowTable(read.Request.Width);
-                source.Read(read with { MaxRows = Math.Min(left, atOnce), Windows = over }, rows);
-                left = rows.Count < atOnce ? 0 : left - rows.Count;
-                if (rows.Count > 0)
+                sent = 0;
+                yield return new Part.Progress(RowTable.Order(order, question.Descending));
+            }
+
+            if ((next.Pages ?? next.Source.Pages(read, room).GetEnumerator()) is var pages && pages.MoveNext())
+            {
+                var rows = new RowTable(width);
+                rows.Add(pages.Current);
+                if (pages.Current.IsFull)
                 {
-                    yield return new Part.Rows(read.Index, source.Place, source.Series.Tags, rows);
-                    over = descending ? over.Over(over.From, rows.Times[^1] - 1) : over.Over(rows.Times[^1] + 1, over.To);
+                    order = question.ByTime ? RowTable.Order(rows.Times[^1], question.Descending) : order;
+                    behind.Enqueue((next.Source, pages), order);
                 }
+
+                sent++;
+                yield return new Part.Rows(read.Index, next.Source.Place, next.Source.Series.Tags, rows);
             }
         }
     }
 
     private static IEnumerable<Part> Series(Messages.SeriesQuestion question, StoreReader reader, Budget budget)
     {
-        var predicate = TagConditions.Of(AskedGroups.Condition(question.Condition));
+        var predicate = TagConditions.Of(AskedGroups.Condition(question.Condition), budget.Stop);
         var keys = question.Keys.ToHashSet();
         foreach (var (place, measurement) in Find(question.Sources, reader))
         {
-            var selected = reader.Select(measurement, predicate);
-            budget.TakeSeries(selected.Count);
+            var selected = new StoredPoints(reader, budget).Select(measurement, predicate);
             if (question.Kind == Messages.SeriesQuestion.Types.Kind.Series)
             {
                 foreach (var series in selected)

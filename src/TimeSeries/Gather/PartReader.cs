@@ -62,6 +62,7 @@ internal sealed class PartReader
             PartKind.Sums => new Part.Sums(reader.Count(int.MaxValue), Windows(ref reader)),
             PartKind.Rows => new Part.Rows(reader.Count(int.MaxValue), reader.Count(int.MaxValue), Tags(ref reader), Table(ref reader)),
             PartKind.Refused => new Part.Refused(reader.Text(int.MaxValue)),
+            PartKind.Progress => new Part.Progress((long)reader.UInt64()),
             PartKind.End => new Part.End(),
             PartKind.Behind => new Part.Behind(),
             _ => null,

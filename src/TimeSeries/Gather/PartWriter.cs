@@ -68,6 +68,9 @@ internal sealed class PartWriter
                 Write(rows.Tags);
                 Write(rows.Table);
                 break;
+            case Part.Progress progress:
+                _bytes.UInt64((ulong)progress.Time);
+                break;
             case Part.Refused refused:
                 _bytes.Text(refused.Error);
                 break;
@@ -84,6 +87,7 @@ internal sealed class PartWriter
         Part.Sums => PartKind.Sums,
         Part.Rows => PartKind.Rows,
         Part.Refused => PartKind.Refused,
+        Part.Progress => PartKind.Progress,
         Part.End => PartKind.End,
         Part.Behind => PartKind.Behind,
         _ => throw new ArgumentException($"{part.GetType().Name} is nothing that a node says of itself", nameof(part)),
@@ -254,4 +258,5 @@ internal enum PartKind : byte
     Refused = 6,
     End = 7,
     Behind = 8,
+    Progress = 9,
 }

@@ -12,6 +12,7 @@ internal sealed record JsonQuery
     private static readonly JsonSerializerOptions Strict = new(JsonSerializerDefaults.General)
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        RespectNullableAnnotations = true,
     };
 
     public string? Measurement { get; init; }
@@ -66,6 +67,10 @@ internal sealed record JsonQuery
         {
             return error.Path is { Length: > 1 } path ? $"{path} is not of the kind it should be" : "the body is no JSON object";
         }
+        catch (InvalidOperationException)
+        {
+            return "group_by_time has an escape for half of a surrogate pair";
+        }
     }
 
     private string? TryWrite(out string text)
@@ -79,6 +84,11 @@ internal sealed record JsonQuery
         if (string.IsNullOrEmpty(Measurement))
         {
             return "measurement is missing";
+        }
+
+        if (Fields.Concat(GroupBy).Concat(Tags.Values).Any(name => name is null))
+        {
+            return "fields, group_by and tags hold strings, not null";
         }
 
         if (Aggregate is { } given && (given.Field.Length == 0 || given.Function.Length == 0 || !given.Function.All(char.IsAsciiLetter)))

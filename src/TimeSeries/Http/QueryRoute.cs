@@ -16,9 +16,13 @@ internal sealed class QueryRoute(TimeSeriesService service, CancellationToken st
 
     private const int ChunkRows = 10_000; // InfluxDB's default
     private const int MaxBodyBytes = 4 << 20;
+    private const int MaxFormBytes = 3 * MaxBodyBytes; // q, params, and the rest
+    private const int GuessedBodyBytes = 256 << 10;
+    private const int BytesPerCharacter = 20; // of a query, with its syntax tree
     private static readonly FormOptions Forms = new() { BufferBodyLengthLimit = MaxBodyBytes, ValueLengthLimit = MaxBodyBytes, MultipartBodyLengthLimit = MaxBodyBytes };
     private readonly SemaphoreSlim _places = new(MaxAtOnce);
     private readonly QueryThreads _threads = new();
+    private readonly BodyMemory _texts = new();
 
     /// <inheritdoc/>
     public void Dispose() => _places.Dispose();
@@ -26,7 +30,46 @@ internal sealed class QueryRoute(TimeSeriesService service, CancellationToken st
     /// <summary>Answers; or gives the refusal, if the question cannot be read.</summary>
     public async Task<Refusal?> AnswerAsync(HttpContext context)
     {
-        var parameters = await ParametersAsync(context.Request, context.RequestAborted);
+        var held = 0L;
+        void Hold(long length)
+        {
+            _texts.Return(held);
+            held = _texts.TryTake(length * BytesPerCharacter) ? length * BytesPerCharacter : 0;
+            if (held == 0 && length > 0)
+            {
+                throw new BadHttpRequestException(
+                    "too many long queries are running or waiting: try again", StatusCodes.Status503ServiceUnavailable);
+            }
+        }
+
+        try
+        {
+            var hasBody = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true;
+            Hold(Math.Min(context.Request.ContentLength ?? (hasBody ? GuessedBodyBytes : 0), MaxFormBytes) / 4);
+            var parameters = await ParametersAsync(context.Request, context.RequestAborted);
+            Hold(parameters.Json?.Length ?? parameters["q"].Length + parameters["params"].Length);
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
+            await _places.WaitAsync(ended.Token);
+            try
+            {
+                // A thread of its own: a few long queries would take all of the pool, and writes would wait for them.
+                Refusal? refusal = null;
+                await _threads.RunAsync(async () => refusal = await RunAsync(context, parameters, ended.Token));
+                return refusal;
+            }
+            finally
+            {
+                _places.Release();
+            }
+        }
+        finally
+        {
+            _texts.Return(held);
+        }
+    }
+
+    private async Task<Refusal?> RunAsync(HttpContext context, QueryParameters parameters, CancellationToken stop)
+    {
         var (statements, text, refusal) = parameters.Json is { } json ? Read(json) : Read(parameters);
         if (refusal is not null)
         {
@@ -45,35 +88,21 @@ internal sealed class QueryRoute(TimeSeriesService service, CancellationToken st
             Database = parameters["db"],
             Policy = parameters["rp"],
             ChunkRows = !isChunked ? 0 : int.TryParse(parameters["chunk_size"], out var rows) && rows > 0 ? rows : ChunkRows,
+            IsStreamed = true,
             IsLocal = parameters["local"] == "true",
             Text = text,
         };
 
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        await _places.WaitAsync(ended.Token);
-        try
+        context.Response.ContentType = "application/json";
+        var isPretty = parameters["pretty"] == "true";
+        using var writer = new ResultWriter(context.Response.BodyWriter, epoch, isChunked, isPretty);
+        await foreach (var result in service.Queries.RunAsync(statements, request, stop))
         {
-            context.Response.ContentType = "application/json";
-            using var writer = new ResultWriter(context.Response.BodyWriter, epoch, isChunked, isPretty: parameters["pretty"] == "true");
-
-            // A thread of its own: a few long queries would take all that the pool has, and writes would wait for them.
-            await _threads.RunAsync(() => RunAsync(statements, request, writer, ended.Token));
-            return null;
-        }
-        finally
-        {
-            _places.Release();
-        }
-    }
-
-    private async Task RunAsync(IReadOnlyList<Statement> statements, QueryRequest request, ResultWriter writer, CancellationToken cancellation)
-    {
-        await foreach (var result in service.Queries.RunAsync(statements, request, cancellation))
-        {
-            await writer.WriteAsync(result, cancellation);
+            await writer.WriteAsync(result, stop);
         }
 
-        await writer.CompleteAsync(cancellation);
+        await writer.CompleteAsync(stop);
+        return null;
     }
 
     private static (IReadOnlyList<Statement> Statements, string Text, Refusal? Refusal) Read(QueryParameters parameters)
@@ -124,6 +153,8 @@ internal sealed class QueryRoute(TimeSeriesService service, CancellationToken st
 
         try
         {
+            request.HttpContext.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize =
+                MaxFormBytes;
             return new QueryParameters(request.Query, request.HasFormContentType ? await request.ReadFormAsync(Forms, cancellation) : null);
         }
         catch (InvalidDataException error)

@@ -11,12 +11,11 @@ namespace Trefoil.TimeSeries.Http;
 /// <summary>Writes answers to queries as InfluxDB's JSON, piece by piece: the text of a long answer is never whole in memory.</summary>
 /// <param name="to">The body of the answer.</param>
 /// <param name="epoch">The unit of times; null writes them as RFC 3339.</param>
-/// <param name="isChunked">Each piece is a document of its own, on a line of its own.</param>
+/// <param name="isChunked">Each piece is a document on a line of its own; else all are joined into one.</param>
 /// <param name="isPretty">Indented by four.</param>
 internal sealed class ResultWriter(PipeWriter to, TimePrecision? epoch, bool isChunked, bool isPretty) : IDisposable
 {
     private const int FlushBytes = 64 << 10;
-    private const int RowsBetweenFlushes = 500;
 
     private readonly Utf8JsonWriter _json = new(to, new JsonWriterOptions
     {
@@ -28,20 +27,45 @@ internal sealed class ResultWriter(PipeWriter to, TimePrecision? epoch, bool isC
 
     private bool _hasBegun;
 
+    // Without chunks, the pieces of a statement are joined: these are open between them.
+    private bool _isInStatement;
+    private bool _isInSeries;
+
+    private bool IsFull => _json.BytesPending + to.UnflushedBytes >= FlushBytes;
+
     /// <summary>Writes a piece.</summary>
     public async ValueTask WriteAsync(QueryResult result, CancellationToken cancellation)
     {
         Begin();
-        _json.WriteStartObject();
-        _json.WriteNumber("statement_id", result.StatementId);
-        if (result.Series.Count > 0)
+        var hasSeries = _isInStatement || result.Series.Count > 0;
+        if (!_isInStatement)
         {
-            _json.WriteStartArray("series");
-            foreach (var series in result.Series)
+            _json.WriteStartObject();
+            _json.WriteNumber("statement_id", result.StatementId);
+            if (hasSeries)
             {
-                await WriteAsync(series, cancellation);
+                _json.WriteStartArray("series");
             }
+        }
 
+        foreach (var series in result.Series)
+        {
+            await WriteAsync(series, cancellation);
+        }
+
+        _isInStatement = result.IsPartial && !isChunked;
+        if (_isInStatement)
+        {
+            return;
+        }
+
+        if (_isInSeries)
+        {
+            EndSeries(hasValues: true, isPartial: true); // an error cut it short
+        }
+
+        if (hasSeries)
+        {
             _json.WriteEndArray();
         }
 
@@ -100,29 +124,42 @@ internal sealed class ResultWriter(PipeWriter to, TimePrecision? epoch, bool isC
 
     private async ValueTask WriteAsync(ResultSeries series, CancellationToken cancellation)
     {
-        WriteHead(series);
-        if (series.Count > 0)
+        if (!_isInSeries)
         {
-            _json.WriteStartArray("values");
-            for (var row = 0; row < series.Count; row += RowsBetweenFlushes)
-            {
-                WriteRows(series, row, Math.Min(series.Count, row + RowsBetweenFlushes));
-                if (_json.BytesPending + to.UnflushedBytes >= FlushBytes)
-                {
-                    _json.Flush();
-                    await to.FlushAsync(cancellation);
-                }
-            }
+            WriteHead(series);
+        }
 
+        for (var row = 0; row < series.Count;)
+        {
+            row = WriteRows(series, row);
+            if (IsFull)
+            {
+                _json.Flush();
+                await to.FlushAsync(cancellation);
+            }
+        }
+
+        _isInSeries = series.IsPartial && !isChunked;
+        if (!_isInSeries)
+        {
+            EndSeries(series.Count > 0, series.IsPartial);
+        }
+    }
+
+    private void EndSeries(bool hasValues, bool isPartial)
+    {
+        if (hasValues)
+        {
             _json.WriteEndArray();
         }
 
-        if (series.IsPartial)
+        if (isPartial)
         {
             _json.WriteBoolean("partial", true);
         }
 
         _json.WriteEndObject();
+        _isInSeries = false;
     }
 
     private void WriteHead(ResultSeries series)
@@ -151,11 +188,17 @@ internal sealed class ResultWriter(PipeWriter to, TimePrecision? epoch, bool isC
         }
 
         _json.WriteEndArray();
+        if (series.Count > 0)
+        {
+            _json.WriteStartArray("values");
+        }
     }
 
-    private void WriteRows(ResultSeries series, int from, int to)
+    /// <summary>Writes at least one row, and stops when it is time to flush; returns the next row.</summary>
+    private int WriteRows(ResultSeries series, int row)
     {
-        for (var row = from; row < to; row++)
+        var room = FlushBytes - to.UnflushedBytes + _json.BytesCommitted;
+        do
         {
             _json.WriteStartArray();
             foreach (var cell in series[row])
@@ -165,6 +208,8 @@ internal sealed class ResultWriter(PipeWriter to, TimePrecision? epoch, bool isC
 
             _json.WriteEndArray();
         }
+        while (++row < series.Count && _json.BytesCommitted + _json.BytesPending < room);
+        return row;
     }
 
     private void Write(Cell cell, TimeZoneInfo? zone)

@@ -5,6 +5,8 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>What operators do to values. Whatever has no answer is null, and null is not true.</summary>
 internal static class Arithmetic
 {
+    private const int MaxTextLength = 8 << 20;
+
     /// <param name="op">Any but the ones with patterns.</param>
     /// <param name="left">Its left side.</param>
     /// <param name="right">Its right side.</param>
@@ -37,6 +39,8 @@ internal static class Arithmetic
 
     private static Cell Texts(Operator op, string left, string right) => op switch
     {
+        Operator.Add when (long)left.Length + right.Length > MaxTextLength =>
+            throw new QueryFailure($"+ gives a string of more than {MaxTextLength} characters: join fewer strings"),
         Operator.Add => Cell.Of(left + right),
         _ when op.IsComparison() => Cell.Of(Holds(op, string.CompareOrdinal(left, right))),
         _ => default,

@@ -1,15 +1,24 @@
 using System.Globalization;
+using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>What is left of a statement's limits. One thread.</summary>
-internal sealed class Budget(QueryLimits limits, CancellationToken stop)
+internal sealed class Budget(QueryLimits limits, CancellationToken stop) : IDisposable
 {
+    /// <summary>Memory is taken in steps. The first is free, so large queries cannot starve small ones.</summary>
+    private const long StepBytes = 1 << 20;
+
+    private const int BytesPerTerm = 256;
+
     private long _points;
     private long _rows;
+    private long _filledRows;
     private int _series;
+    private long _held;
+    private long _reserved;
 
-    public int MaxBuckets => limits.MaxBuckets;
+    public int MaxRows => limits.MaxRows;
 
     /// <summary>Values that were read.</summary>
     public long Points => _points;
@@ -27,8 +36,65 @@ internal sealed class Budget(QueryLimits limits, CancellationToken stop)
         Take(ref _points, count, limits.MaxPoints, "max-select-point");
     }
 
-    /// <summary>Counts rows that stay in memory.</summary>
+    /// <summary>The rest of a block was not read: the next page counts it.</summary>
+    public void ReturnPoints(int count) => _points -= count;
+
+    /// <summary>Counts rows that are read one by one.</summary>
     public void TakeRows(int count) => Take(ref _rows, count, limits.MaxRows, "max-select-rows");
+
+    /// <summary>Counts rows that aggregates give.</summary>
+    public void TakeFilledRows(int count) => Take(ref _filledRows, count, limits.MaxRows, "max-select-rows");
+
+    /// <summary>Counts an estimate of bytes until the statement ends. See <see cref="Lease"/> for less long.</summary>
+    public void Hold(long bytes)
+    {
+        _held += bytes;
+        if (bytes > 0)
+        {
+            stop.ThrowIfCancellationRequested();
+        }
+
+        var needed = Math.Max(0, _held) / StepBytes * StepBytes;
+        if (needed == _reserved || (bytes <= 0 && needed > _reserved))
+        {
+            return;
+        }
+
+        if (!limits.Memory.TryTake(needed - _reserved))
+        {
+            throw new QueryFailure(string.Create(
+                CultureInfo.InvariantCulture,
+                $"max-select-memory-mb limit exceeded: this query needs more than {needed >> 20} MiB, and others hold "
+                + $"{(limits.Memory.Taken - _reserved) >> 20} of the node's {limits.Memory.Limit >> 20}; ask for "
+                + $"less time or fewer series, or raise max_select_memory_mb"));
+        }
+
+        _reserved = needed;
+    }
+
+    /// <summary>Counts a copy of an expression, typed or compiled.</summary>
+    public void Hold(Expression? expression) => Hold((long)BytesPerTerm * (expression?.All().Count() ?? 0));
+
+    /// <summary>The rows of one page, if so many pages of this width are held at once. It fits in a part.</summary>
+    public int PageRows(int width, int pages)
+    {
+        var cells = Math.Clamp(limits.Memory.Limit / 512, 1 << 10, 1 << 20) / Math.Max(1, width);
+        return (int)Math.Clamp(cells / Math.Max(1, pages), Math.Clamp(cells, 1, 16), 1 << 15);
+    }
+
+    /// <summary>Computes something on the side, whose series, points and memory do not count afterwards.</summary>
+    public T Aside<T>(Func<T> compute)
+    {
+        var (points, rows, series, held) = (_points, _rows, _series, _held);
+        _series = 0;
+        var result = compute();
+        (_points, _rows, _series) = (points, rows, series);
+        Hold(held - _held);
+        return result;
+    }
+
+    /// <summary>Gives all memory back.</summary>
+    public void Dispose() => Hold(-Math.Max(0, _held));
 
     public void TakeSeries(int count)
     {

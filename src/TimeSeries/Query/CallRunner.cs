@@ -3,15 +3,18 @@ using Trefoil.TimeSeries.InfluxQl;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Computes the functions of a plan for one group after the other.</summary>
-internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget)
+internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget) : IDisposable
 {
     /// <summary>One function that chooses points: without intervals its rows keep the points' times.</summary>
     private readonly bool _isSelector = plan.Calls.Count == 1 && Functions.IsSelector(plan.Calls[0].Name);
 
+    private readonly Lease _scratch = new(budget);
     private IReadOnlyList<PointRead>? _reads;
 
     /// <summary>What each call reads, in the order of the plan's calls.</summary>
     public IReadOnlyList<PointRead> Reads => _reads ??= [.. plan.Calls.Select(ReadOf)];
+
+    public void Dispose() => _scratch.Dispose();
 
     /// <summary>The times that a call has to look at.</summary>
     public Windows Reach(Expression.Call call) => Functions.IsStream(call.Name) && call.Name != "cumulative_sum" ? Widen(windows) : windows;
@@ -19,7 +22,14 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     /// <summary>The call's rows in the direction of the query: its value, then the plan's references.</summary>
     /// <param name="call">Its place among the plan's calls.</param>
     /// <param name="group">Of whom.</param>
-    public RowTable Run(int call, Group group) => Run(plan.Calls[call], Reads[call], group, windows);
+    /// <param name="kept">Counts the result; what it was computed from is given back.</param>
+    public RowTable Run(int call, Group group, Lease kept)
+    {
+        var rows = Run(plan.Calls[call], Reads[call], group, windows).Cut(plan.Paging.Offset, plan.Paging.Limit);
+        _scratch.Clear();
+        kept.Take(rows.Measure());
+        return rows;
+    }
 
     private RowTable Run(Expression.Call call, PointRead read, Group group, Windows over)
     {
@@ -82,7 +92,8 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
         // Partial answers have no texts, and no other columns of the point that they choose.
         var field = (Expression.Reference)call.Arguments[0];
         var addsUp = PartialWindows.Has(call.Name) && plan.References.Count == 0 && !plan.HasSubqueries && (call.Name == "count" || field.Type != DataType.String);
-        return new PointRead(index, new ReadRequest([field, .. plan.References], hasDriver: true, plan.Condition), over)
+        var request = new ReadRequest([field, .. plan.References], hasDriver: true, plan.Condition, budget);
+        return new PointRead(index, request, over)
         {
             Function = addsUp ? call.Name : "",
             End = call.Name is "first" or "last" && !over.HasInterval ? call.Name : "",
@@ -92,7 +103,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     /// <summary>Series by series, by whole blocks where nothing has to be asked of single points; null where an answer does not follow from partial ones.</summary>
     private RowTable? Partials(PointRead read, Group group)
     {
-        var partials = new PartialWindows(read.Function, read.Windows);
+        var partials = new PartialWindows(read.Function, read.Windows, _scratch);
         if (read.Function.Length == 0 || !group.Sources.TrueForAll(source => source.TryAdd(read, partials)))
         {
             return null;
@@ -104,7 +115,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
 
     private RowTable Rows(PointRead read, Group group)
     {
-        var rows = new RowTable(read.Request.Width);
+        var rows = new RowTable(read.Request.Width, _scratch);
         foreach (var source in group.Sources)
         {
             source.Read(read, rows);
@@ -115,7 +126,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
 
     private RowTable ByWindow(Expression.Call call, RowTable rows, Windows over)
     {
-        var results = new RowTable(rows.Width);
+        var results = rows.Like();
         var argument = call.Arguments.Count > 1 && Folding.Constant(call.Arguments[^1]) is { } number ? number.Number : 0;
         for (var from = 0; from < rows.Count;)
         {
@@ -126,6 +137,13 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
                 to++;
             }
 
+            var sorting = (to - from) * call.Name switch
+            {
+                "top" or "bottom" or "distinct" or "mode" => 128L + (rows.Width * RowTable.CellBytes),
+                "median" or "percentile" => 12,
+                _ => 0,
+            };
+            _scratch.Take(sorting);
             if (call.Name is "top" or "bottom" && call.Arguments.Count > 2)
             {
                 var best = BestOfTags(call, rows, from, to);
@@ -136,6 +154,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
                 WindowFunctions.Compute(call.Name, argument, rows, from, to, start, results);
             }
 
+            _scratch.Take(-sorting);
             from = to;
         }
 
@@ -164,7 +183,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
 
     private static RowTable AtStarts(RowTable rows, Windows over)
     {
-        var moved = new RowTable(rows.Width);
+        var moved = rows.Like();
         for (var i = 0; i < rows.Count; i++)
         {
             var start = over.At(rows.Times[i]).Start;

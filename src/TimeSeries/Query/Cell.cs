@@ -112,6 +112,9 @@ public readonly struct Cell : IEquatable<Cell>
         _ => Integer.ToString(CultureInfo.InvariantCulture),
     };
 
+    /// <summary>About what a string takes on the heap.</summary>
+    internal static long BytesOf(string text) => 24 + (2L * text.Length);
+
     /// <summary>The order of values of one kind: numbers, false before true, texts by their characters.</summary>
     internal int CompareTo(Cell other) => Kind switch
     {

@@ -9,10 +9,11 @@ internal sealed class Columns
     private readonly Formula[] _columns;
     private readonly Cell[] _defaults;
     private readonly bool _keepsPrevious;
+    private readonly CancellationToken _stop;
 
-    public Columns(SelectPlan plan)
+    public Columns(SelectPlan plan, CancellationToken stop)
     {
-        _plan = plan;
+        (_plan, _stop) = (plan, stop);
         IReadOnlyList<Expression> slots = [.. plan.Calls, .. plan.References];
         var places = slots.Index().ToDictionary(slot => slot.Item.ToString()!, slot => slot.Index);
         _columns = [.. plan.Fields.Select(field => Formulas.Compile(
@@ -25,14 +26,19 @@ internal sealed class Columns
             : default)];
     }
 
+    /// <summary>Room for the values of one group's rows.</summary>
+    public Cell[] NewSlots() => new Cell[_defaults.Length];
+
     /// <param name="tables">One for each call, or one for points; in the direction of the query.</param>
-    public RowTable Put(RowTable[] tables)
+    /// <param name="slots">From <see cref="NewSlots"/>; they carry fill(previous) from page to page.</param>
+    /// <param name="memory">Counts the result.</param>
+    public RowTable Put(RowTable[] tables, Cell[] slots, Lease memory)
     {
-        var rows = new RowTable(_columns.Length);
-        var slots = new Cell[_defaults.Length];
+        var rows = new RowTable(_columns.Length, memory);
         var next = new int[tables.Length];
         while (NextTime(tables, next) is { } time)
         {
+            _stop.ThrowIfCancellationRequested();
             for (var i = 0; i < tables.Length; i++)
             {
                 var has = next[i] < tables[i].Count && tables[i].Times[next[i]] == time;

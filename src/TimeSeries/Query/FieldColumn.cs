@@ -69,7 +69,11 @@ internal sealed class FieldColumn : IDisposable
         return !IsAtEnd && Time == time ? Value : default;
     }
 
-    public void Dispose() => _cursor.Dispose();
+    public void Dispose()
+    {
+        _budget.ReturnPoints(_left);
+        _cursor.Dispose();
+    }
 
     private void NextBlock()
     {

@@ -18,7 +18,7 @@ internal static class Filling
             return rows;
         }
 
-        var filled = new RowTable(rows.Width);
+        var filled = rows.Like();
         var number = fill.Value is null ? default : Number(fill.Value, type);
         var time = windows.At(descending ? windows.To : windows.From).Start;
         time = time == TimeRange.Earliest ? windows.At(rows.Times[0]).Start : time;

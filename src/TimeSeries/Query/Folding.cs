@@ -25,8 +25,9 @@ internal sealed class Folding(long? nowNs, TimeZoneInfo? zone)
             case Expression.Call { Name: "now", Arguments.Count: 0 } when nowNs is { } now:
                 return new Expression.Time(now);
             case Expression.Call call:
+                MathFunctions.CheckArity(call);
                 Expression[] arguments = [.. call.Arguments.Select(FoldInside)];
-                return MathFunctions.Has(call.Name) && arguments.Length > 0 && arguments.All(argument => Constant(argument) is { IsNumber: true })
+                return MathFunctions.Has(call.Name) && arguments.All(one => Constant(one) is { IsNumber: true })
                     ? Literal(MathFunctions.Compute(call.Name, [.. arguments.Select(argument => Constant(argument)!.Value)])) ?? call
                     : call with { Arguments = arguments };
             case Expression.Binary binary:
@@ -82,7 +83,7 @@ internal sealed class Folding(long? nowNs, TimeZoneInfo? zone)
                 return new Expression.Duration(a.Ns * (long)Constant(right)!.Value.Number);
             case (Operator.Divide, Expression.Duration a, Expression.Integer or Expression.Number):
                 var divisor = (long)Constant(right)!.Value.Number;
-                return new Expression.Duration(divisor == 0 ? 0 : a.Ns / divisor);
+                return new Expression.Duration(divisor switch { 0 => 0, -1 => -a.Ns, _ => a.Ns / divisor });
             case ( >= Operator.Equal, _, _) when left.GetType() == right.GetType():
                 return Literal(Arithmetic.Compute(binary.Op, Cell.Of(Ns(left)!.Value), Cell.Of(Ns(right)!.Value), floatDivision: false)) ?? binary;
             default:

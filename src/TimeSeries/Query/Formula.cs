@@ -37,6 +37,7 @@ internal static class Formulas
                 var (op, left, right) = (binary.Op, Inner(binary.Left), Inner(binary.Right));
                 return slots => Arithmetic.Compute(op, left(slots), right(slots), floatDivision);
             case Expression.Call call when MathFunctions.Has(call.Name):
+                MathFunctions.CheckArity(call);
                 Formula[] arguments = [.. call.Arguments.Select(Inner)];
                 return arguments.Length == 1
                     ? slots => MathFunctions.Compute(call.Name, [arguments[0](slots)])

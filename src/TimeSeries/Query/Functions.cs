@@ -12,6 +12,10 @@ internal static class Functions
     public static bool IsStream(string name) =>
         name is "derivative" or "non_negative_derivative" or "difference" or "non_negative_difference" or "moving_average" or "cumulative_sum" or "elapsed";
 
+    /// <summary>Gives a row for every interval, unless fill(none) is asked for.</summary>
+    public static bool IsFilled(string name) =>
+        !IsStream(name) && name is not ("top" or "bottom" or "distinct" or "integral");
+
     /// <summary>Whether a function has an answer for values of a type.</summary>
     public static bool Takes(string name, DataType type) => type switch
     {

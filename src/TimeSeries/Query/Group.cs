@@ -23,8 +23,12 @@ internal sealed record Group(string Name, IReadOnlyList<Tag> Tags) : IComparable
 }
 
 /// <summary>Groups in their order, each once.</summary>
-internal sealed class GroupSet
+/// <param name="budget">Counts the groups and their sources until the statement ends.</param>
+internal sealed class GroupSet(Budget budget)
 {
+    private const int BytesPerGroup = 160;
+    private const int BytesPerTag = 16;
+
     private readonly SortedSet<Group> _groups = [];
 
     public IEnumerable<Group> InOrder => _groups;
@@ -38,6 +42,7 @@ internal sealed class GroupSet
             return known;
         }
 
+        budget.Hold(BytesPerGroup + ((long)BytesPerTag * tags.Count));
         _groups.Add(group);
         return group;
     }
@@ -47,6 +52,7 @@ internal sealed class GroupSet
     {
         foreach (var group in others)
         {
+            budget.Hold(group.Sources.Sum(source => source.Bytes));
             Take(group.Name, group.Tags).Sources.AddRange(group.Sources);
         }
     }

@@ -1,5 +1,3 @@
-using Trefoil.TimeSeries.Model;
-
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Finds what a plan reads, and puts together what has the same tags.</summary>
@@ -19,7 +17,7 @@ internal sealed class Grouping(IPoints points, Budget budget)
             return points.Groups(Request(plan.Sources));
         }
 
-        var groups = new GroupSet();
+        var groups = new GroupSet(budget);
         foreach (var source in plan.Sources)
         {
             groups.Add(source is PlannedSource.Points
@@ -35,11 +33,15 @@ internal sealed class Grouping(IPoints points, Budget budget)
         // The inner query keeps its own tags apart, for functions of it, and the outer query's, for its groups.
         IReadOnlyList<string> all = [.. inner.Tags.Union(tags).Order(StringComparer.Ordinal)];
         var runner = new SelectRunner(inner, points, budget);
-        var groups = new GroupSet();
+        var groups = new GroupSet(budget);
+        var columns = inner.Columns.Index().DistinctBy(pair => pair.Item)
+            .ToDictionary(pair => pair.Item, pair => pair.Index);
+        var places = all.Index().ToDictionary(pair => pair.Item, pair => pair.Index);
         foreach (var (group, rows) in runner.Run(all, inner.Windows.Over(Math.Max(inner.Own.From!.Value, windows.From), Math.Min(inner.Own.To!.Value, windows.To))))
         {
-            groups.Take(group.Name, [.. tags.Select(tag => new Tag(tag, group.Tags.First(own => own.Key == tag).Value))])
-                .Sources.Add(new RowSource(rows, inner.Columns, group.Tags));
+            budget.Hold(rows.Measure());
+            groups.Take(group.Name, [.. tags.Select(tag => group.Tags[places[tag]])])
+                .Sources.Add(new RowSource(rows, columns, group.Tags, budget.Stop));
         }
 
         return groups;

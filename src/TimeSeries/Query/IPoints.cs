@@ -18,6 +18,7 @@ internal interface IPoints
     IReadOnlyList<string> TagKeys(Measurement measurement);
 
     /// <summary>The groups in the order of the answer, each with its points. One is read before the next is taken.</summary>
+    /// <remarks>For raw points without LIMIT and OFFSET, one group may come several times with later points.</remarks>
     IEnumerable<Group> Groups(GroupRequest request);
 
     /// <summary>Gives the series of measurements that a condition holds for, in the order of their keys, each once.</summary>

@@ -7,7 +7,7 @@ internal static class Integral
 {
     public static RowTable Compute(Expression.Call call, RowTable rows, Windows windows, bool descending)
     {
-        var result = new RowTable(rows.Width);
+        var result = rows.Like();
         var unit = call.Arguments.Count == 2 ? (double)((Expression.Duration)call.Arguments[1]).Ns : 1_000_000_000;
         var (sum, time, value, start, end) = (0.0, 0L, 0.0, 0L, 0L);
         for (var i = 0; i < rows.Count; i++)

@@ -1,3 +1,5 @@
+using Trefoil.TimeSeries.InfluxQl;
+
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Functions of one row: they take numbers, and whatever is no number gives null.</summary>
@@ -12,6 +14,16 @@ internal static class MathFunctions
         "atan2" or "pow" or "log" => 2,
         _ => 0,
     };
+
+    /// <summary>Refuses a call of one of these functions that has the wrong number of arguments.</summary>
+    public static void CheckArity(Expression.Call call)
+    {
+        if (Arity(call.Name) is > 0 and var arity && call.Arguments.Count != arity)
+        {
+            throw new QueryFailure(
+                $"invalid number of arguments for {call.Name}, expected {arity}, got {call.Arguments.Count}");
+        }
+    }
 
     /// <summary>Whether an integer stays one.</summary>
     public static bool KeepsType(string name) => name is "abs" or "floor" or "ceil" or "round";

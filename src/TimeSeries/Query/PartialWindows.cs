@@ -7,13 +7,17 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>A <see cref="Partial"/> for each window that has points: the fast way through whole columns, without a look at single points where a block's summary will do.</summary>
 /// <param name="function">Of those that <see cref="Has"/>.</param>
 /// <param name="windows">The windows.</param>
-internal sealed class PartialWindows(string function, Windows windows)
+/// <param name="memory">Counts what it allocates.</param>
+internal sealed class PartialWindows(string function, Windows windows, Lease memory)
 {
+    private const int BytesPerWindow = 256;
+
     private readonly Dictionary<long, int> _places = [];
     private readonly List<long> _starts = [];
     private readonly List<Partial> _partials = [];
     private readonly bool _isSum = function is "sum" or "mean";
     private FieldType _type;
+    private RowTable? _page;
 
     /// <summary>Whether a function's answer follows from partials.</summary>
     public static bool Has(string function) => function is "count" or "sum" or "mean" or "min" or "max" or "first" or "last" or "spread";
@@ -69,7 +73,16 @@ internal sealed class PartialWindows(string function, Windows windows)
     }
 
     /// <summary>Adds single points: the first cell of each row.</summary>
-    public void Add(RowTable rows, FieldType type, Budget budget)
+    public void Add(PointSource source, PointRead read, FieldType type, Budget budget)
+    {
+        _page ??= new RowTable(1, memory) { PageRows = budget.PageRows(1, 1) };
+        foreach (var page in source.Pages(read, _page))
+        {
+            Add(page, type, budget);
+        }
+    }
+
+    private void Add(RowTable rows, FieldType type, Budget budget)
     {
         _type = type;
         var (start, end, place) = (0L, long.MinValue, -1);
@@ -127,7 +140,7 @@ internal sealed class PartialWindows(string function, Windows windows)
     /// <param name="width">Cells of a row; all but the first stay null.</param>
     public RowTable Results(int width)
     {
-        var results = new RowTable(width);
+        var results = new RowTable(width, memory);
         foreach (var (start, place) in _places.OrderBy(pair => pair.Key))
         {
             var (value, time) = _partials[place].Result(function, _type);
@@ -200,6 +213,7 @@ internal sealed class PartialWindows(string function, Windows windows)
         if (!isKnown)
         {
             budget.CheckBuckets(_places.Count);
+            memory.Take(BytesPerWindow);
             place = _partials.Count;
             _starts.Add(start);
             _partials.Add(default);

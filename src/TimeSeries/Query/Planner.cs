@@ -10,6 +10,8 @@ namespace Trefoil.TimeSeries.Query;
 /// <param name="budget">Its limits.</param>
 internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, Budget budget)
 {
+    private const int BytesPerSource = 64;
+
     public SelectPlan Plan(Statement.Select select)
     {
         if (select.Target is not null)
@@ -56,7 +58,7 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
         var windows = isInherited
             ? around!.Windows.Over(range.From!.Value, range.To!.Value)
             : new Windows(dimensions.IntervalNs, dimensions.OffsetNs, select.Zone, range.From!.Value, range.To!.Value);
-        CheckBuckets(windows);
+        budget.CheckBuckets(windows.Count);
 
         // Times are always shown, so a column of them only gives that one its name.
         var time = select.Fields.LastOrDefault(field => field is { Expression: Expression.Reference { Name: "time" }, Alias.Length: > 0 });
@@ -77,14 +79,6 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
         return outer with { Subqueries = [.. select.Sources.Select(source => source is Source.Subquery inner ? Check(inner.Select, outer) : null)] };
     }
 
-    private void CheckBuckets(Windows windows)
-    {
-        if (windows.HasInterval && windows.From > TimeRange.Earliest && windows.To >= windows.From)
-        {
-            budget.CheckBuckets((((Int128)windows.At(windows.To).Start - windows.At(windows.From).Start) / windows.Interval) + 1);
-        }
-    }
-
     private SelectPlan Resolve(Checked statement, bool isNested)
     {
         var select = statement.Select;
@@ -94,7 +88,7 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
         var schema = new SourceSchema(sources, points);
         var dimensions = statement.Dimensions.Tags;
         IReadOnlyList<SelectField> fields =
-            [.. select.Fields.SelectMany(field => Wildcards.Fields(field, dimensions, schema)).Select(field => field with { Expression = schema.Typed(field.Expression) })
+            [.. select.Fields.SelectMany(field => Expand(field, dimensions, schema))
                 .SelectMany(TagsOfTop)];
         foreach (var field in fields)
         {
@@ -117,12 +111,29 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
         }.WithParts();
     }
 
+    /// <summary>Wildcards multiply columns, at each level of subqueries again, so each column is counted.</summary>
+    private IEnumerable<SelectField> Expand(
+        SelectField field, IReadOnlyList<Expression> dimensions, SourceSchema schema)
+    {
+        budget.Stop.ThrowIfCancellationRequested();
+        foreach (var column in Wildcards.Fields(field, dimensions, schema))
+        {
+            budget.Hold(column.Expression);
+            budget.Hold(4 * Cell.BytesOf(ColumnNames.Of(column)));
+            yield return column with { Expression = schema.Typed(column.Expression) };
+        }
+    }
+
     /// <summary>top(value, host, 3) shows the host too.</summary>
     private static IEnumerable<SelectField> TagsOfTop(SelectField field) =>
         field.Expression is Expression.Call { Name: "top" or "bottom" } call
             ? [field, .. call.Arguments.Skip(1).SkipLast(1).Select(tag => new SelectField(tag))]
             : [field];
 
-    private IEnumerable<PlannedSource> Find(Source.Measurement source) =>
-        points.Measurements([FindPolicy(source.Database, source.Policy)], [source]).Select(measurement => new PlannedSource.Points(measurement));
+    private IEnumerable<PlannedSource> Find(Source.Measurement source)
+    {
+        var found = points.Measurements([FindPolicy(source.Database, source.Policy)], [source]);
+        budget.Hold(BytesPerSource * (found.Count + 1L));
+        return found.Select(measurement => new PlannedSource.Points(measurement));
+    }
 }

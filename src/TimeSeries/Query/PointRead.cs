@@ -14,7 +14,4 @@ internal sealed record PointRead(int Index, ReadRequest Request, Windows Windows
 
     /// <summary>Points of each series, in the direction of the query; 0 is all.</summary>
     public long MaxRows { get; init; }
-
-    /// <summary>Room for the points of one series at a time, while partial answers are made of them.</summary>
-    public RowTable Space { get; } = new(1);
 }

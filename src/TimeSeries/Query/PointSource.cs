@@ -7,8 +7,20 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>A line of points through time: a series of the store, or the rows of a query within the query.</summary>
 internal abstract class PointSource
 {
+    /// <summary>About how many bytes it keeps alive that nobody else counts.</summary>
+    public virtual long Bytes => 0;
+
     /// <summary>Adds the rows that are wanted, in the direction of the query.</summary>
     public abstract void Read(PointRead read, RowTable rows);
+
+    /// <summary>The same rows in pages, none of them empty, each valid until the next is taken.</summary>
+    /// <param name="read">What is wanted.</param>
+    /// <param name="page">Room for a page, which may be used.</param>
+    public virtual IEnumerable<RowTable> Pages(PointRead read, RowTable page)
+    {
+        Read(read, page);
+        return page.Count > 0 ? [page] : [];
+    }
 
     /// <summary>Adds what the values come to. False if that cannot be said: the answer has to be made of rows.</summary>
     public virtual bool TryAdd(PointRead read, PartialWindows partials) => false;
@@ -42,10 +54,32 @@ internal sealed class SeriesSource(StoreReader reader, Series series, int place,
             return true;
         }
 
-        read.Space.Clear();
-        Read(read.Request, read.Windows, maxRows: 0, read.Space);
-        partials.Add(read.Space, field.Type, budget);
+        partials.Add(this, read with { End = "" }, field.Type, budget);
         return true;
+    }
+
+    /// <summary>No cursor stays open between pages: each page goes on from the time at which the last ended.</summary>
+    public override IEnumerable<RowTable> Pages(PointRead read, RowTable page)
+    {
+        var left = read.End.Length > 0 ? 1 : read.MaxRows == 0 ? long.MaxValue : read.MaxRows;
+        while (left > 0)
+        {
+            page.Clear();
+            Read(read, page);
+            left = page.IsFull ? left - page.Count : 0;
+            if (page.Count == 0)
+            {
+                break;
+            }
+
+            var (over, last) = (read.Windows, page.Times[^1]);
+            yield return page;
+            read = read with
+            {
+                MaxRows = left,
+                Windows = descending ? over.Over(over.From, last - 1) : over.Over(last + 1, over.To),
+            };
+        }
     }
 
     public override void Read(PointRead read, RowTable rows)
@@ -94,7 +128,7 @@ internal sealed class SeriesSource(StoreReader reader, Series series, int place,
     {
         var drivers = columns.AsSpan(0, request.HasDriver ? 1 : request.Width);
         var added = 0L;
-        while (NextTime(drivers) is { } time && (maxRows == 0 || added < maxRows))
+        while (NextTime(drivers) is { } time && (maxRows == 0 || added < maxRows) && !rows.IsFull)
         {
             for (var i = 0; i < columns.Length; i++)
             {
@@ -104,6 +138,7 @@ internal sealed class SeriesSource(StoreReader reader, Series series, int place,
             if (request.SeriesFilter is null || request.SeriesFilter(cells) is { Kind: CellKind.Boolean, Boolean: true })
             {
                 rows.Add(time, cells.AsSpan(0, request.Width));
+                rows.CountText();
                 budget.TakeRows(1);
                 added++;
             }
@@ -135,9 +170,12 @@ internal sealed class SeriesSource(StoreReader reader, Series series, int place,
 
 /// <summary>Rows that a query within the query gave for one set of tags.</summary>
 /// <param name="rows">In the direction of the query.</param>
-/// <param name="columns">Their names, one for each cell.</param>
+/// <param name="columns">The place of each cell by its name.</param>
 /// <param name="tags">What they are grouped by.</param>
-internal sealed class RowSource(RowTable rows, IReadOnlyList<string> columns, IReadOnlyList<Tag> tags) : PointSource
+/// <param name="stop">The query is not wanted any more.</param>
+internal sealed class RowSource(
+    RowTable rows, IReadOnlyDictionary<string, int> columns, IReadOnlyList<Tag> tags, CancellationToken stop)
+    : PointSource
 {
     public override void Read(PointRead read, RowTable to)
     {
@@ -147,7 +185,7 @@ internal sealed class RowSource(RowTable rows, IReadOnlyList<string> columns, IR
         for (var i = 0; i < cells.Length; i++)
         {
             var name = request.References[i].Name;
-            from[i] = columns.ToList().IndexOf(name);
+            from[i] = columns.GetValueOrDefault(name, -1);
             if (from[i] < 0)
             {
                 var value = tags.FirstOrDefault(tag => tag.Key == name).Value ?? "";
@@ -158,6 +196,7 @@ internal sealed class RowSource(RowTable rows, IReadOnlyList<string> columns, IR
         var added = 0L;
         for (var row = 0; row < rows.Count && (read.MaxRows == 0 || added < read.MaxRows); row++)
         {
+            stop.ThrowIfCancellationRequested();
             for (var i = 0; i < cells.Length; i++)
             {
                 cells[i] = from[i] < 0 ? cells[i] : Typing.Cast(rows[row][from[i]], request.References[i].Type);

@@ -15,6 +15,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
 {
     private const long NsPerTick = 100;
 
+    /// <summary>A streamed answer that stays below this comes whole, so its error comes without any rows.</summary>
+    private const long PieceBytes = 1 << 20;
+
+    private const int BytesPerSeries = 160;
+
     /// <summary>The queries that run now.</summary>
     public RunningQueries Running { get; } = new(clock);
 
@@ -38,7 +43,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 continue;
             }
 
-            var budget = new Budget(limits, running.Token);
+            using var budget = new Budget(limits, running.Token);
             var results = statements[id] is Statement.Select select
                 ? Select(select, request, budget)
                 : [await OtherAsync(statements[id], request, budget, running).ConfigureAwait(false)];
@@ -88,46 +93,39 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         using var reader = store.Read();
         var points = PointsOf(reader, request, budget);
         var plan = new Planner(points, request, NowNs(), budget).Plan(select);
-        var whole = new List<ResultSeries>();
-        ResultSeries? held = null; // whether more comes is known only when it has come
+        using var memory = new Lease(budget);
+        IReadOnlyList<string> columns = [plan.TimeColumn, .. plan.Columns];
+        var (piece, row, last) = (new List<ResultSeries>(), new Cell[columns.Count], default(Group));
         foreach (var (group, rows) in new SelectRunner(plan, points, budget).Run())
         {
-            foreach (var series in Shown(plan, group, rows, request.ChunkRows))
+            for (var i = 0; i < rows.Count; i++, last = group)
             {
-                if (request.ChunkRows == 0)
+                // Whether more comes is known only when it has come.
+                var continues = ReferenceEquals(group, last);
+                if (piece.Count > 0 && (request.ChunkRows > 0
+                    ? !continues || piece[0].Count == request.ChunkRows
+                    : request.IsStreamed && memory.Bytes >= PieceBytes))
                 {
-                    whole.Add(series);
-                    continue;
+                    piece[^1].IsPartial = continues;
+                    yield return new QueryResult(0, piece, IsPartial: true);
+                    piece = [];
+                    memory.Clear();
                 }
 
-                if (held is not null)
+                if (!continues || piece.Count == 0)
                 {
-                    yield return new QueryResult(0, [held], IsPartial: true);
+                    memory.Take(BytesPerSeries);
+                    piece.Add(new ResultSeries(group.Name, columns) { Tags = group.Tags, Zone = plan.Zone });
                 }
 
-                held = series;
+                row[0] = Cell.At(rows.Times[i]);
+                rows[i].CopyTo(row.AsSpan(1));
+                memory.Take(ResultSeries.BytesOf(row));
+                piece[^1].Add(row);
             }
         }
 
-        yield return new QueryResult(0, held is null ? whole : [held]);
-    }
-
-    private static IEnumerable<ResultSeries> Shown(SelectPlan plan, Group group, RowTable rows, int chunkRows)
-    {
-        var row = new Cell[plan.Columns.Count + 1];
-        for (var from = 0; from < rows.Count;)
-        {
-            var to = chunkRows == 0 ? rows.Count : Math.Min(rows.Count, from + chunkRows);
-            var series = new ResultSeries(group.Name, [plan.TimeColumn, .. plan.Columns]) { Tags = group.Tags, Zone = plan.Zone, IsPartial = to < rows.Count };
-            for (; from < to; from++)
-            {
-                row[0] = Cell.At(rows.Times[from]);
-                rows[from].CopyTo(row.AsSpan(1));
-                series.Add(row);
-            }
-
-            yield return series;
-        }
+        yield return new QueryResult(0, piece);
     }
 
     private async Task<QueryResult> OtherAsync(Statement statement, QueryRequest request, Budget budget, RunningQuery running)
@@ -151,7 +149,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     private (QueryResult Result, StoreChange? Wanted) Other(Statement statement, QueryRequest request, Budget budget)
     {
         using var reader = store.Read();
-        var schema = new SchemaQueries(reader, PointsOf(reader, request, budget), request);
+        var schema = new SchemaQueries(reader, PointsOf(reader, request, budget), request, budget);
         IReadOnlyList<ResultSeries> series;
         switch (statement)
         {

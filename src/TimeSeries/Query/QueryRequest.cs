@@ -12,6 +12,9 @@ public sealed record QueryRequest
     /// <summary>Rows after which a piece of the answer is given out; 0 gives each statement's answer whole.</summary>
     public int ChunkRows { get; init; }
 
+    /// <summary>Without <see cref="ChunkRows"/>: a long answer comes in pieces, which the caller joins.</summary>
+    internal bool IsStreamed { get; init; }
+
     /// <summary>Only the points of this node's store are looked at, also where others have the rest.</summary>
     public bool IsLocal { get; init; }
 
@@ -28,7 +31,7 @@ public sealed record QueryLimits
     /// <summary>Values that one SELECT may read, those that a block's summary answers for included.</summary>
     public long MaxPoints { get; init; } = 10_000_000_000;
 
-    /// <summary>Rows that one SELECT may hold in memory: results, and values that a median or a sort needs.</summary>
+    /// <summary>Rows that one SELECT may read one by one, and rows that its aggregates may give.</summary>
     public int MaxRows { get; init; } = 50_000_000;
 
     /// <summary>Intervals of GROUP BY time() in each series.</summary>
@@ -36,4 +39,7 @@ public sealed record QueryLimits
 
     /// <summary>How long one statement may take.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>What all queries together may hold.</summary>
+    internal QueryMemory Memory { get; init; } = QueryMemory.Default;
 }

@@ -37,6 +37,18 @@ public sealed class ResultSeries(string name, IReadOnlyList<string> columns)
     /// <summary>The cells of a row, as many as there are columns.</summary>
     public ReadOnlySpan<Cell> this[int row] => System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_cells).Slice(row * Columns.Count, Columns.Count);
 
+    /// <summary>About what a row adds to a series, with the room that its list keeps.</summary>
+    internal static long BytesOf(ReadOnlySpan<Cell> row)
+    {
+        var bytes = 2L * RowTable.CellBytes * row.Length;
+        foreach (var cell in row)
+        {
+            bytes += cell.Kind == CellKind.Text ? Cell.BytesOf(cell.Text) : 0;
+        }
+
+        return bytes;
+    }
+
     /// <summary>Adds a row. A float that is not finite becomes null: JSON has no such number.</summary>
     public void Add(params ReadOnlySpan<Cell> row)
     {

@@ -9,15 +9,19 @@ internal sealed class ReadRequest
     /// <param name="references">What a row shows.</param>
     /// <param name="hasDriver">Only points that have the first of them are wanted; else points that have any.</param>
     /// <param name="condition">What has to hold for a point; null means nothing.</param>
-    public ReadRequest(IReadOnlyList<Expression.Reference> references, bool hasDriver, Expression? condition)
+    /// <param name="budget">Of the statement.</param>
+    public ReadRequest(
+        IReadOnlyList<Expression.Reference> references, bool hasDriver, Expression? condition, Budget budget)
     {
+        budget.Hold(condition);
         (Shown, HasDriver) = (references, hasDriver);
         var asked = condition?.All().OfType<Expression.Reference>().Distinct().ToList() ?? [];
         References = [.. references, .. asked];
         if (condition is not null)
         {
-            Formula Compile(Expression part) =>
-                Formulas.Compile(part, inner => inner is Expression.Reference reference ? Width + asked.IndexOf(reference) : -1, floatDivision: false);
+            var slots = asked.Index().ToDictionary(pair => pair.Item, pair => Width + pair.Index);
+            int SlotOf(Expression part) => part is Expression.Reference reference ? slots[reference] : -1;
+            Formula Compile(Expression part) => Formulas.Compile(part, SlotOf, floatDivision: false, budget.Stop);
             Filter = Compile(condition);
             SeriesFilter = TagConditions.Rest(condition) is { } rest ? Compile(rest) : null;
         }

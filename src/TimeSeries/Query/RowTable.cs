@@ -2,10 +2,23 @@ namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Times, each with the same number of cells: what passes from step to step of a SELECT.</summary>
 /// <param name="width">Cells of a row.</param>
-internal sealed class RowTable(int width)
+/// <param name="memory">Counts what it allocates, and what the tables made from it do; null if the owner does.</param>
+internal sealed class RowTable(int width, Lease? memory = null)
 {
+    public const int CellBytes = 24;
+
+    private const int TextBytesPerPageCell = 64;
+
     private long[] _times = [];
     private Cell[] _cells = [];
+    private long _textBytes;
+
+    /// <summary>The rows that make it <see cref="IsFull"/>.</summary>
+    public int PageRows { get; init; } = int.MaxValue;
+
+    /// <summary>It has a page of rows, or fewer with long texts.</summary>
+    public bool IsFull =>
+        Count >= PageRows || _textBytes > Math.Max(4096, (long)PageRows * width * TextBytesPerPageCell);
 
     public int Width => width;
 
@@ -21,9 +34,7 @@ internal sealed class RowTable(int width)
     {
         if (Count == _times.Length)
         {
-            var room = Math.Max(16, 2 * Count);
-            Array.Resize(ref _times, room);
-            Array.Resize(ref _cells, room * width);
+            Grow(Math.Max(1, 2L * Count));
         }
 
         _times[Count++] = time;
@@ -40,9 +51,7 @@ internal sealed class RowTable(int width)
     {
         if (_times.Length < Count + rows.Count)
         {
-            var room = Math.Max(2 * _times.Length, Count + rows.Count);
-            Array.Resize(ref _times, room);
-            Array.Resize(ref _cells, room * width);
+            Grow(Math.Max(2L * _times.Length, (long)Count + rows.Count));
         }
 
         rows.Times.CopyTo(_times.AsSpan(Count));
@@ -50,18 +59,47 @@ internal sealed class RowTable(int width)
         Count += rows.Count;
     }
 
+    /// <summary>Maps a time to a number that ascends in the direction of the query, and that number back.</summary>
+    public static long Order(long time, bool descending) => descending ? ~time : time;
+
+    /// <summary>An empty table of the same width that is counted with this one.</summary>
+    public RowTable Like() => new(width, memory);
+
+    /// <summary>Counts the texts of the last row, for a table that may be the only one to refer to them.</summary>
+    public void CountText()
+    {
+        if (TextBytes(Count - 1) is > 0 and var bytes)
+        {
+            _textBytes += bytes;
+            memory?.Take(bytes);
+        }
+    }
+
+    /// <summary>About how many bytes it keeps alive.</summary>
+    public long Measure()
+    {
+        var bytes = BytesOf(_times.Length);
+        for (var row = 0; row < Count; row++)
+        {
+            bytes += TextBytes(row);
+        }
+
+        return bytes;
+    }
+
     /// <summary>Forgets all rows and keeps their room.</summary>
     public void Clear()
     {
         _cells.AsSpan(0, Count * width).Clear();
-        Count = 0;
+        memory?.Take(-_textBytes);
+        (Count, _textBytes) = (0, 0);
     }
 
     /// <summary>The rows by time; rows of one time stay in their order.</summary>
     /// <remarks>They come series by series, each in order: such runs are merged, which costs less than sorting them all.</remarks>
     public RowTable Sorted(bool descending)
     {
-        long Key(int row) => descending ? ~_times[row] : _times[row];
+        long Key(int row) => Order(_times[row], descending);
         var runs = new PriorityQueue<(int Next, int End), (long Key, int Next)>();
         for (var start = 0; start < Count;)
         {
@@ -80,7 +118,8 @@ internal sealed class RowTable(int width)
             return this;
         }
 
-        var sorted = new RowTable(width) { _times = new long[Count], _cells = new Cell[Count * width] };
+        var sorted = Like();
+        sorted.Grow(Count);
         while (runs.TryDequeue(out var run, out _))
         {
             var (next, end) = run;
@@ -104,7 +143,7 @@ internal sealed class RowTable(int width)
     /// <summary>The rows from the last to the first.</summary>
     public RowTable Reversed()
     {
-        var reversed = new RowTable(width);
+        var reversed = Like();
         for (var i = Count - 1; i >= 0; i--)
         {
             reversed.Add(_times[i], this[i]);
@@ -122,12 +161,42 @@ internal sealed class RowTable(int width)
             return this;
         }
 
-        var cut = new RowTable(width);
+        var cut = Like();
         for (var i = offset; i < end; i++)
         {
             cut.Add(_times[i], this[(int)i]);
         }
 
         return cut;
+    }
+
+    private long BytesOf(long rows) => rows * (sizeof(long) + ((long)width * CellBytes));
+
+    private void Grow(long room)
+    {
+        memory?.Take(BytesOf(room - _times.Length));
+        if (room * Math.Max(1, width) > Array.MaxLength)
+        {
+            throw new QueryFailure("one series of the answer has too many values: ask for less time");
+        }
+
+        Array.Resize(ref _times, (int)room);
+        Array.Resize(ref _cells, (int)room * width);
+    }
+
+    /// <summary>A text that the row before has too, such as a tag's value, is not counted again.</summary>
+    private long TextBytes(int row)
+    {
+        var bytes = 0L;
+        for (var i = row * width; i < (row + 1) * width; i++)
+        {
+            if (_cells[i].Kind == CellKind.Text
+                && (row == 0 || !ReferenceEquals(_cells[i].Text, _cells[i - width].Text)))
+            {
+                bytes += Cell.BytesOf(_cells[i].Text);
+            }
+        }
+
+        return bytes;
     }
 }

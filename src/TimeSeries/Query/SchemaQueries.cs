@@ -5,7 +5,7 @@ using Trefoil.TimeSeries.Store;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>SHOW: what there is, not what it says.</summary>
-internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryRequest request)
+internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryRequest request, Budget budget)
 {
     public ResultSeries Databases()
     {
@@ -73,19 +73,25 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
     public static Predicate<string>? Names(IReadOnlyList<Source> sources) => sources.Count == 0 ? null : name => sources.OfType<Source.Measurement>()
         .Any(source => source.Has(name));
 
-    private Expression? Typed(Expression? condition, Measurement measurement) =>
-        condition is null ? null : new SourceSchema([new PlannedSource.Points(measurement)], points).Typed(condition);
+    private Expression? Typed(Expression? condition, Measurement measurement)
+    {
+        budget.Hold(condition);
+        return condition is null
+            ? null
+            : new SourceSchema([new PlannedSource.Points(measurement)], points).Typed(condition);
+    }
 
     /// <summary>Series that several policies have are one here.</summary>
     private static List<Series> Unite(List<Series> found) => found.Count == 0 || found.TrueForAll(series => series.Measurement == found[0].Measurement)
         ? found
         : [.. found.DistinctBy(KeyOf).OrderBy(KeyOf, StringComparer.Ordinal)];
 
-    private static IEnumerable<ResultSeries> One(string name, IReadOnlyList<string> columns, IEnumerable<Cell[]> rows)
+    private IEnumerable<ResultSeries> One(string name, IReadOnlyList<string> columns, IEnumerable<Cell[]> rows)
     {
         var series = new ResultSeries(name, columns);
         foreach (var row in rows)
         {
+            budget.Hold(ResultSeries.BytesOf(row));
             series.Add(row);
         }
 

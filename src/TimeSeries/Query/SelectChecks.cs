@@ -59,7 +59,6 @@ internal sealed class SelectChecks(Statement.Select select, bool hasInterval, bo
                 Require(_allowWildcard, $"unable to use {(expression is Expression.Pattern ? "regex" : "wildcard")} in a binary expression");
                 break;
             case Expression.Call call when MathFunctions.Has(call.Name):
-                CheckCount(call, MathFunctions.Arity(call.Name));
                 foreach (var argument in call.Arguments.Where(argument => argument is not Expression.Literal))
                 {
                     Check(argument);

@@ -44,7 +44,7 @@ internal sealed class SelectPlan
     public IReadOnlyList<string> Columns { get; private init; } = [];
 
     /// <summary>It reads the rows of queries within it.</summary>
-    public bool HasSubqueries => Sources.Any(source => source is PlannedSource.Rows);
+    public bool HasSubqueries { get; private init; }
 
     /// <summary>With its columns taken apart into what has to be read and what is computed from it.</summary>
     public SelectPlan WithParts()
@@ -82,6 +82,7 @@ internal sealed class SelectPlan
             Descending = Descending,
             Zone = Zone,
             TimeColumn = TimeColumn,
+            HasSubqueries = Sources.Any(source => source is PlannedSource.Rows),
             Calls = [.. calls.Values],
             References = [.. references.Values],
             Columns = ColumnNames.Of(Fields),

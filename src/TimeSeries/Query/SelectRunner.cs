@@ -2,54 +2,103 @@ using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.TimeSeries.Query;
 
-/// <summary>Runs a plan: group by group, so that memory holds one series of the answer at a time.</summary>
+/// <summary>Runs a plan group by group: memory holds one series of the answer, or one page of its points.</summary>
 internal sealed class SelectRunner(SelectPlan plan, IPoints points, Budget budget)
 {
     private readonly Grouping _grouping = new(points, budget);
     private readonly Dictionary<(long From, long To), List<Group>> _wider = [];
 
     /// <summary>The rows of each series of the answer that has any: the plan's columns, without the time.</summary>
+    /// <remarks>A group of raw points comes in several tables, one after the other.</remarks>
     public IEnumerable<(Group Group, RowTable Rows)> Run() => Run(plan.Tags, plan.Windows);
 
     /// <summary>The same with other groups, over another range: what a query around this one asks for.</summary>
     public IEnumerable<(Group Group, RowTable Rows)> Run(IReadOnlyList<string> tags, Windows windows)
     {
-        var calls = new CallRunner(plan, windows, budget);
-        var columns = new Columns(plan);
+        using var calls = new CallRunner(plan, windows, budget);
+        using var memory = new Lease(budget);
+        var columns = new Columns(plan, budget.Stop);
         IReadOnlyList<PointRead> reads = plan.Calls.Count > 0 ? calls.Reads : [ReadOfRows(windows)];
+        var (last, slots) = (default(Group), columns.NewSlots());
         foreach (var group in _grouping.Groups(plan, tags, windows, reads))
         {
-            RowTable[] tables = plan.Calls.Count == 0
-                ? [Points(group, reads[0])]
-                : [.. plan.Calls.Select((call, i) => calls.Run(i, Seen(group, tags, calls.Reach(call), reads)).Cut(plan.Paging.Offset, plan.Paging.Limit))];
-            var rows = columns.Put(tables);
-            if (rows.Count > 0)
+            if (last is null)
             {
-                yield return (group, rows);
+                CheckFilledRows(tags, windows, reads);
+            }
+
+            RowTable Call(Expression.Call call, int i) =>
+                calls.Run(i, Seen(group, tags, calls.Reach(call), reads), memory);
+            (last, slots) = (group, ReferenceEquals(group, last) ? slots : columns.NewSlots());
+            var pages = plan.Calls.Count == 0
+                ? Points(group, reads[0], memory).Select(page => new[] { page })
+                : [[.. plan.Calls.Select(Call)]];
+            foreach (var tables in pages)
+            {
+                var rows = columns.Put(tables, slots, memory);
+                budget.TakeFilledRows(plan.Calls.Count > 0 ? rows.Count : 0);
+                if (rows.Count > 0)
+                {
+                    yield return (group, rows);
+                }
+
+                memory.Clear();
             }
         }
     }
 
-    private PointRead ReadOfRows(Windows windows) => new(0, new ReadRequest(plan.References, hasDriver: false, plan.Condition), windows)
+    /// <summary>Refuses a statement before its first row if its groups times its intervals are too many rows.</summary>
+    private void CheckFilledRows(IReadOnlyList<string> tags, Windows windows, IReadOnlyList<PointRead> reads)
     {
-        MaxRows = plan.Paging.Limit == 0 ? 0 : plan.Paging.Limit + Math.Min(plan.Paging.Offset, long.MaxValue / 2),
-    };
-
-    /// <summary>Points as they are, those of all series in the order of time.</summary>
-    private RowTable Points(Group group, PointRead read)
-    {
-        var rows = new RowTable(plan.References.Count);
-        if (plan.References.All(reference => reference.Type is DataType.Tag or DataType.Unknown) && !plan.HasSubqueries)
+        var intervals = windows.Count - plan.Paging.Offset;
+        intervals = plan.Paging.Limit > 0 ? Int128.Min(intervals, plan.Paging.Limit) : intervals;
+        if (plan.HasSubqueries || plan.Fill.Kind == FillKind.None || intervals * budget.Series <= budget.MaxRows)
         {
-            return rows;
+            return;
         }
 
+        // Groups without a point in the range give no rows. One point of each series tells which have any.
+        var probes = plan.Calls.Zip(reads).Where(pair => Functions.IsFilled(pair.First.Name))
+            .Select((pair, i) => new PointRead(i, pair.Second.Request, windows) { End = "first" }).ToList();
+        bool HasPoint(Group group) => probes.Exists(probe =>
+            group.Sources.Exists(source => source.Pages(probe, new RowTable(probe.Request.Width)).Any()));
+        var groups = probes.Count == 0 ? 0 : budget.Aside(() => _grouping.Groups(plan, tags, windows, []).Count());
+        if (groups * intervals > budget.MaxRows)
+        {
+            groups = budget.Aside(() => _grouping.Groups(plan, tags, windows, probes).Count(HasPoint));
+        }
+
+        if (groups * intervals > budget.MaxRows)
+        {
+            throw new QueryFailure(
+                $"max-select-rows limit exceeded: ({groups * intervals}/{budget.MaxRows}): {groups} series times "
+                + $"{intervals} intervals; use a longer interval or fill(none), or raise max_select_rows");
+        }
+    }
+
+    private PointRead ReadOfRows(Windows windows) =>
+        new(0, new ReadRequest(plan.References, hasDriver: false, plan.Condition, budget), windows)
+        {
+            MaxRows = plan.Paging.Limit == 0 ? 0 : plan.Paging.Limit + Math.Min(plan.Paging.Offset, long.MaxValue / 2),
+        };
+
+    /// <summary>Points as they are, those of all series in the order of time.</summary>
+    private IEnumerable<RowTable> Points(Group group, PointRead read, Lease memory)
+    {
+        if (!plan.HasSubqueries)
+        {
+            return plan.References.All(reference => reference.Type is DataType.Tag or DataType.Unknown)
+                ? []
+                : RowMerge.Pages(group.Sources, read, plan, budget);
+        }
+
+        var rows = new RowTable(plan.References.Count, memory);
         foreach (var source in group.Sources)
         {
             source.Read(read, rows);
         }
 
-        return rows.Sorted(plan.Descending).Cut(plan.Paging.Offset, plan.Paging.Limit);
+        return [rows.Sorted(plan.Descending).Cut(plan.Paging.Offset, plan.Paging.Limit)];
     }
 
     /// <summary>The group as a call sees it: one that reaches further back needs more rows of a query within this one.</summary>

@@ -9,6 +9,8 @@ namespace Trefoil.TimeSeries.Query;
 /// <param name="budget">The statement's.</param>
 internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
 {
+    private const int BytesPerSeries = 96;
+
     public Database? Find(string database) => reader.Find(database);
 
     public IReadOnlyList<Measurement> Measurements(IReadOnlyList<Policy> policies, IReadOnlyList<Source> named)
@@ -20,19 +22,25 @@ internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
         }
 
         var names = SchemaQueries.Names(named);
-        return [.. policies.SelectMany(reader.Measurements).Where(measurement => names is null || names(measurement.Name))];
+        bool IsNamed(Measurement measurement)
+        {
+            budget.Stop.ThrowIfCancellationRequested();
+            return names is null || names(measurement.Name);
+        }
+
+        return [.. policies.SelectMany(reader.Measurements).Where(IsNamed)];
     }
 
     public IReadOnlyList<string> TagKeys(Measurement measurement) => reader.TagKeys(measurement);
 
     public IEnumerable<Group> Groups(GroupRequest request)
     {
-        var groups = new GroupSet();
+        var groups = new GroupSet(budget);
+        var predicate = TagConditions.Of(request.Condition, budget.Stop);
         foreach (var (place, measurement) in request.Measurements.Index())
         {
-            var selected = reader.Select(measurement, TagConditions.Of(request.Condition));
-            budget.TakeSeries(selected.Count);
-            var found = new GroupSet();
+            var selected = Select(measurement, predicate);
+            var found = new GroupSet(budget);
             foreach (var series in selected)
             {
                 found.Take(measurement.Name, [.. request.Tags.Select(tag => new Tag(tag, series[tag]))])
@@ -50,11 +58,19 @@ internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
         var conditions = measurements.ToDictionary(pair => pair.Measurement, pair => pair.Condition);
         return measurement =>
         {
-            var selected = reader.Select(measurement, TagConditions.Of(conditions[measurement]));
-            budget.TakeSeries(selected.Count);
+            var selected = Select(measurement, TagConditions.Of(conditions[measurement], budget.Stop));
 
             // Parts of one series in different shards are neighbours.
             return [.. selected.Where((series, i) => i == 0 || !series.HasKeyOf(selected[i - 1]))];
         };
+    }
+
+    /// <summary>The series that a predicate holds for, counted against the limits.</summary>
+    public IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? predicate)
+    {
+        var selected = reader.Select(measurement, predicate, budget.Stop);
+        budget.TakeSeries(selected.Count);
+        budget.Hold((long)BytesPerSeries * selected.Count);
+        return selected;
     }
 }

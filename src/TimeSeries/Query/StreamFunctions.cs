@@ -11,7 +11,7 @@ internal static class StreamFunctions
     /// <param name="descending">The latest comes first.</param>
     public static RowTable Compute(Expression.Call call, RowTable rows, long intervalNs, bool descending)
     {
-        var result = new RowTable(rows.Width);
+        var result = rows.Like();
         var unit = call.Arguments.Count == 2 && call.Arguments[1] is Expression.Duration duration ? duration.Ns : 0;
         switch (call.Name)
         {

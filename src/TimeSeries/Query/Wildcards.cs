@@ -23,7 +23,8 @@ internal static class Wildcards
             Expression.Wildcard wildcard => all.Value
                 .Where(column => wildcard.Type == DataType.Unknown || (column.Type == DataType.Tag) == (wildcard.Type == DataType.Tag))
                 .Select(column => new SelectField(column)),
-            Expression.Pattern pattern => all.Value.Where(column => pattern.IsMatch(column.Name)).Select(column => new SelectField(column)),
+            Expression.Pattern pattern => all.Value.Where(column => pattern.IsMatch(column.Name))
+                .Select(column => new SelectField(column)),
             Expression.Call call when !MathFunctions.Has(call.Name) && Innermost(call) is { } inner && inner.Arguments[0] is Expression.Wildcard or Expression.Pattern =>
                 Calls(field, call, inner, all.Value),
             Expression.Call call when call.All().OfType<Expression.Wildcard>().Any() => throw new QueryFailure($"unsupported expression with wildcard: {call}"),

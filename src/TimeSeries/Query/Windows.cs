@@ -22,6 +22,11 @@ internal sealed class Windows(long intervalNs, long offsetNs, TimeZoneInfo? zone
 
     public long To => toNs;
 
+    /// <summary>How many intervals there are; 0 without any, or if only the points say where they begin.</summary>
+    public Int128 Count => HasInterval && fromNs > TimeRange.Earliest && toNs >= fromNs
+        ? (((Int128)At(toNs).Start - At(fromNs).Start) / intervalNs) + 1
+        : 0;
+
     /// <summary>The same windows over another range.</summary>
     public Windows Over(long from, long to) => new(intervalNs, offsetNs, zone, from, to);
 

@@ -37,7 +37,8 @@ public sealed class SeriesSelector
         ArgumentNullException.ThrowIfNull(text);
         var parser = new Parser($"DELETE {text}", parameters: null) { AllowsDotNetPatterns = true };
         return text.Length == 0 ? All
-            : parser.Run() is ParsedQuery.Parsed { Statements: [Statement.Delete delete] } && TagConditions.Rest(delete.Condition) is null
+            : parser.Run() is ParsedQuery.Parsed { Statements: [Statement.Delete delete] }
+                && TagConditions.Rest(delete.Condition) is null
                 ? Of(delete.Sources, delete.Condition)
             : null;
     }

@@ -31,7 +31,11 @@ internal sealed class AskedCluster : IDisposable
         foreach (var node in Nodes)
         {
             var router = Router(node);
-            _stores[node] = new AskedStore(limits, placement: placement, cluster: _ => new Gatherer(() => router, () => _stores[node].HasCaughtUp, Open, TimeProvider.System));
+            Gatherer Gather() => new(() => router, () => _stores[node].HasCaughtUp, Open, TimeProvider.System)
+            {
+                StreamsPoints = () => StreamsPoints,
+            };
+            _stores[node] = new AskedStore(limits, placement: placement, cluster: _ => Gather());
         }
 
         Whole = new AskedStore(limits);
@@ -44,6 +48,9 @@ internal sealed class AskedCluster : IDisposable
 
     /// <summary>What a node says, for tests that change it.</summary>
     public Func<NodeId, Question, IEnumerable<Part>, IEnumerable<Part>> Said { get; set; } = (_, _, parts) => parts;
+
+    /// <summary>False at feature level 1.</summary>
+    public bool StreamsPoints { get; set; } = true;
 
     public AskedStore this[int node] => _stores[Nodes[node]];
 

@@ -93,6 +93,7 @@ public sealed class PartBytesTests
         yield return new Part.Rows(0, 3, [new Tag("host", "a")], rows);
         yield return new Part.Refused("max-select-point limit exceeded: (600/500)");
         yield return new Part.End();
+        yield return new Part.Progress(-2);
         yield return new Part.Behind();
     }
 }

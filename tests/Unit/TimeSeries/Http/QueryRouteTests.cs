@@ -64,6 +64,9 @@ public sealed class QueryRouteTests
     [InlineData("""{"measurement":"m","aggregate":{"field":"v","function":"max"},"group_by":["t"],"time_range":{"start":0,"end":3000000000}}""", "\"tags\":{\"t\":\"a\"},\"columns\":[\"time\",\"max\"],\"values\":[[2000000000,2.5]]")]
     [InlineData("""{"measurement":"m","agregate":{}}""", "there is no member 'agregate'")]
     [InlineData("""{"measurement":"m","limit":"one"}""", "$.limit is not of the kind it should be")]
+    [InlineData("""{"measurement":"m","tags":null}""", "$.tags is not of the kind it should be")]
+    [InlineData("""{"measurement":"m","fields":[null]}""", "hold strings, not null")]
+    [InlineData("""{"measurement":"m","group_by_time":"\ud800"}""", "half of a surrogate pair")]
     [InlineData("""{"fields":["v"]}""", "measurement is missing")]
     public async Task A_question_may_be_a_json_object(string question, string answer)
     {

@@ -15,6 +15,10 @@ public sealed class QueryEngineTests
     [InlineData("SELECT v FROM m", "max-select-rows limit exceeded: (201/200)")]
     [InlineData("SELECT count(v) FROM m", "max-select-point limit exceeded: (600/500)")]
     [InlineData("SELECT v FROM m, n", "max-select-series limit exceeded: (7/6)")]
+    [InlineData("SELECT v FROM m WHERE pow(v) > 1", "invalid number of arguments for pow, expected 2, got 1")]
+    [InlineData("SELECT v FROM m WHERE sin() > 1", "invalid number of arguments for sin, expected 1, got 0")]
+    [InlineData("SELECT log(2) FROM m", "invalid number of arguments for log, expected 2, got 1")]
+    [InlineData("SELECT (-9223372036854775807ns - 1ns) / -1 FROM m", "field must contain at least one variable")]
     [InlineData("SELECT v INTO n FROM m", "SELECT INTO is not supported: read the points and write them")]
     [InlineData("CREATE USER x WITH PASSWORD 'y'", "CREATE USER is not supported: this server has no users, subscriptions, continuous queries or shards to manage")]
     public void A_question_that_costs_too_much_or_cannot_be_answered_fails_with_the_reason(string query, string error)
