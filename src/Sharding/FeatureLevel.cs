@@ -22,6 +22,9 @@ internal static class FeatureLevel
 
     public const int ManagedPlacement = 2;
 
+    /// <summary>A query's coordinator may ask other nodes for points in the order of time.</summary>
+    public const int PointsByTime = 2;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = ManagedPlacement;
 

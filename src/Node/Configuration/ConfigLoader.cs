@@ -93,7 +93,8 @@ public static class ConfigLoader
     private static string? TextOf(ConfigKey key, TomlValue value) => (key, value) switch
     {
         (ConfigKey.Text, TomlValue.Text text) => text.Value,
-        (ConfigKey.Number, TomlValue.Integer number) => number.Value.ToString(CultureInfo.InvariantCulture),
+        (ConfigKey.Number or LargeNumberKey, TomlValue.Integer number) =>
+            number.Value.ToString(CultureInfo.InvariantCulture),
         (ConfigKey.Automatic, TomlValue.Text text) => text.Value,
         (ConfigKey.Flagged or ConfigKey.Automatic, TomlValue.Boolean flag) => flag.Value ? "true" : "false",
         (ConfigKey.Addresses, TomlValue.Array array) when array.Items.All(item => item is TomlValue.Text) =>

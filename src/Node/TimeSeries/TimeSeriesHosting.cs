@@ -6,6 +6,7 @@ using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
@@ -13,7 +14,6 @@ using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Http;
-using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
 using Trefoil.TimeSeries.Sync;
@@ -167,7 +167,10 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         var shards = place.Shards ?? (() => agreed!.Current);
         var limits = _config.PointLimits.Queries;
         _calls = new RpcClient(new CallProof(_config.Secret), time);
-        _gatherer = new Gatherer(store, limits, shards, () => _syncer?.HasCaughtUp == true, _calls, time);
+        _gatherer = new Gatherer(store, limits, shards, () => _syncer?.HasCaughtUp == true, _calls, time)
+        {
+            StreamsPoints = () => FeatureLevel.Of(place.Cluster.Topology) >= FeatureLevel.PointsByTime,
+        };
         _peers = new SchemaPeers(_calls, shards, clock.Observe, time);
         _service = new TimeSeriesService(store, clock.Read, time, limits, diskFailed, _gatherer, _peers);
         var member = place with { Shards = shards, ConfirmShard = agreed is null ? null : agreed.ConfirmAsync };
