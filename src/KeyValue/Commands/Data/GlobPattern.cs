@@ -2,84 +2,65 @@ namespace Trefoil.KeyValue.Commands.Data;
 
 /// <summary>Glob matching as Redis' <c>stringmatchlen</c>: <c>* ? [a-z] [^a] \x</c>, bytes and not characters.</summary>
 /// <remarks>
-/// Ported branch by branch, since users depend on its answers to malformed patterns too: an unclosed class ends at the pattern's end, a
+/// Users depend on its answers to malformed patterns too: an unclosed class ends at the pattern's end, a
 /// range may stand the wrong way round and compares signed bytes. The one liberty Redis takes with memory, reading the zero byte
 /// behind the pattern, is said by <see cref="At"/>.
 /// </remarks>
 internal static class GlobPattern
 {
     /// <summary>True if the whole of <paramref name="text"/> matches.</summary>
+    /// <remarks>
+    /// Only the last star is ever retried: if it finds no match, no earlier one can. So many stars cost neither
+    /// exponential time (CVE-2022-36021) nor stack.
+    /// </remarks>
     public static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
     {
-        var exhausted = false;
-        return IsMatch(pattern, text, ref exhausted);
-    }
-
-    /// <remarks>
-    /// <paramref name="exhausted"/> is set when a star ran to the end of the text without a match: then no earlier star can match
-    /// either, which keeps many stars from costing exponential time (CVE-2022-36021).
-    /// </remarks>
-    private static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text, ref bool exhausted)
-    {
-        var at = 0;
-        while (at < pattern.Length && !text.IsEmpty)
+        var (at, afterStar) = (0, -1);
+        var retry = text;
+        while (at < pattern.Length || !text.IsEmpty)
         {
-            switch (pattern[at])
+            if (!text.IsEmpty && At(pattern, at) == '*')
             {
-                case (byte)'*':
-                    return MatchesStar(pattern[at..].TrimStart((byte)'*'), text, ref exhausted);
-                case (byte)'?':
-                    break;
-                case (byte)'[':
-                    if (!MatchesClass(pattern, ref at, text[0]))
-                    {
-                        return false;
-                    }
-
-                    break;
-                default:
-                    at += pattern[at] == '\\' && at + 1 < pattern.Length ? 1 : 0;
-                    if (pattern[at] != text[0])
-                    {
-                        return false;
-                    }
-
-                    break;
+                afterStar = ++at;
+                retry = text;
+                if (at == pattern.Length)
+                {
+                    return true;
+                }
             }
-
-            text = text[1..];
-            at++;
-            while (text.IsEmpty && At(pattern, at) == '*')
+            else if (at < pattern.Length && !text.IsEmpty && MatchesOne(pattern, ref at, text[0]))
             {
+                text = text[1..];
                 at++;
+                while (text.IsEmpty && At(pattern, at) == '*')
+                {
+                    at++;
+                }
             }
-        }
-
-        return at >= pattern.Length && text.IsEmpty;
-    }
-
-    private static bool MatchesStar(ReadOnlySpan<byte> rest, ReadOnlySpan<byte> text, ref bool exhausted)
-    {
-        if (rest.IsEmpty)
-        {
-            return true;
-        }
-
-        for (; !text.IsEmpty; text = text[1..])
-        {
-            if (IsMatch(rest, text, ref exhausted))
+            else if (afterStar >= 0 && retry.Length > 1)
             {
-                return true;
+                text = retry = retry[1..];
+                at = afterStar;
             }
-
-            if (exhausted)
+            else
             {
                 return false;
             }
         }
 
-        exhausted = true;
-        return false;
+        return true;
+    }
+
+    /// <summary>Matches one byte against the item at <paramref name="at"/>, and leaves that at its last byte.</summary>
+    private static bool MatchesOne(ReadOnlySpan<byte> pattern, ref int at, byte symbol)
+    {
+        if (pattern[at] is (byte)'?' or (byte)'[')
+        {
+            return pattern[at] == '?' || MatchesClass(pattern, ref at, symbol);
+        }
+
+        at += pattern[at] == '\\' && at + 1 < pattern.Length ? 1 : 0;
+        return pattern[at] == symbol;
     }
 
     /// <summary>Matches one byte against the class that opens at <paramref name="at"/>, and leaves that at the class' last byte.</summary>

@@ -91,7 +91,7 @@ public sealed class FuzzTests
         [.. server.Server.Table.All.Where(spec => spec.Handler is not null && !Excluded.Contains(spec.Name.Split('|')[0]) && !Excluded.Contains(spec.Name))];
 
     /// <summary>One byte other, more or less; a stretch twice; or the end cut off.</summary>
-    private static void Damage(List<byte> bytes, Prng random)
+    internal static void Damage(List<byte> bytes, Prng random)
     {
         var at = random.Below(bytes.Count);
         switch (random.Below(6))
