@@ -18,6 +18,7 @@ usage: ./build.sh COMMAND
   interop [PROJECT]...  the tests that need outside programs, public test data or network namespaces; ends the same way
   format                puts the formatting right
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
+  fuzz [SECONDS]        every parser for so long (10), guided by coverage, under a memory cap of 1 GiB
   bench [NAME] [ARG]... a benchmark of bench/ ('kv', ...); without NAME, lists them
   soak [MINUTES]        every test in its full form, then fresh simulator seeds for so long (60); stops at the first that fails
   pack                  the .NET tool and the libraries as NuGet packages, in artifacts/packages
@@ -237,6 +238,29 @@ soak() {
     done
 }
 
+# The fuzz tests, on a copy of the build to which SharpFuzz has added branch counters.
+fuzz() {
+    local folder=$PWD/artifacts/fuzz assembly
+    DOTNET_TieredPGO=0 dotnet build tests/Unit --configuration Debug -p:Optimize=true -p:RunAnalyzers=false \
+        --verbosity quiet --nologo
+    if [[ ! -x $folder/tool/sharpfuzz ]]; then
+        dotnet tool install SharpFuzz.CommandLine --version 2.3.0 --tool-path "$folder/tool" >&2
+    fi
+    export DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
+    rm -rf "${folder:?}/bin"
+    cp -R artifacts/bin/Unit/debug "$folder/bin"
+    for assembly in "$folder"/bin/Trefoil.*.dll; do
+        if [[ $assembly != */Trefoil.Unit.dll ]]; then "$folder/tool/sharpfuzz" "$assembly"; fi
+    done
+    export TREFOIL_FUZZ_SEED=${TREFOIL_FUZZ_SEED:-$RANDOM} TREFOIL_FUZZ_SECONDS=${1:-10}
+    say "fuzzing with TREFOIL_FUZZ_SEED=$TREFOIL_FUZZ_SEED ..."
+    TREFOIL_FUZZ_INPUT=$folder/last-input DOTNET_GCHeapHardLimit=0x40000000 \
+        "$folder/bin/Trefoil.Unit" -noLogo -noColor -diagnostics -stopOnFail -class '*FuzzTests' || {
+        say "fuzzing failed; the last input of a parser is in artifacts/fuzz/last-input."
+        return 1
+    }
+}
+
 bench() {
     local name=${1:-}
     if [[ -z $name || ! -x bench/$name.sh ]]; then
@@ -319,6 +343,7 @@ case $command in
     test | interop) tier=$command && run_test_projects "$@" ;;
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && simulate "$@" ;;
+    fuzz) need_sdk && fuzz "$@" ;;
     soak) need_sdk && soak "$@" ;;
     pack) need_sdk && pack ;;
     dist) need_sdk && dist "$@" ;;

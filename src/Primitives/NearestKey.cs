@@ -13,6 +13,11 @@ public static class NearestKey
         var best = int.MaxValue;
         foreach (var candidate in known)
         {
+            if (key.Length > (2 * candidate.Length) + 1)
+            {
+                continue; // It cannot be near, and the distance would cost the product of both lengths.
+            }
+
             var distance = Distance(key, candidate);
             if (distance < best && distance <= Math.Max(1, Math.Max(key.Length, candidate.Length) / 3))
             {
