@@ -25,6 +25,9 @@ internal static class FeatureLevel
     /// <summary>Drain marks in manual clusters, and the topology rule for a reused address.</summary>
     public const int NodeLifecycle = 2;
 
+    /// <summary>A query's coordinator may ask other nodes for points in the order of time.</summary>
+    public const int PointsByTime = 2;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = ManagedPlacement;
 

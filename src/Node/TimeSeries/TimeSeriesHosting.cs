@@ -7,6 +7,7 @@ using Trefoil.Node.Configuration;
 using Trefoil.Node.Recovery;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
@@ -183,7 +184,10 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         var shards = place.Shards ?? (() => agreed!.Current);
         var limits = _config.PointLimits.Queries;
         _calls = new RpcClient(new CallProof(_config.Secret), time);
-        _gatherer = new Gatherer(store, limits, shards, () => _syncer?.HasCaughtUp == true, _calls, time);
+        _gatherer = new Gatherer(store, limits, shards, () => _syncer?.HasCaughtUp == true, _calls, time)
+        {
+            StreamsPoints = () => FeatureLevel.Of(place.Cluster.Topology) >= FeatureLevel.PointsByTime,
+        };
         _peers = new SchemaPeers(_calls, shards, clock.Observe, time);
         _service = new TimeSeriesService(store, clock.Read, time, limits, diskFailed, _gatherer, _peers);
         var member = place with { Shards = shards, ConfirmShard = agreed is null ? null : agreed.ConfirmAsync };
