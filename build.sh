@@ -7,7 +7,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
 readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables prometheus curl) # what the interop tests drive
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
-readonly test_limit=45m               # a project that hangs is killed after this long and counts as failed
+readonly test_limit=20m               # a project that hangs is killed after this long and counts as failed
 
 help() {
     cat <<'EOF'
@@ -140,7 +140,8 @@ run_tests() {
     rm -f "$results"
     say "tests/$name ..."
     timeout --kill-after=30s "$test_limit" \
-        "artifacts/bin/$name/debug/Trefoil.$name" -noLogo -noColor -trait- Soak=only "$filter" Tier=interop -xml "$results" || code=$?
+        "artifacts/bin/$name/debug/Trefoil.$name" -noLogo -noColor -longRunning 300 \
+        -trait- Soak=only "$filter" Tier=interop -xml "$results" || code=$?
     summary=$(grep -m1 -o '<assembly [^>]*>' "$results" 2>/dev/null) || summary=
     if [[ -z $summary || $(count total "$summary") == 0 ]]; then
         say "tests/$name ended with exit code $code and left no results."
