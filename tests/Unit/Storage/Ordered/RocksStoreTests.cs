@@ -196,7 +196,8 @@ public class RocksStoreTests
     private static void AssertSaysWhatToDo(string text)
     {
         Assert.Contains("Corruption", text, StringComparison.Ordinal);
-        Assert.Contains("join again", text, StringComparison.Ordinal);
+        Assert.Contains("restore this node from a replica", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("remove", text, StringComparison.Ordinal);
     }
 
     private static OrderedBatch Batch(ulong lsn)
