@@ -59,8 +59,7 @@ public sealed class ReplicaCommandTests
         cluster.Commit(request => new TopologyCommand.RemoveNode(request, cluster.Ids[1], 1000));
         Assert.True(cluster.Topology.Find(cluster.Self)!.IsPrimary);
         Assert.Equal(Ok, session.Call("CLUSTER REPLICATE " + cluster.RespId(2)));
-        Assert.Equal("", session.Call("CLUSTER RESET"));
-        Assert.Equal(Ok, session.Resume());
+        Assert.Equal(Ok, session.CallAndWait("CLUSTER RESET"));
         Assert.Equal(":0\r\n", session.Call("DBSIZE"));
     }
 

@@ -113,10 +113,8 @@ public sealed class ReplicaServingTests
         Assert.Equal("", waiter.Call("WAIT 1 0"));
         cluster.Promote(1);
         session.Server.Tick();
-        session.Client.Loop.Resume();
-        waiter.Client.Loop.Resume();
-        Assert.Matches("^-MOVED [0-9]+ 10.0.0.2:7001\r\n$", session.Send(""));
-        Assert.Equal("-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)\r\n", waiter.Send(""));
+        Assert.Matches("^-MOVED [0-9]+ 10.0.0.2:7001\r\n$", session.Resume());
+        Assert.Equal("-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)\r\n", waiter.Resume());
     }
 
     [Fact]

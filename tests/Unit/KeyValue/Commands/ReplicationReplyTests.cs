@@ -101,8 +101,7 @@ public sealed class ReplicationReplyTests
         Assert.Equal(":0\r\n", session.Call("WAIT 0 0"));
         Assert.Equal("", session.Call("WAIT 1 0"));
         session.Server.Replication.Publish(cluster.Primary(lsn: 9, (1, 7, 6)), TimeSpan.Zero);
-        session.Client.Loop.Resume();
-        Assert.Equal(":1\r\n", session.Send(""));
+        Assert.Equal(":1\r\n", session.Resume());
         Assert.Equal(":1\r\n", session.Call("WAIT 1 0"));
         Assert.Equal(":1\r\n", session.Call("WAIT 0 0"));
         session.Call("MULTI");
@@ -123,8 +122,7 @@ public sealed class ReplicationReplyTests
         Assert.Equal("*2\r\n:0\r\n:0\r\n", session.Call("WAITAOF 0 0 0"));
         Assert.Equal("", session.Call("WAITAOF 0 1 0"));
         session.Server.Replication.Publish(cluster.Primary(lsn: 9, (1, 9, 8)), TimeSpan.Zero);
-        session.Client.Loop.Resume();
-        Assert.Equal("*2\r\n:0\r\n:1\r\n", session.Send(""));
+        Assert.Equal("*2\r\n:0\r\n:1\r\n", session.Resume());
     }
 
     [Fact]
@@ -184,8 +182,7 @@ public sealed class ReplicationReplyTests
         cluster.Hold = true;
         Assert.Equal("", session.Call("CONFIG SET timeout 7 replication-mode quorum"));
         cluster.Release(new CommandResult.Refused(Refusals.OutcomeUnknown));
-        session.Client.Loop.Resume();
-        Assert.Equal($"-{Refusals.OutcomeUnknown}\r\n", session.Send(""));
+        Assert.Equal($"-{Refusals.OutcomeUnknown}\r\n", session.Resume());
         Assert.Equal("*2\r\n$7\r\ntimeout\r\n$1\r\n0\r\n", session.Call("CONFIG GET timeout"));
     }
 

@@ -66,6 +66,9 @@ internal sealed class RespSession : IDisposable
 
     public string Call(params string[] words) => Send(Encode(words));
 
+    /// <summary>For a command that another thread finishes, either before the call returns or after.</summary>
+    public string CallAndWait(string words) => Call(words) + (Waits ? Resume() : "");
+
     /// <summary>Runs whatever is complete in <paramref name="text"/> (Latin-1), and gives what was written.</summary>
     public string Send(string text)
     {

@@ -55,19 +55,7 @@ public sealed class RewrittenSettingsTests
         Assert.Contains(said, RewrittenSettings.Attach(session.Server, _disk), StringComparison.Ordinal);
     }
 
-    private static void Rewrite(RespSession session)
-    {
-        // The disk is another thread's: it may be done before this one has looked, or after.
-        var reply = session.Call("CONFIG REWRITE");
-        if (reply.Length == 0)
-        {
-            session.Client.Loop.Work.AsTask().Wait(TimeSpan.FromSeconds(10));
-            session.Client.Loop.Resume();
-            reply = session.Send("");
-        }
-
-        Assert.Equal("+OK\r\n", reply);
-    }
+    private static void Rewrite(RespSession session) => Assert.Equal("+OK\r\n", session.CallAndWait("CONFIG REWRITE"));
 
     private RespSession Started()
     {

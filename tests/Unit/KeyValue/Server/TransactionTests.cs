@@ -230,8 +230,7 @@ public sealed class TransactionTests
     private static string Release(RespSession session)
     {
         session.Cluster.Release();
-        session.Client.Loop.Resume();
-        return session.Send("");
+        return session.Resume();
     }
 
     /// <summary>What a second client sees of the first.</summary>
