@@ -10,6 +10,7 @@ using Xunit;
 namespace Trefoil.Unit.Drivers;
 
 /// <summary>Real sockets on loopback: what the virtual network cannot show.</summary>
+[Collection(nameof(Exclusive))]
 public sealed class SwimDriverTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

@@ -60,11 +60,15 @@ public class RpcTests
     public async Task A_time_that_ends_is_told_to_both_sides()
     {
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var world = await StartAsync([Waiting(told)]);
+        var (clock, begun) = (new FakeClock(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        await using var world = await StartAsync([Waiting(told, begun.SetResult)], time: clock);
+        using var client = new RpcClient(new CallProof(""), clock);
+        var call = client.CallAsync(world.Peer, Greet, new StringValue(), TimeSpan.FromSeconds(1), Cancellation);
+        await begun.Task.WaitAsync(Long, Cancellation);
 
-        var answer = await world.Client.CallAsync(world.Peer, Greet, new StringValue(), TimeSpan.FromSeconds(1), Cancellation);
+        clock.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(GrpcCode.DeadlineExceeded, answer.Status.Code);
+        Assert.Equal(GrpcCode.DeadlineExceeded, (await call).Status.Code);
         await told.Task.WaitAsync(Long, Cancellation);
         Assert.Empty(world.Faults);
     }

@@ -37,6 +37,8 @@ internal sealed class ModelCluster : IAsyncDisposable
     /// <summary>A reply instead of the model's own; null for that.</summary>
     public Func<string, string?> Instead { get; set; } = _ => null;
 
+    public TimeProvider Time { get; set; } = TimeProvider.System;
+
     /// <summary>Ctrl-C for the commands that follow.</summary>
     public CancellationTokenSource? Interrupt { get; set; }
 
@@ -81,7 +83,7 @@ internal sealed class ModelCluster : IAsyncDisposable
         using var error = new StringWriter { NewLine = "\n" };
         using var input = new StringReader(typed ?? "");
         var words = arguments.Split(' ').Select(word => Named(word));
-        var code = await ClusterCommand.Build(TimeProvider.System, new Terminal(typed is not null, false, input)).Parse([.. words])
+        var code = await ClusterCommand.Build(Time, new Terminal(typed is not null, false, input)).Parse([.. words])
             .InvokeAsync(new InvocationConfiguration { Output = output, Error = error, EnableDefaultExceptionHandler = false }, Interrupt?.Token ?? TestContext.Current.CancellationToken);
         return (code, Anonymous(output.ToString()), Anonymous(error.ToString()));
     }

@@ -9,6 +9,7 @@ public sealed class MoveVerbTests
     public async Task A_reshard_begins_one_migration_per_source_and_says_when_all_have_moved()
     {
         await using var cluster = ModelCluster.Formed("0-7999", "8000-15999", "16000-16383");
+        cluster.Time = new NoTimeElapses();
 
         var (code, output, error) = await cluster.RunAsync("reshard --to @3 --slots 100 --node @1");
 
@@ -22,6 +23,7 @@ public sealed class MoveVerbTests
     public async Task Named_slots_move_in_jobs_one_after_the_other()
     {
         await using var cluster = ModelCluster.Formed("0-16383", "");
+        cluster.Time = new NoTimeElapses();
 
         var (code, output, _) = await cluster.RunAsync("reshard --to @2 --ranges 0-4,9 --slots-per-job 4 --node @1");
 
@@ -230,4 +232,10 @@ public sealed class MoveVerbTests
     }
 
     private static (int Code, string Output) CodeAndOutput((int Code, string Output, string Error) run) => (run.Code, run.Output);
+
+    /// <summary>Timers run, but no job takes long enough for an extra progress line.</summary>
+    private sealed class NoTimeElapses : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
+    }
 }

@@ -10,7 +10,7 @@ namespace Trefoil.Unit.KeyValue.Fuzz;
 
 /// <summary>Whatever is sent: one reply, which is RESP, no exception, no end, and nothing is left behind. A million inputs under soak, a twentieth otherwise.</summary>
 /// <remarks>What is left behind shows in the heap of the whole process, so nothing may run beside it.</remarks>
-[Collection(nameof(FuzzTests))]
+[Collection(nameof(Exclusive))]
 public sealed class FuzzTests
 {
     /// <summary>Commands after which a server starts afresh: its keys have grown into one another.</summary>
@@ -183,7 +183,3 @@ public sealed class FuzzTests
         Assert.True(problem is null, $"seed {Seed}, input {number}: {problem} after {FuzzedServer.Show(_input)}");
     }
 }
-
-/// <summary>Runs the fuzz tests with no other test beside them.</summary>
-[CollectionDefinition(nameof(FuzzTests), DisableParallelization = true)]
-public sealed class FuzzCollection;
