@@ -81,7 +81,9 @@ public sealed class KeyStorage : IDisposable
         }
 
         replay.Finish();
-        if (!isIncoming && options.HasPeers && replay.Refusal is null && IsPlaced(snapshot, replay, wal, options))
+        var wasLogged = !disk.Exists(SnapshotFiles.Unlogged);
+        if (!isIncoming && options.HasPeers && replay.Refusal is null
+            && IsPlaced(snapshot, replay, wal, options, wasLogged))
         {
             // No other copy knows these keys. This one starts as empty, and KeyImport writes them through the primary.
             wal.Reset(1);
@@ -106,6 +108,7 @@ public sealed class KeyStorage : IDisposable
         }
 
         var log = LogOf(wal, snapshot, replay, limit, options, random);
+        SnapshotFiles.MarkUnlogged(disk, !options.AppendOnly);
         keys.Log = log;
         var recovery = new KeyRecovery(
             snapshot.Keys, snapshot.Bytes, snapshot.Lsn, replay.Records, replay.Bytes, found.TornBytes, found.TornAt, keys.Count,
@@ -160,7 +163,8 @@ public sealed class KeyStorage : IDisposable
     /// <summary>
     /// Whether an operator put this snapshot here: another server's file, or a backup that is ahead of the log.
     /// </summary>
-    private static bool IsPlaced(SnapshotLoad snapshot, LogReplay replay, Wal wal, KeyStorageOptions options)
+    private static bool IsPlaced(
+        SnapshotLoad snapshot, LogReplay replay, Wal wal, KeyStorageOptions options, bool wasLogged)
     {
         if (snapshot.IsForeign && replay.HasChanges)
         {
@@ -168,8 +172,8 @@ public sealed class KeyStorage : IDisposable
                 + "If the file is new, replicas do not get its keys: import it as docs/operating/durability.md says");
         }
 
-        return snapshot.IsForeign
-            ? !replay.HasChanges : snapshot.Keys > 0 && options.AppendOnly && wal.NextLsn <= snapshot.Lsn;
+        return snapshot.IsForeign ? !replay.HasChanges
+            : snapshot.Keys > 0 && options.AppendOnly && wasLogged && wal.NextLsn <= snapshot.Lsn;
     }
 
     private static Action OnThread(string name, Action work)

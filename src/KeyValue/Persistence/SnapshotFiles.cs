@@ -11,6 +11,7 @@ namespace Trefoil.KeyValue.Persistence;
 /// incoming.rdb     one that was received, synced and checked: it counts instead of dump.rdb, and the log does not
 /// sending-N.rdb    one on its way to a replica: forgotten
 /// import.rdb       one that an operator put here, waiting to be written to the shard (KeyImport)
+/// wal/kv/off       empty: the last run had no log, so a snapshot that is ahead of the log is this node's own
 /// </code>
 /// </remarks>
 internal static class SnapshotFiles
@@ -22,6 +23,7 @@ internal static class SnapshotFiles
     public const string Import = KeyStorageOptions.SnapshotDirectory + "/import.rdb";
     public const string Imported = KeyStorageOptions.SnapshotDirectory + "/imported.rdb";
     public const string NotImported = KeyStorageOptions.SnapshotDirectory + "/not-imported.rdb";
+    public const string Unlogged = KeyStorageOptions.LogDirectory + "/off";
     private const string SendingPrefix = "sending-";
 
     /// <summary>Where the snapshot for a transfer is kept while it is sent.</summary>
@@ -38,6 +40,26 @@ internal static class SnapshotFiles
                 disk.Delete(path);
             }
         }
+    }
+
+    /// <summary>Durably records whether this run has no log.</summary>
+    public static void MarkUnlogged(IDisk disk, bool isUnlogged)
+    {
+        if (disk.Exists(Unlogged) == isUnlogged)
+        {
+            return;
+        }
+
+        if (isUnlogged)
+        {
+            disk.Open(Unlogged, create: true).Dispose();
+        }
+        else
+        {
+            disk.Delete(Unlogged);
+        }
+
+        disk.SyncDirectory(KeyStorageOptions.LogDirectory);
     }
 
     /// <summary>Durably gives a snapshot another name, which decides what it counts for.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Store;
@@ -73,11 +74,27 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
             reader._keys, file.Length, lsn, Math.Max(lsn, reader._lastLsn), reader._history, reader._shipped,
             problem is null ? null
             : reader._isNewer ? UnknownFormat.Refusal($"{path} has {problem}")
+            : IsIntact(file) ? $"{path} is intact, but cannot be loaded: {problem}. Nothing was changed."
             : $"{path} is damaged: {problem}. Nothing was changed. "
                 + "Restore the file from a backup, or this node from a replica.")
         {
             IsForeign = lsn != reader._lsn,
         };
+    }
+
+    /// <summary>Whether the checksum holds. Then no other copy would help: the file has unsupported content.</summary>
+    private static bool IsIntact(IDiskFile file)
+    {
+        var (buffer, end, crc) = (new byte[WindowBytes], file.Length - TrailerBytes, 0UL);
+        for (var offset = 0L; offset < end; offset += buffer.Length)
+        {
+            var part = buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - offset));
+            crc = Crc64.Append(crc, part[..file.Read(offset, part)]);
+        }
+
+        // A file of zeros has the checksum 0.
+        return crc != 0 && file.Read(end, buffer) == TrailerBytes
+            && BinaryPrimitives.ReadUInt64LittleEndian(buffer) == crc;
     }
 
     private string? Read(ref RdbReader rdb)

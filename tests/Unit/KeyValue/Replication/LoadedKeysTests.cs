@@ -1,8 +1,11 @@
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Store;
+using Trefoil.Node.Recovery;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;
 using Trefoil.Unit.Testing;
+using Trefoil.Wire.Rdb;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Replication;
@@ -42,6 +45,37 @@ public sealed class LoadedKeysTests
             "it is renamed", () => restored.Disk.Exists(SnapshotFiles.NotImported), TimeSpan.FromSeconds(20));
         restored.Lead(Cluster, 5);
         Assert.Equal(1, restored.Keys.Count);
+    }
+
+    [Fact]
+    public void A_member_that_ran_without_a_log_keeps_its_own_snapshot_when_the_log_is_turned_on()
+    {
+        var disk = new MemoryDisk();
+        using (var unlogged = Copy.Open(disk, appendOnly: false))
+        {
+            unlogged.Lead(Cluster, 1);
+            unlogged.Session.Call("SET a 1");
+            Assert.Equal("+OK\r\n", unlogged.Session.CallAndWait("SAVE"));
+        }
+
+        using var logged = Copy.Open(disk, adjust: options => options with { HasPeers = true });
+
+        Assert.Equal((1L, false), (logged.Keys.Count, disk.Exists(SnapshotFiles.Import)));
+    }
+
+    [Theory]
+    [InlineData(0, "is intact, but cannot be loaded: it has keys in database 1")]
+    [InlineData(1, "is damaged: ")]
+    public void A_file_that_cannot_be_loaded_is_called_damaged_only_if_its_checksum_is_wrong(ulong flip, string said)
+    {
+        byte[] body = [.. "REDIS0010"u8, RdbOpcode.SelectDb, 1, 0, 1, (byte)'k', 1, (byte)'v', RdbOpcode.End];
+        var disk = WithSnapshot([.. body, .. BitConverter.GetBytes(Crc64.Append(0, body) ^ flip)]);
+
+        var opened = KeyStorage.Open(disk, new KeyStorageOptions(), new Keyspace(), new Prng(1), new FakeClock());
+
+        var failure = ModelStore.Keys.Refused(Assert.IsType<KeyStorageResult.Refused>(opened).Refusal);
+        Assert.Contains(said, failure.Message);
+        Assert.Equal(flip != 0, failure.Damaged is not null);
     }
 
     [Fact]
@@ -96,12 +130,18 @@ public sealed class LoadedKeysTests
     private static MemoryDisk Backup()
     {
         using var source = Filled(new MemoryDisk(), keys: 200);
-        var (bytes, disk) = (new ByteWriter(), new MemoryDisk());
+        var bytes = new ByteWriter();
         source.Replica.MakeSnapshot(1);
         source.Replica.ReadSnapshot(1, 0, 1 << 20, bytes);
+        return WithSnapshot(bytes.Written);
+    }
+
+    private static MemoryDisk WithSnapshot(ReadOnlySpan<byte> bytes)
+    {
+        var disk = new MemoryDisk();
         disk.CreateDirectory(KeyStorageOptions.SnapshotDirectory);
         using var file = disk.Open(SnapshotFiles.Current, create: true);
-        file.Write(0, bytes.Written);
+        file.Write(0, bytes);
         return disk;
     }
 }
