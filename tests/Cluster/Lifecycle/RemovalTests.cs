@@ -45,12 +45,52 @@ public sealed class RemovalTests
         var written = await Task.WhenAll(Enumerable.Range(0, 60).Select(_ => ledger.WritePointAsync(staying, "any")));
         Assert.All(written, Assert.True);
         var check = (await staying.ClusterAsync("check")).Output;
+        var drain = await staying.ClusterAsync("drain", nodes[1].Address);
 
-        (await staying.ClusterAsync("forget", lost.Address, "--yes")).Ok();
+        var forget = await staying.ClusterAsync("forget", lost.Address, "--yes", "-o", "json");
 
+        forget.Ok();
         await ledger.AwaitWholeAsync(staying);
+        Assert.Matches("\"lost_ranges\": ?1[012]", forget.Output);
+        Assert.Equal(1, drain.ExitCode);
+        Assert.Contains($"{lost.Address} is down and cannot take claims", drain.Error);
         Assert.Contains("claims-unavailable", check);
         Assert.Contains("points-unavailable", check);
+    }
+
+    [Fact]
+    public async Task A_node_is_not_removed_with_the_only_copy_of_a_model_that_is_switched_off()
+    {
+        using var nodes = new SeededNodes("serve", 3, seeds: 3, OneCopy);
+        await FormAsync(nodes);
+        var (staying, leaving) = (nodes[0], nodes[2]);
+        await leaving.StopAsync();
+        leaving.Flags = ["--assertions", "false", "--timeseries", "false"];
+        await StartAsync(leaving);
+        await Eventually.See("the restart", "a node with keys only", staying.TopologyAsync,
+            topology => topology.Nodes.Any(node => !node.KeepsAssertions && !node.KeepsTimeSeries), Deadline);
+
+        var removal = await staying.ClusterAsync("remove", leaving.Address);
+
+        Assert.Equal(1, removal.ExitCode);
+        Assert.Contains("Restart it with assertions = true", removal.Error);
+    }
+
+    [Fact]
+    public async Task An_emptied_primary_without_replicas_gets_its_slots_back_after_confirmation()
+    {
+        using var nodes = new SeededNodes("serve", 3, seeds: 3, "--assertions", "false", "--timeseries", "false");
+        var (asked, primary) = (nodes[0], nodes[2]);
+        await StartAsync(nodes.All);
+        await AwaitVotersAsync(primary);
+        Assert.Equal("OK", await primary.CallAsync("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
+        await EmptyAsync(primary, asked);
+
+        Assert.Contains("what only it holds is lost", (await asked.ClusterAsync("replace", primary.Address)).Error);
+        (await asked.ClusterAsync("replace", primary.Address, "--yes")).Ok();
+
+        await Eventually.Equals("a write", "OK", () => asked.CallAsync("SET", "a", "1"), Deadline);
+        Assert.Equal("1", await primary.CallAsync("DBSIZE"));
     }
 
     [Fact]
@@ -61,18 +101,26 @@ public sealed class RemovalTests
         var (primary, replica) = (nodes[0], nodes[2]);
         Assert.Equal("OK", await replica.CallAsync("CLUSTER", "REPLICATE", await primary.CallAsync("CLUSTER", "MYID")));
         await Eventually.Equals("the copy", "up", () => replica.InfoAsync("replication", "master_link_status"), Deadline);
-        await Eventually.See("voters", "three", () => primary.InfoAsync("raft", "raft_voters"),
-            voters => voters.Split(',').Length == 3, Deadline);
+        await AwaitVotersAsync(primary);
 
-        replica.Destroy();
-        await StartAsync(replica);
-        await Eventually.See("joining", "four members", primary.TopologyAsync, seen => seen.Nodes.Count == 4, Deadline);
+        await EmptyAsync(replica, primary);
         Assert.Contains($"`trefoil cluster replace {replica.Address}`", (await primary.ClusterAsync("check")).Output);
         (await primary.ClusterAsync("replace", replica.Address)).Ok();
 
         Assert.Equal(3, (await primary.TopologyAsync()).Nodes.Count);
         Assert.Equal(await primary.CallAsync("DBSIZE"), await replica.CallAsync("DBSIZE"));
         await ledger.AwaitWholeAsync(replica);
+    }
+
+    private static Task AwaitVotersAsync(SeededNode node) => Eventually.See(
+        "voters", "three", () => node.InfoAsync("raft", "raft_voters"), ids => ids.Split(',').Length == 3, Deadline);
+
+    /// <summary>Restarts a node with an empty disk, and waits until it has joined beside its predecessor.</summary>
+    private static async Task EmptyAsync(SeededNode node, SeededNode asked)
+    {
+        node.Destroy();
+        await StartAsync(node);
+        await Eventually.See("joining", "four members", asked.TopologyAsync, seen => seen.Nodes.Count == 4, Deadline);
     }
 
     /// <summary>Gives the first node all slots, and waits until every node serves its share of the ranges.</summary>

@@ -20,6 +20,9 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     /// <summary>The executable of the next start.</summary>
     public string Program { get; set; } = Tool.Trefoil;
 
+    /// <summary>Further flags of the next start.</summary>
+    public string[] Flags { get; set; } = [];
+
     public string Api => $"http://127.0.0.1:{_ports[0]}";
 
     public string Influx => $"http://127.0.0.1:{_ports[1]}";
@@ -42,7 +45,7 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
         _log.Clear();
         _process = Tool.Start(Program,
         [
-            .. arguments, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
+            .. arguments, .. Flags, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
             "--line-protocol-port", $"{_ports[1]}", "--rpc-port", $"{_ports[2]}", "--swim-port", $"{_ports[3]}",
         ]);
         _process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data);

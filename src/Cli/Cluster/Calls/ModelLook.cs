@@ -25,7 +25,9 @@ internal static class ModelLook
         var members = await Task.WhenAll(view.Members.Select(async member =>
         {
             var fields = member.Report is null ? null : await calls.LookAsync(member.Report.Asked, cancellation, "TREFOIL.PEER");
-            return member with { Damage = Field(Departures.DamageField), Unsent = Field(Departures.UnsentField) };
+            return fields is not null && NodeCalls.FailureOf(fields, member.Address, "TREFOIL.PEER") is { } failure
+                ? member with { Report = null, Failure = failure.Message }
+                : member with { Damage = Field(Departures.DamageField), Unsent = Field(Departures.UnsentField) };
 
             string? Field(string name) => fields?.Items?.Chunk(2).FirstOrDefault(pair => pair[0].Text == name)?[^1].Text;
         }));

@@ -29,7 +29,8 @@ internal static class Check
             {
                 yield return new Finding(
                     Severity.Error, "node-failed", $"{who} is gone: {member.Failure}",
-                    $"If its disk is lost, `trefoil cluster replace {member.Address}` lets the new node take its place.");
+                    "If it still has its disk, start it at another address. "
+                    + $"Otherwise `trefoil cluster replace {member.Address}` lets the new node take its place.");
             }
             else if (member.Line.IsDead)
             {

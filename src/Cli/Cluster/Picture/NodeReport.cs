@@ -6,7 +6,7 @@ namespace Trefoil.Cli.Cluster.Picture;
 
 /// <summary>Everything one node said, asked in one round trip.</summary>
 /// <param name="Asked">Where it was asked.</param>
-/// <param name="Keys">What DBSIZE answered.</param>
+/// <param name="Keys">What DBSIZE answered; from INFO if it was refused.</param>
 /// <param name="Nodes">Its CLUSTER NODES.</param>
 /// <param name="Cluster">Fields of CLUSTER INFO.</param>
 /// <param name="Info">Fields of the sections of INFO that were asked for; their names differ between sections.</param>
@@ -18,7 +18,9 @@ internal sealed record NodeReport(
     /// <summary>What is sent, in the order in which <see cref="Read"/> wants the replies.</summary>
     public static IReadOnlyList<string[]> Questions { get; } =
     [
-        ["CLUSTER", "NODES"], ["CLUSTER", "INFO"], ["INFO", "server", "memory", "replication", "cluster", "raft"], ["DBSIZE"], ["CLUSTER", "GETSLOTMIGRATIONS"],
+        ["CLUSTER", "NODES"], ["CLUSTER", "INFO"],
+        ["INFO", "server", "memory", "replication", "cluster", "raft", "keyspace"], ["DBSIZE"],
+        ["CLUSTER", "GETSLOTMIGRATIONS"],
     ];
 
     /// <summary>Its own line.</summary>
@@ -75,10 +77,15 @@ internal sealed record NodeReport(
         }
 
         var nodes = NodeLine.ReadAll(replies[0].Text ?? "", asked);
+        var info = Fields(replies[2].Text);
+        var keys = replies[3].IsError ? KeysIn(info.GetValueOrDefault("db0", "")) : replies[3].Integer;
         return nodes.Count(line => line.IsMyself) != 1
             ? (null, "its CLUSTER NODES has no line about itself")
-            : (new NodeReport(asked, replies[3].Integer, nodes, Fields(replies[1].Text), Fields(replies[2].Text), MigrationRow.ReadAll(replies[4])), null);
+            : (new NodeReport(asked, keys, nodes, Fields(replies[1].Text), info, MigrationRow.ReadAll(replies[4])), null);
     }
+
+    private static long KeysIn(string database) => database.Split('=', ',') is ["keys", var count, ..]
+        && long.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var keys) ? keys : 0;
 
     private static Dictionary<string, string> Fields(string? text)
     {

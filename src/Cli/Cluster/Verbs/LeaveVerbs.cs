@@ -89,14 +89,16 @@ internal static class LeaveVerbs
             await session.SayAsync($"{node.Address} answers: `trefoil cluster remove` would also have reset it");
         }
 
+        var lost = RangeVerbs.CountOnlyOn(view, node);
         if (session.DryRun)
         {
-            return await ResultAsync(session, "forget", node, $"would strike {node.Address} off the members{(node.SlotCount > 0 ? $", and leave {Say.Slots(node.SlotCount)} without owner" : "")}");
+            var slots = node.SlotCount > 0 ? $", and leave {Say.Slots(node.SlotCount)} without owner" : "";
+            return await ResultAsync(session, "forget", node, $"would strike {node.Address} off the members{slots}", lost);
         }
 
         var through = session with { Seed = Other(view, node, session.Seed) };
         return await StrikeAsync(through, node, cancellation)
-            ?? await ResultAsync(session, "forget", node, $"done: {node.Address} is no member any more");
+            ?? await ResultAsync(session, "forget", node, $"done: {node.Address} is no member any more", lost);
     }
 
     /// <summary>Says what the cluster loses without a member. Losing slots needs confirmation.</summary>
@@ -172,13 +174,18 @@ internal static class LeaveVerbs
             .OrderBy(member => member.PrimaryId == node.Id) // A replica cannot forget its primary.
             .ThenBy(member => member.Report!.Asked != seed).FirstOrDefault()?.Report!.Asked ?? seed;
 
-    public static async Task<CliFailure?> ResultAsync(ClusterSession session, string verb, MemberView node, string text)
+    public static async Task<CliFailure?> ResultAsync(
+        ClusterSession session, string verb, MemberView node, string text, int? lostRanges = null)
     {
         await session.Output.WriteLineAsync(session.IsJson
             ? VerbJson.Of(session, verb, json =>
             {
                 json.WriteString("node", node.Id);
                 json.WriteString("address", node.Address.ToString());
+                if (lostRanges is { } lost)
+                {
+                    json.WriteNumber("lost_ranges", lost);
+                }
             })
             : text);
         return null;

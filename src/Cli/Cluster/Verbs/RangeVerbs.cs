@@ -23,10 +23,14 @@ internal static class RangeVerbs
             return CliFailure.Usage(problem ?? "this cluster is manual: `trefoil cluster reshard --cancel` stops its migrations.");
         }
 
-        if (!cancels && (!HoldsRanges(view, node) || Obstacle(view, node) is not null || view.Level < FeatureLevel.NodeLifecycle))
+        if (!cancels && Obstacle(view, node) is { } obstacle)
         {
-            // The slots have moved, and `remove` checks again.
-            await (Obstacle(view, node) is { } obstacle ? session.SayAsync(obstacle) : Task.CompletedTask);
+            return CliFailure.Failed($"only keys can be moved off {node.Address} now: {obstacle}");
+        }
+
+        // Below that level nothing moves, but without an obstacle other nodes have copies of everything.
+        if (!cancels && (!HoldsRanges(view, node) || view.Level < FeatureLevel.NodeLifecycle))
+        {
             return null;
         }
 
@@ -51,9 +55,18 @@ internal static class RangeVerbs
     /// <summary>Why a node's claims and points cannot go to the others now; null if they can.</summary>
     public static string? Obstacle(ClusterView view, MemberView node)
     {
-        if (!HoldsRanges(view, node) || view.Topology is not { } topology || view.RecordOf(node) is not { } record)
+        if (view.Topology is not { } topology || view.RecordOf(node) is not { } record)
         {
             return null;
+        }
+
+        foreach (var kind in Enum.GetValues<RangeKind>())
+        {
+            if (!record.Keeps(kind) && topology.RangesOnlyOn(record.Id, kind) > 0)
+            {
+                return $"{node.Address} has the only copy of some {ModelView.NameOf(kind)}, but runs without them. "
+                    + $"Restart it with {(kind == RangeKind.Assertions ? "assertions" : "timeseries")} = true.";
+            }
         }
 
         if (view.Level < FeatureLevel.NodeLifecycle)
@@ -80,10 +93,13 @@ internal static class RangeVerbs
     }
 
     /// <summary>Says what the cluster would lose with a node; null if nothing.</summary>
-    public static string? OnlyOn(ClusterView view, MemberView node) => view.RecordOf(node) is { } record
-        && Enum.GetValues<RangeKind>().Sum(kind => view.Topology!.RangesOnlyOn(record.Id, kind)) is > 0 and var ranges
+    public static string? OnlyOn(ClusterView view, MemberView node) => CountOnlyOn(view, node) is > 0 and var ranges
         ? $"{node.Address} has the only copy of {Say.Some(ranges, "range", "ranges")} of claims or points."
         : null;
+
+    public static int CountOnlyOn(ClusterView view, MemberView node) => view.RecordOf(node) is { } record
+        ? Enum.GetValues<RangeKind>().Sum(kind => view.Topology!.RangesOnlyOn(record.Id, kind))
+        : 0;
 
     /// <summary>Waits until a node has given up its ranges, refuses requests, and has delivered all that it holds.</summary>
     public static async Task<CliFailure?> HandOverAsync(

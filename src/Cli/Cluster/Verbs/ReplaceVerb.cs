@@ -39,9 +39,11 @@ internal static class ReplaceVerb
             return refused;
         }
 
+        var lost = RangeVerbs.CountOnlyOn(view, old);
         if (session.DryRun)
         {
-            return await LeaveVerbs.ResultAsync(session, "replace", old, $"would make the new node at {old.Address} {role}");
+            return await LeaveVerbs.ResultAsync(
+                session, "replace", old, $"would make the new node at {old.Address} {role}", lost);
         }
 
         // The new node joins first: the lost one may be a voter, whose place it has to take.
@@ -50,7 +52,8 @@ internal static class ReplaceVerb
             ?? await LeaveVerbs.StrikeAsync(through, old, cancellation)
             ?? await TakeRoleAsync(through, view, old, fresh, cancellation)
             ?? await LeaveVerbs.ResultAsync(
-                session, "replace", old, $"done: the new node at {old.Address} is {role}; it fetches claims and points by itself");
+                session, "replace", old,
+                $"done: the new node at {old.Address} is {role}; it fetches claims and points by itself", lost);
     }
 
     private static async Task<CliFailure?> JoinAsync(

@@ -206,8 +206,12 @@ public sealed class MembershipVerbTests
     {
         await using var cluster = ModelCluster.Formed("0-16383", ">1");
         cluster.Instead = line => line == "DBSIZE" ? "-CLUSTERDOWN The cluster is down\r\n" : null;
+        cluster.Hold(1, 7);
 
-        Assert.Equal((0, ""), CodeAndError(await cluster.RunAsync("status --node @1")));
+        var (code, output, error) = await cluster.RunAsync("status --node @1");
+
+        Assert.Equal((0, ""), (code, error));
+        Assert.Contains("slots owned, 7 keys", output);
     }
 
     [Fact]

@@ -157,7 +157,8 @@ internal sealed class ModelCluster : IAsyncDisposable
                 case "CLUSTER GETSLOTMIGRATIONS":
                     return Rows(self);
                 case var _ when command[0] == "INFO":
-                    return Bulk($"topology_version:{Changes.Count + 1}\r\nmaster_link_status:up\r\ncluster_zone:{self.Zone}\r\nmaster_repl_offset:{self.Id[0]}\r\n");
+                    return Bulk($"topology_version:{Changes.Count + 1}\r\nmaster_link_status:up\r\ncluster_zone:{self.Zone}\r\nmaster_repl_offset:{self.Id[0]}\r\n"
+                        + (command.Contains("keyspace") ? $"db0:keys={self.Keys},expires=0,avg_ttl=0\r\n" : ""));
                 default:
                     Changes = [.. Changes, $"{_members.IndexOf(self) + 1}: {Anonymous(line)}"];
                     return Change(self, command[1], command[2..]);
