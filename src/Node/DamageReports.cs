@@ -8,7 +8,8 @@ namespace Trefoil.Node;
 /// <summary>Damage that a running node finds in its stores. It turns unready, and its next start repairs them.</summary>
 internal sealed class DamageReports(NodeConfig config)
 {
-    private readonly ConcurrentDictionary<ModelStore, bool> _found = [];
+    private readonly ConcurrentDictionary<ModelStore, bool> _found =
+        new(ModelStore.All.Where(store => store.IsMarked(config.DataDir)).ToDictionary(store => store, _ => true));
 
     public IReadOnlyList<string> Reasons => _found.IsEmpty ? [] :
     [
@@ -26,7 +27,7 @@ internal sealed class DamageReports(NodeConfig config)
     /// <summary>Takes any failure; only corruption counts.</summary>
     public void Notice(ModelStore store, Exception failure)
     {
-        if (failure is OrderedStoreFailure { IsCorruption: true } && _found.TryAdd(store, true) && !IsStatic)
+        if (failure is OrderedStoreFailure { IsCorruption: true } && _found.TryAdd(store, true))
         {
             try
             {

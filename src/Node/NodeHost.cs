@@ -56,7 +56,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         // Damage that was found while running: a store that cannot be repaired still serves what it can.
-        foreach (var marked in ModelStore.All.Where(store => File.Exists(store.MarkerIn(config.DataDir))))
+        foreach (var marked in ModelStore.All.Where(store => store.IsMarked(config.DataDir)))
         {
             if (await RepairAsync(marked, config, log, time, cancellation) is { } unrepaired)
             {

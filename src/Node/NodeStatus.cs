@@ -13,10 +13,13 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     private volatile bool _isStopping;
     private volatile Checked? _checked;
 
-    /// <summary>The stores in which damage was found since the start.</summary>
+    /// <summary>The stores in which damage was found and not repaired.</summary>
     public DamageReports Damage { get; } = new(config);
 
     public HandOverWatch HandOver { get; } = new(cluster);
+
+    /// <summary>Set on a node of a static cluster that takes points: its shards are not in the topology.</summary>
+    public StaticPeers? StaticPeers { get; init; }
 
     /// <summary>Why requests for claims and points are refused; null if they are served.</summary>
     public string? Refusal
@@ -68,6 +71,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         [
             .. Damage.Reasons,
             .. kinds.Select(kind => Readiness.Unwritable(topology, kind, IsUp)),
+            StaticPeers is { } peers ? Readiness.Unwritable(peers.Router, peers.IsUp) : null,
             topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
         ];
         return [.. reasons.OfType<string>()];

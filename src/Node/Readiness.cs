@@ -39,8 +39,7 @@ internal static class Readiness
         var (ranges, minimum) = (topology.MapOf(kind).Ranges, topology.MinCopies(kind));
         var level = Consistencies.Of(PointSettings.ModeOf(topology));
         return up.Count == keepers.Count || !ranges.Any() || ranges.Any(IsWritable) ? null
-            : $"too few nodes are up to store {(kind == RangeKind.Assertions ? "a claim" : "a point")}: "
-                + $"{up.Count} of {keepers.Count}";
+            : TooFew(kind, up.Count, keepers.Count);
 
         // Hints count as copies of a claim, and of a point only at consistency=any.
         bool IsWritable(RangeDescriptor range)
@@ -52,4 +51,17 @@ internal static class Readiness
                 : level == Consistency.Any || owners >= Math.Max(minimum, Consistencies.CopiesOf(level, serving));
         }
     }
+
+    /// <summary>The same for the points of a static cluster.</summary>
+    public static string? Unwritable(ShardRouter router, Func<NodeId, bool> isUp)
+    {
+        var level = Consistencies.Of(router.Mode);
+        return level == Consistency.Any || router.Shards.Any(IsWritable) ? null
+            : TooFew(RangeKind.TimeSeries, router.Nodes.Count(node => isUp(node.Id)), router.Nodes.Count);
+
+        bool IsWritable(Shard shard) => shard.Owners.Count(isUp) >= Consistencies.CopiesOf(level, shard.Owners.Count);
+    }
+
+    private static string TooFew(RangeKind kind, int up, int all) =>
+        $"too few nodes are up to store {(kind == RangeKind.Assertions ? "a claim" : "a point")}: {up} of {all}";
 }

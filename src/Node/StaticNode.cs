@@ -64,7 +64,9 @@ internal static class StaticNode
         NodeLog.Starting(log, NodeHost.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         var source = new StaticClusterSource(map.Self.Record.Id, map.Topology);
-        var status = new NodeStatus(source, config);
+        var peers = new StaticPeers(ShardRouter.Of(map), time);
+        stops.Push(peers.DisposeAsync);
+        var status = new NodeStatus(source, config) { StaticPeers = config.TimeSeries == false ? null : peers };
         (var assertions, failure) = await AssertionHosting.ListenAsync(config, bind, log, source, status, stops, cancellation);
         if (failure is not null)
         {
@@ -84,8 +86,7 @@ internal static class StaticNode
         failure = ModelStore.Keys.Blame(await KeyHosting.ServeAsync(
             config, bind, log, directory.Disk, new Keyspace(), source, ServingGate.AlwaysOpen(), time, random, stops, stopRequested, _ => null, cancellation));
         failure ??= assertions?.Recover(calls, directory.Disk, source, time, random.Fork(), error => NodeHost.StopAtOnce(log, error), stops);
-        var router = ShardRouter.Of(map);
-        return (new ClusterPlace(source, calls, status, () => router), failure);
+        return (new ClusterPlace(source, calls, status, () => peers.Router), failure);
     }
 
     /// <summary>One file may serve all nodes, so ports that this one is not told of otherwise are those that the file tells the others.</summary>

@@ -51,9 +51,10 @@ internal sealed class HandOverWatch(IClusterSource cluster) : IAsyncDisposable
         {
             return string.Join(", ", _parts.Select(part => part()).OfType<string>());
         }
-        catch (IOException error)
+        catch (Exception error) when (error is not OperationCanceledException)
         {
-            return $"a store that cannot be read ({error.Message})";
+            // `remove` prints this and keeps waiting, and the next check tries again.
+            return $"data that cannot be read ({error.Message})";
         }
     }
 }

@@ -25,8 +25,10 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     public string Directories => $"'db/{Folder}' and 'wal/{Folder}'";
 
-    /// <summary>A file that asks the next start to repair this store.</summary>
-    public string MarkerIn(string dataDir) => Path.Combine(dataDir, "db", $"{Folder}.damaged");
+    /// <summary>A file that asks the next start to repair this store. It goes wherever the store's files go.</summary>
+    public string MarkerIn(string dataDir) => Path.Combine(dataDir, "db", Folder, "damaged");
+
+    public bool IsMarked(string dataDir) => File.Exists(MarkerIn(dataDir));
 
     /// <summary>A failure to open this store. It names the store if the cause is damage.</summary>
     public StartFailure? Blame(StartFailure? failure) =>

@@ -24,11 +24,6 @@ internal sealed class StoreRepair(ModelStore store, string dataDir, ILogger log,
     /// <summary>Returns null once the store is set aside; otherwise no data has been touched.</summary>
     public async Task<StartFailure?> RunAsync(ControlHosting hosting, CancellationToken cancellation)
     {
-        if (store.MarkerIn(dataDir) is var marker && File.Exists(marker))
-        {
-            File.Delete(marker);
-        }
-
         if (!store.HasCopies(hosting.Stored, hosting.Source.Self))
         {
             return StartFailure.Failed(Advice(store));

@@ -15,6 +15,7 @@ public sealed class DamageTests : IDisposable
 
     private readonly ServedNode _node = ServedNode.Create("--assertions", "true", "--api-port", $"{Ports.Take()}");
     private string _everything = "";
+    private bool _hasRestarted;
 
     private string Kept => Path.Combine(_node.Directory, "kept");
 
@@ -109,10 +110,24 @@ public sealed class DamageTests : IDisposable
             Assert.True(!isFound || (status == 503 && reasons.Contains("is damaged")), $"{when}: /readyz {reasons}");
             await _node.KillAsync();
             Assert.True(!isFound || (await _node.RestOfLogAsync()).Contains(Path.GetFileName(file), StringComparison.Ordinal), $"{when}: the log does not name the file");
+            if (isFound && !_hasRestarted)
+            {
+                _hasRestarted = true;
+                await StaysDamagedAsync();
+            }
         }
 
         Restore();
         return isFound;
+    }
+
+    /// <summary>A lone node has no copy to repair from, and a restart must not hide that.</summary>
+    private async Task StaysDamagedAsync()
+    {
+        await _node.StartAsync();
+        var (_, reasons) = await Lifecycle.NodeCalls.GetAsync($"http://127.0.0.1:{_node.ApiPort}/readyz");
+        await _node.KillAsync();
+        Assert.Contains("is damaged", reasons);
     }
 
     /// <summary>Starts the node and has claims written.</summary>

@@ -107,6 +107,35 @@ public sealed class RestartTests
         Assert.Equal(3, Directory.GetDirectories(Path.Combine(node.Data, "damaged")).Length);
         await AwaitCopiesAsync(nodes);
         await ledger.AwaitWholeAsync(node);
+
+        await RestartWithDamagedPointsAsync(node);
+
+        Assert.Equal(4, Directory.GetDirectories(Path.Combine(node.Data, "damaged")).Length);
+        await ledger.AwaitWholeAsync(node);
+        await Eventually.See(
+            "/readyz", "200", () => GetAsync($"{node.Api}/readyz"), answer => answer.Status == 200, Deadline);
+    }
+
+    [Fact]
+    public async Task Check_names_a_damaged_store_that_has_no_copy_and_the_node_keeps_it()
+    {
+        using var nodes = new SeededNodes("start", 1, seeds: 0, "--assertions", "false");
+        var node = nodes[0];
+        await StartAsync(node);
+
+        await RestartWithDamagedPointsAsync(node);
+
+        Assert.Contains("store-damaged", (await node.ClusterAsync("check")).Output);
+        Assert.Equal(503, (await GetAsync($"{node.Influx}/health")).Status);
+        Assert.False(Directory.Exists(Path.Combine(node.Data, "damaged")));
+    }
+
+    /// <summary>A running node leaves this file when a read meets a damaged block, as DamageTests shows.</summary>
+    private static async Task RestartWithDamagedPointsAsync(SeededNode node)
+    {
+        await node.StopAsync();
+        await File.WriteAllTextAsync(Path.Combine(node.Data, "db/ts/damaged"), "");
+        await StartAsync(node);
     }
 
     /// <summary>Flips a byte in the first half of a file, which later writes prove to have been durable.</summary>

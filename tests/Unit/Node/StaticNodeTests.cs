@@ -50,4 +50,54 @@ public sealed class StaticNodeTests : IDisposable
             new HostPort("127.0.0.1", rpc), TimeProvider.System, TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
         Assert.NotNull(clock);
     }
+
+    [Fact]
+    public async Task A_node_is_healthy_only_while_it_reaches_enough_owners_for_a_default_write()
+    {
+        var ports = (int[])[Loopback.FreePort(), Loopback.FreePort()];
+        var file = Path.Combine(_directory, "cluster.toml");
+        var nodes = ports.Select((port, i) => $"""
+            [[nodes]]
+            id = "n{i}"
+            address = "127.0.0.1:{port}"
+            {(i == 0 ? "shards" : "replica_shards")} = [0]
+            resp_port = {Loopback.FreePort()}
+            rpc_port = {Loopback.FreePort()}
+
+            """);
+        await File.WriteAllTextAsync(
+            file, "shard_count = 1\nreplication_factor = 2\n" + string.Concat(nodes), TestContext.Current.CancellationToken);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        await using var first = await StartAsync("n0");
+        await HealthSaysAsync("too few nodes are up to store a point: 1 of 2");
+        await using (await StartAsync("n1"))
+        {
+            await HealthSaysAsync("\"status\":\"pass\"");
+        }
+
+        await HealthSaysAsync("1 of 2");
+
+        async Task<NodeHost> StartAsync(string id)
+        {
+            var config = new NodeConfig
+            {
+                DataDir = Path.Combine(_directory, id),
+                ClusterFile = file,
+                NodeId = id,
+                Assertions = false,
+                TimeSeries = true,
+            };
+            var (host, failure) = await NodeHost.StartAsync(
+                config, NullLoggerFactory.Instance, TimeProvider.System, TestContext.Current.CancellationToken);
+            Assert.True(host is not null, failure?.Message);
+            return host;
+        }
+
+        Task HealthSaysAsync(string text) => Eventually.True($"/health says {text}", async () =>
+        {
+            using var answer = await http.GetAsync(new Uri($"http://127.0.0.1:{ports[0]}/health"));
+            return (await answer.Content.ReadAsStringAsync()).Contains(text);
+        }, TimeSpan.FromSeconds(30));
+    }
 }
