@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Trefoil.KeyValue.Transport;
 
@@ -12,11 +13,13 @@ internal sealed unsafe class EpollSet : IDisposable
     private readonly int _epoll;
     private readonly int _wake;
     private readonly byte[] _events = GC.AllocateArray<byte>(MaxEvents * LibC.EventSize, pinned: true);
+    private readonly SafeFileHandle _wakeOwner;
 
     public EpollSet()
     {
         _epoll = Checked(LibC.EpollCreate(LibC.EpollCloseOnExec));
         _wake = Checked(LibC.EventDescriptor(0, LibC.EventNonBlocking | LibC.EpollCloseOnExec));
+        _wakeOwner = new SafeFileHandle(_wake, ownsHandle: true);
         Add(_wake, LibC.EpollIn);
     }
 
@@ -56,17 +59,25 @@ internal sealed unsafe class EpollSet : IDisposable
         return true;
     }
 
-    /// <summary>Makes <see cref="Wait"/> return; from any thread.</summary>
+    /// <summary>Makes <see cref="Wait"/> return; from any thread, even after <see cref="Dispose"/>.</summary>
     public void Wake()
     {
         long one = 1;
-        _ = LibC.Write(_wake, (byte*)&one, sizeof(long));
+        try
+        {
+            // The handle stays open during the call. A bare number may by then belong to a file or a socket.
+            _ = LibC.Write(_wakeOwner, (byte*)&one, sizeof(long));
+        }
+        catch (ObjectDisposedException)
+        {
+            // The loop has ended.
+        }
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        _ = LibC.Close(_wake);
+        _wakeOwner.Dispose();
         _ = LibC.Close(_epoll);
     }
 

@@ -91,7 +91,7 @@ internal static unsafe partial class LibC
     public static partial nint Read(int descriptor, byte* bytes, nint count);
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    public static partial nint Write(int descriptor, byte* bytes, nint count);
+    public static partial nint Write(SafeHandle descriptor, byte* bytes, nint count);
 
     [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
     public static partial int Close(int descriptor);

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Transport;
@@ -23,5 +24,22 @@ public sealed class StopTests
         await service.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
         Assert.True(late.Poll(TimeSpan.FromSeconds(20), SelectMode.SelectRead), "the late client is still connected");
+    }
+
+    /// <summary>The WAL's thread wakes the loop after every sync, also after the loop has ended.</summary>
+    [Fact]
+    public void Waking_a_closed_loop_writes_into_no_file_that_has_reused_its_descriptor()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "epoll is Linux's");
+        var set = new EpollSet();
+        set.Dispose();
+        var files = Enumerable.Range(0, 16)
+            .Select(_ => File.Create(Path.GetTempFileName(), 0, FileOptions.DeleteOnClose)).ToList();
+
+        set.Wake();
+
+        var written = files.Sum(file => file.Length);
+        files.ForEach(file => file.Dispose());
+        Assert.Equal(0, written);
     }
 }
