@@ -95,7 +95,7 @@ internal static class ClusterCommand
     private static Command Meet(ClusterOptions common)
     {
         var address = ClusterOptions.Address("host:port", "A node of the other cluster.");
-        return common.Changing("meet", "Join two clusters, whatever they hold. To add an empty node, 'add' looks before and waits longer.", [address],
+        return common.Changing("meet", "Send CLUSTER MEET. One side must be a lone node without keys; 'add' checks that first and waits longer.", [address],
             (parsed, session, cancellation) => AddVerb.MeetOnlyAsync(session, parsed.GetRequiredValue(address), cancellation));
     }
 }

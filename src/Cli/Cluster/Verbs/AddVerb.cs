@@ -147,7 +147,7 @@ internal static class AddVerb
     }
 
     private static string? NotEmpty(NodeReport node) =>
-        node.KnownNodes > 1 ? $"it is in a cluster of {node.KnownNodes} nodes. Take it out there first, or join both clusters with `trefoil cluster meet`."
+        node.KnownNodes > 1 ? $"it is in a cluster of {node.KnownNodes} nodes. Take it out there first: clusters cannot be merged."
         : node.IsManaged && node.Keys == 0 ? "it has founded a cluster of its own. Restart it with --seeds naming this cluster."
         : node.Self.Ranges.Count > 0 ? $"it owns {Say.Slots(SlotRanges.Count(node.Self.Ranges))}. Empty it with CLUSTER RESET HARD, or join it with its slots by `trefoil cluster meet`."
         : node.Keys > 0 ? $"it holds {node.Keys} keys. Empty it with FLUSHALL first."
