@@ -63,6 +63,20 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     public async Task KillAsync(int node) => (await LocalAsync("kill", $"{node}")).Ok();
 
+    /// <summary>Signals all before it waits for any, so that the cluster cannot fail over in between.</summary>
+    public Task KillTogetherAsync(IEnumerable<int> nodes)
+    {
+        var processes = nodes.Select(node => System.Diagnostics.Process.GetProcessById(Pid(node))).ToList();
+        processes.ForEach(process => process.Kill());
+        return Task.WhenAll(processes.Select(async process =>
+        {
+            using (process)
+            {
+                await process.WaitForExitAsync();
+            }
+        }));
+    }
+
     public async Task RestartAsync(int node) => (await LocalAsync("restart", $"{node}")).Ok();
 
     /// <summary>What redis-cli prints for one command to one node, without the last line break.</summary>

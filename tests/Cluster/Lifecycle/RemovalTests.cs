@@ -112,7 +112,7 @@ public sealed class RemovalTests
         await ledger.AwaitWholeAsync(replica);
     }
 
-    private static Task AwaitVotersAsync(SeededNode node) => Eventually.See(
+    private static Task<string> AwaitVotersAsync(SeededNode node) => Eventually.See(
         "voters", "three", () => node.InfoAsync("raft", "raft_voters"), ids => ids.Split(',').Length == 3, Deadline);
 
     /// <summary>Restarts a node with an empty disk, and waits until it has joined beside its predecessor.</summary>

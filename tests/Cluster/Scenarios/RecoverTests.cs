@@ -18,10 +18,7 @@ public sealed class RecoverTests
         }
 
         var id = await cluster.CallAsync(4, "cluster", "myid");
-        foreach (var node in cluster.Indexes)
-        {
-            await cluster.KillAsync(node);
-        }
+        await cluster.KillTogetherAsync(cluster.Indexes);
 
         var plan = $"{cluster.Directory}.plan";
         var first = (await Tool.TrefoilAsync(

@@ -159,10 +159,7 @@ public sealed class RedisCliReplicaTests
         var key = await KeyOfAsync(cluster, primary);
         Assert.Equal("OK", await cluster.CallAsync(primary, "set", key, "kept"));
         var replica = replicas[0];
-        foreach (var node in cluster.Indexes.Where(node => node != replica))
-        {
-            await cluster.KillAsync(node);
-        }
+        await cluster.KillTogetherAsync(cluster.Indexes.Where(node => node != replica));
 
         var asked = await Task.WhenAll(
             cluster.CallAsync(replica, "cluster", "failover", "takeover"), cluster.CallAsync(replica, "cluster", "failover", "force"));
