@@ -296,6 +296,11 @@ internal sealed partial class SimulatedNode
                     _world.Note("health", Index, -1, 0, input);
                 }
 
+                if (input is ControlInput.Health { State: not PeerHealth.Alive } && _world.Points.FollowsTopology)
+                {
+                    Points.Comparisons.Repair();
+                }
+
                 Post(input);
             }
         });

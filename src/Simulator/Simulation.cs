@@ -41,7 +41,6 @@ public sealed class Simulation
         Plan = options.Scenario?.Over(Plan, options.Seed) ?? Plan;
         Plan = options.CrashStep is null ? Plan : Plan.Quiet();
         Plan = options.Ranges ? Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. RangeOperators.SettingsOf(options.Seed)] } } : Plan;
-        Plan = options.TimeSeries ? Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. ShardOperators.Settings] } } : Plan;
         Network = new VirtualNetwork(this, random.Fork(), count + ClientTraffic.Machines);
         Streams = new VirtualStreams(this);
         Oracles = new Oracles(this);
@@ -54,6 +53,9 @@ public sealed class Simulation
         Claims = new ClaimTraffic(this, new Prng(options.Seed + (1UL << 41)));
         TimeSeries = new ShardOperators(this, new Prng(options.Seed + (1UL << 42)));
         Points = new PointTraffic(this, new Prng(options.Seed + (1UL << 44)));
+        var settings = Points.Map is TopologyPointMap map ? map.Settings
+            : options.TimeSeries ? ShardOperators.Settings : [];
+        Plan = Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. settings] } };
         Lifecycle = options.Scenario?.Lifecycle is { } kind ? new ClusterLifecycle(this, kind) : null;
     }
 
@@ -189,7 +191,7 @@ public sealed class Simulation
             Claims.Start();
         }
 
-        if (Options.TimeSeries)
+        if (Options.TimeSeries && !Points.FollowsTopology)
         {
             TimeSeries.Start();
         }

@@ -154,6 +154,8 @@ public sealed class SimulationCounts
         public const string PointHintsKept = "points: hints kept";
         public const string PointHintsRefused = "points: hints without room";
         public const string PointHintsDelivered = "points: hints replayed";
+        public const string PointHintsRedirected = "points: hints for removed nodes sent to the owners";
+        public const string PointShardsHandedOver = "points: shards dropped by former owners";
         public const string PointsCompared = "points: comparisons of owners";
         public const string PointsDiffered = "points: comparisons that found differences";
         public const string PointsMoved = "points: batches moved by comparisons";
@@ -164,6 +166,10 @@ public sealed class SimulationCounts
         public const string ClaimDisksRefused = "assertions: damaged disks refused";
         public const string Undecided = "clients: histories with too many lost answers to judge (excused)";
         public const string Placed = "placement: layouts reached";
+        public const string AddressesChanged = "operations: addresses changed";
+        public const string DisksWiped = "operations: disks wiped";
+        public const string NodesDrained = "operations: nodes drained";
+        public const string NodesRemoved = "operations: nodes removed";
         public const string Converged = "clusters converged after healing";
         public const string Excused = "clusters without a majority left (excused from converging)";
         public const string Stranded = "nodes offered to a cluster that cannot answer (excused from converging)";

@@ -31,7 +31,8 @@ public sealed record SimulationOptions
     /// <summary>Most members keep time series, whose shards get other owners: the control plane's part of it alone.</summary>
     public bool TimeSeries { get; init; }
 
-    /// <summary>Nodes keep points of time series, and clients write them, by a map of shards that nobody changes.</summary>
+    /// <summary>Nodes keep points of time series, and clients write them.</summary>
+    /// <remarks>The map of shards is static, except with <see cref="TimeSeries"/> under a lifecycle.</remarks>
     public bool Points { get; init; }
 
     /// <summary>Says what the seeds have in common; null leaves everything to the seed. <see cref="Scenario.OptionsOf"/> sets the options that go with it.</summary>

@@ -97,10 +97,10 @@ internal sealed class ClusterLifecycle
         }
     }
 
-    /// <summary>One disk is wiped at most, so every write with two copies must survive.</summary>
+    /// <summary>One disk is wiped, so every write with two copies must survive.</summary>
     private void Operate()
     {
-        var (wipeAt, moves) = (OperatedNodes + _random.Below(_world.Nodes.Count), 0);
+        var (wipeAt, moves) = (OperatedNodes + _random.Below(Math.Max(1, _world.Nodes.Count - OperatedNodes)), 0);
         foreach (var next in _world.Nodes)
         {
             if (next.Index >= OperatedNodes)
@@ -128,6 +128,7 @@ internal sealed class ClusterLifecycle
         Await(_ => node.Up ? null : $"n{node.Index} is down");
         _world.Faults.CrashAndRestart(node);
         Await(topology => topology.Find(node.Identity.Node)?.Endpoints.Host == host ? null : $"n{node.Index} is not at {host}");
+        _world.Counts.Add(SimulationCounts.Progress.AddressesChanged);
         AwaitLayout();
     }
 
@@ -139,6 +140,8 @@ internal sealed class ClusterLifecycle
         successor.NextHost = node.Host;
         _world.Faults.Lose(node);
         _world.Claims.Oracle.Wiped();
+        _world.Points.Oracle.Wiped(node, successor);
+        _world.Counts.Add(SimulationCounts.Progress.DisksWiped);
     }
 
     /// <summary>Drains a node and removes it. While scaling, it may be destroyed first in quiet times.</summary>
@@ -155,6 +158,7 @@ internal sealed class ClusterLifecycle
         {
             Await(topology => topology.IsDraining(id) ? null : $"n{node.Index} is not draining", drain);
             Await(topology => topology.IsDrained(id) ? null : $"n{node.Index} is not drained");
+            _world.Counts.Add(SimulationCounts.Progress.NodesDrained);
             if (_isOperated)
             {
                 Await(
@@ -169,14 +173,23 @@ internal sealed class ClusterLifecycle
         }
         while (Leader!.Control.Topology.Find(id) is not null); // A removed node that restarts joins its seeds again.
 
+        _world.Counts.Add(SimulationCounts.Progress.NodesRemoved);
         if (!node.Gone)
         {
             _world.Faults.Lose(node);
         }
     }
 
-    private static bool HasHandedOver(SimulatedNode node) => node.Up && node.Control.Topology.IsLeaving(node.Identity.Node)
-        && node.Claims.Comparisons.HasGivenAll && node.Claims.Hints.IsEmpty;
+    private bool HasHandedOver(SimulatedNode node) => node.Up && node.Control.Topology.IsLeaving(node.Identity.Node)
+        && node.Claims.Comparisons.HasGivenAll && node.Claims.Hints.IsEmpty
+        && (!_world.Points.FollowsTopology || node.Points.HandOver.IsDone);
+
+    private static bool LacksCopies(Topology topology, RangeKind kind)
+    {
+        var wanted = RangeSettings.Of(topology, kind).Replicas ?? RangeSettings.UsualReplicas;
+        var map = topology.MapOf(kind);
+        return map.ShardCount == 0 || map.Ranges.Any(range => range.Serving < Math.Min(topology.Nodes.Count, wanted));
+    }
 
     private void AwaitLayout()
     {
@@ -187,9 +200,8 @@ internal sealed class ClusterLifecycle
             : Leader!.Control.Raft!.Configuration is var voters
                 && (voters.IsJoint || voters.Incoming.Count < VoterController.TargetCount(nodes.Count))
                 ? "the voters are incomplete"
-            : _isOperated && (topology.Ranges.ShardCount == 0 || topology.Ranges.Ranges.Any(range =>
-                range.Serving < Math.Min(nodes.Count, RangeSettings.Of(topology).Replicas ?? RangeSettings.UsualReplicas)))
-                ? "claims lack copies"
+            : _isOperated && LacksCopies(topology, RangeKind.Assertions) ? "claims lack copies"
+            : _world.Points.FollowsTopology && LacksCopies(topology, RangeKind.TimeSeries) ? "points lack copies"
             : _isManaged ? PlacementOracle.Problem(topology, ShardsFor(topology))
             : null);
         _world.Counts.Add(SimulationCounts.Progress.Placed);

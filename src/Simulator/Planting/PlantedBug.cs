@@ -9,6 +9,9 @@ namespace Trefoil.Simulator.Planting;
 /// <param name="Seed">The first that did when this was written: where to look first.</param>
 public sealed record PlantedBug(string Name, string Breaks, string PlantedIn, string FoundBy, int WithinSeeds, ulong Seed)
 {
+    /// <summary>The scenario that finds it; null for the one with all layers.</summary>
+    internal string? Scenario { get; init; }
+
     /// <summary>Plants it in one simulation.</summary>
     internal Func<Simulation, Sabotage> Plant { get; init; } = _ => new Sabotage();
 }

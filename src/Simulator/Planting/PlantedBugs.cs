@@ -52,6 +52,19 @@ public static class PlantedBugs
         new("point-hint-dropped", "points that were kept for a node are dropped when the call that brings them fails", "driver of the hints", "`PointOracle`: a hint is given up once its node has the points", 40, 2) { Plant = _ => new PointBugs.HintsDropped() },
         new("point-version-of-receiver", "points count from when they came to a node", "store of the points", "`PointOracle`: what a node keeps is there after a crash, owners are equal", 40, 2) { Plant = _ => new PointBugs.VersionOfTheReceiver() },
         new("point-window-skipped", "owners never compare the last window of a shard", "driver of comparisons", "`PointOracle`: owners are equal after healing", 40, 37) { Plant = _ => new PointBugs.WindowSkipped() },
+        new("point-dropped-early", "a former owner drops a shard before the owners have its points",
+            "driver of comparisons, in scenario `operations`",
+            "`PointOracle`: a shard is dropped once its owners have it", 20, 1)
+        {
+            Plant = _ => new PointBugs.DroppedEarly(),
+            Scenario = "operations",
+        },
+        new("point-orphan-dropped", "hints for a removed node are deleted, and not sent to the current owners",
+            "routes of the hints, in scenario `operations`", "`PointOracle`: every hint is delivered", 20, 1)
+        {
+            Plant = _ => new PointBugs.OrphansDropped(),
+            Scenario = "operations",
+        },
         new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 42) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 

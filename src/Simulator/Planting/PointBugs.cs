@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
 using Trefoil.Storage;
 using Trefoil.TimeSeries.Sync;
 
@@ -28,6 +30,35 @@ internal static class PointBugs
     internal sealed class VersionOfTheReceiver : Sabotage
     {
         public override ulong PointVersion(SimulatedNode node, ulong version) => node.Points.Clock.Read().Packed;
+    }
+
+    /// <summary>A former owner drops a shard without waiting until the owners have its points.</summary>
+    internal sealed class DroppedEarly : Sabotage
+    {
+        public override IEnumerable<ShardOutcome> Concludes(SimulatedNode node, IEnumerable<ShardOutcome> outcomes)
+        {
+            var (map, store) = (node.Points.Map, node.Points.Store);
+            return outcomes.Concat(
+                from shard in store.Shards()
+                where !map.Holds(shard) && !map.Shards[shard].Joining.Contains(map.Self)
+                let windows = store.DigestWindows(shard, ulong.MaxValue).Values
+                select new ShardOutcome.LetGo(shard, windows.Aggregate(0ul, (sum, window) => sum + window)));
+        }
+    }
+
+    /// <summary>Hints for a removed node are deleted, and not sent to the current owners.</summary>
+    internal sealed class OrphansDropped : Sabotage
+    {
+        public override IHintRoutes PointRoutes(IHintRoutes routes) => new NoOwners(routes);
+
+        private sealed class NoOwners(IHintRoutes routes) : IHintRoutes
+        {
+            public bool IsMember(NodeId node) => routes.IsMember(node);
+
+            public bool IsUp(NodeId node) => routes.IsUp(node);
+
+            public IReadOnlyList<HintParcel>? ToOwners(HintBatch batch) => routes.ToOwners(batch) is null ? null : [];
+        }
     }
 
     /// <summary>The last window of a shard is never compared.</summary>

@@ -3,6 +3,7 @@ using Trefoil.KeyValue.Connections;
 using Trefoil.Membership;
 using Trefoil.Migration;
 using Trefoil.Replication;
+using Trefoil.Replication.Hints;
 using Trefoil.Sharding;
 using Trefoil.Storage;
 using Trefoil.TimeSeries.Sync;
@@ -39,6 +40,13 @@ internal class Sabotage
 
     /// <summary>What it tells an owner that compares points.</summary>
     public virtual ShardAnswer Compares(ShardRequest request, ShardAnswer answer) => answer;
+
+    /// <summary>What it concludes from a comparison of points.</summary>
+    public virtual IEnumerable<ShardOutcome> Concludes(SimulatedNode node, IEnumerable<ShardOutcome> outcomes) =>
+        outcomes;
+
+    /// <summary>Where its hints of points go.</summary>
+    public virtual IHintRoutes PointRoutes(IHintRoutes routes) => routes;
 
     /// <summary>Where it keeps assertions for members that are away.</summary>
     public virtual IDisk HintDisk(SimulatedNode node, IDisk disk) => disk;

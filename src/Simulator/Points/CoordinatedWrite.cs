@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Trefoil.Membership;
 using Trefoil.Primitives;
 using Trefoil.Replication.Quorums;
 using Trefoil.TimeSeries.Cluster;
@@ -20,12 +21,18 @@ internal sealed class CoordinatedWrite
     private readonly PointWrite _message;
     private readonly QuorumWrite _write;
     private readonly WrittenPoints _written;
+    private readonly TimeSpan _began;
 
-    private CoordinatedWrite(SimulatedNode node, Simulation world, BatchPart part, PointWrite message, Consistency level)
+    private CoordinatedWrite(SimulatedNode node, Simulation world, BatchPart part, PointWrite message, Consistency? level)
     {
-        (_node, _world, _part, _message) = (node, world, part, message);
-        _written = world.Points.Oracle.Written(PointValues.Of(part.Batch, message.Version, node.Points.Map.Placement), part.Owners.Owners, level);
-        _write = new QuorumWrite(PointMap.IdOf(node.Index), part.Owners.Owners, part.Owners.Joining, level, node.Clock.Now, Within);
+        var map = node.Points.Map;
+        (_node, _world, _part, _message, _began) = (node, world, part, message, node.Clock.Now);
+        _written = world.Points.Oracle.Written(
+            PointValues.Of(part.Batch, message.Version, map.Placement), map, part.Owners, level);
+        _write = WriteCoordinator.QuorumOf(map, part.Owners, level, IsUp, Within);
+
+        bool IsUp(NodeId id) =>
+            !node.Swim.Members.Any(member => member.Id == id && member.State != MemberState.Alive);
     }
 
     /// <summary>Sends a client's points to who keeps them, as <c>WriteCoordinator</c> does.</summary>
@@ -34,11 +41,16 @@ internal sealed class CoordinatedWrite
         var map = node.Points.Map;
         var policy = node.Points.Store.Find(SimulatedPoints.Database, "", out _)!.Settings.Name;
         var parts = new BatchSplitter(new OwnerGroups(map)).Split(batch);
+        if (!world.Points.Map.TakesWrites(node) || parts.Any(part => part.Owners.Closed is not null))
+        {
+            return;
+        }
+
         var version = node.Points.Clock.Read().Packed;
         foreach (var part in parts)
         {
             var message = PointMessages.Write(SimulatedPoints.Database, policy, version, part.Batch);
-            var write = new CoordinatedWrite(node, world, part, message, level ?? Consistencies.Of(map.Mode));
+            var write = new CoordinatedWrite(node, world, part, message, level);
             write.Step(write._write.Begin);
             node.Points.After(Within, () => write.Step(effects => write._write.Tick(write._write.Deadline, effects)));
         }
@@ -52,7 +64,7 @@ internal sealed class CoordinatedWrite
         {
             switch (effect)
             {
-                case WriteEffect.Send(var to) when to == PointMap.IdOf(_node.Index):
+                case WriteEffect.Send(var to) when to == _node.Points.Map.Self:
                     _node.Points.Merge(_message, _part.Batch, outcome => Answered(to, PointMessages.Read(outcome).Error));
                     break;
                 case WriteEffect.Send(var to):
@@ -79,12 +91,16 @@ internal sealed class CoordinatedWrite
     private void Send(NodeId to)
     {
         var bytes = new StorePointsRequest { Placement = PlacementCodec.Describe(_node.Points.Map.Placement), Writes = { _message } }.ToByteArray();
-        _node.Points.Ask<StorePointsResponse>(PointMap.NodeOf(to), (peer, reply) => peer.Take(StorePointsRequest.Parser.ParseFrom(bytes), reply), answer =>
+        _node.Points.Ask<StorePointsResponse>(_node.Points.Map.Find(to), Take, answer =>
         {
             _node.Points.Hints.Heard(to, answer is not null);
             Answered(to, answer is null ? new ReplicationError.Network("there was no answer in time") : PointMessages.Read(answer.Outcomes[0]).Error);
         });
+
+        void Take(SimulatedPoints peer, Action<StorePointsResponse> reply) =>
+            peer.Take(StorePointsRequest.Parser.ParseFrom(bytes), reply);
     }
 
-    private void Answered(NodeId by, ReplicationError? error) => Step(effects => _write.Answered(_node.Clock.Now, by, error, effects));
+    private void Answered(NodeId by, ReplicationError? error) =>
+        Step(effects => _write.Answered(_node.Clock.Now - _began, by, error, effects));
 }

@@ -9,9 +9,6 @@ internal sealed class PointClock(SimulatedNode node, Simulation world, IDisk dis
 {
     private const string Path = "hlc-ts";
 
-    /// <summary>Wall clocks are wrong by no more: hints live for three hours by them. Ten minutes apart nodes refuse each other's points.</summary>
-    private static readonly long MaxWrongMs = (long)TimeSpan.FromMinutes(30).TotalMilliseconds;
-
     private HybridClock _clock = new(NodeId.None, 0);
 
     /// <summary>Milliseconds since 1970. Once faults are over, people have set all clocks to the latest time that one has shown.</summary>
@@ -19,6 +16,12 @@ internal sealed class PointClock(SimulatedNode node, Simulation world, IDisk dis
 
     /// <summary>By how much the last reading is ahead of the world.</summary>
     public long AheadMs => _clock.Last.PhysicalMs - TrueMs;
+
+    /// <summary>
+    /// Hints live for three hours by the wall clock. Nodes that are ten minutes apart refuse each other's points, so
+    /// no shard could move before the clocks are set.
+    /// </summary>
+    private long MaxWrongMs => (world.Points.FollowsTopology ? 4 : 30) * 60_000;
 
     private long TrueMs => Simulation.WallClockStart + (long)world.Now.TotalMilliseconds;
 
@@ -32,7 +35,7 @@ internal sealed class PointClock(SimulatedNode node, Simulation world, IDisk dis
             _ => 0,
         };
 
-        _clock = new HybridClock(PointMap.IdOf(node.Index), bound);
+        _clock = new HybridClock(world.Points.Map.IdOf(node), bound);
     }
 
     /// <summary>Later than all readings before.</summary>

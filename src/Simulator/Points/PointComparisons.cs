@@ -1,5 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Store;
 using Trefoil.TimeSeries.Sync;
 
@@ -15,6 +17,7 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
 
     private ShardComparisons _comparisons = new(random);
     private ShardContents? _contents;
+    private ShardRouter? _followed;
     private TimeSpan? _last;
     private int _underWay;
 
@@ -31,14 +34,17 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
             _comparisons.Return(now);
         }
 
-        _last = now;
-        _comparisons.Follow(node.Points.Map, now);
+        (_last, _followed) = (now, node.Points.Map);
+        _comparisons.Follow(_followed, now);
         while (_underWay < MaxAtOnce && _comparisons.Begin(now, node.Points.Clock.Read()) is { } comparison)
         {
             _underWay++;
             Continue(comparison);
         }
     }
+
+    /// <summary>Compares with every peer now.</summary>
+    public void Repair() => _comparisons.CompareAll(node.Clock.Now);
 
     private void Continue(ShardComparison comparison)
     {
@@ -52,8 +58,9 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
         }
         else
         {
-            node.Points.Ask<ShardAnswer>(PointMap.NodeOf(comparison.Peer.Id), (peer, reply) => peer.Comparisons.Asked(node, step.Request, reply), answer =>
-                Take(answer ?? new ShardAnswer.Refused("There was no answer in time.")));
+            node.Points.Ask<ShardAnswer>(
+                comparison.Peer, (peer, reply) => peer.Comparisons.Asked(node, step.Request, reply),
+                answer => Take(answer ?? new ShardAnswer.Refused("There was no answer in time.")));
         }
 
         void Take(ShardAnswer answer)
@@ -66,19 +73,39 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
     private void End(ShardComparison comparison)
     {
         _underWay--;
-        _comparisons.End(comparison, node.Clock.Now);
+        var outcomes = world.Sabotage.Concludes(node, _comparisons.End(comparison, node.Clock.Now));
         var report = comparison.Session.Report;
-        world.Note("points", node.Index, PointMap.NodeOf(comparison.Peer.Id), (ulong)report.Batches, $"compared: {report.Differing} shards differ, {report.Batches} batches came, {report.Failure}");
+        world.Note("points", node.Index, world.Points.Map.NodeOf(comparison.Peer.Id), (ulong)report.Batches,
+            $"compared: {report.Differing} shards differ, {report.Batches} batches came, {report.Failure}");
         world.Counts.Add(SimulationCounts.Progress.PointsCompared, report.Failure is null ? 1 : 0);
         world.Counts.Add(SimulationCounts.Progress.PointsDiffered, report.Differing > 0 ? 1 : 0);
         world.Counts.Add(SimulationCounts.Progress.PointsMoved, report.Batches);
+        foreach (var outcome in outcomes)
+        {
+            Act(outcome);
+        }
+    }
+
+    private void Act(ShardOutcome outcome)
+    {
+        var self = node.Identity.Node;
+        if (outcome is ShardOutcome.LetGo(var shard, var digest))
+        {
+            node.Points.LetGo(_followed!.Shards[shard], digest);
+        }
+        else if (outcome is ShardOutcome.CaughtUp(var joined) && node.Points.Map.Shards[joined].Joining.Contains(self))
+        {
+            var range = node.Control.Topology.TimeSeries.Of(joined)[0];
+            world.Workload.Propose(
+                node, "RangeCaughtUp", id => new TopologyCommand.RangeCaughtUp(id, range.Id, range.Generation, self));
+        }
     }
 
     private void Asked(SimulatedNode by, ShardRequest request, Action<ShardAnswer> answered)
     {
         if (request is ShardRequest.GetDigests)
         {
-            _comparisons.Asked(PointMap.IdOf(by.Index), node.Clock.Now);
+            _comparisons.Asked(world.Points.Map.IdOf(by), node.Clock.Now);
         }
 
         Answer(request, answered);

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
+using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
@@ -19,6 +20,8 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
     private HintStore? _store;
     private HintDelivery? _delivery;
 
+    public bool IsEmpty => _posts.Count == 0 && !_store!.Targets.Any();
+
     /// <summary>A process starts.</summary>
     public void Start(IDisk disk)
     {
@@ -26,7 +29,8 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
         _away.Clear();
         var opened = HintStore.Open(disk, Directory, _limits, random.Fork());
         _store = opened is HintOpenResult.Opened { Store: var store } ? store : throw node.Refused(((HintOpenResult.Refused)opened).Refusal);
-        _delivery = new HintDelivery(_store, new PointHintRoutes(() => node.Points.Map, peer => !_away.Contains(peer)));
+        var routes = new PointHintRoutes(() => node.Points.Map, peer => !_away.Contains(peer));
+        _delivery = new HintDelivery(_store, world.Sabotage.PointRoutes(routes));
     }
 
     /// <summary>Keeps points for a node; tells whether there was room, once they are durable.</summary>
@@ -53,7 +57,14 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
     }
 
     /// <summary>Brings what is due.</summary>
-    public void Turn() => _delivery!.Tick(node.Points.Clock.WallMs).ForEach(Deliver);
+    public void Turn()
+    {
+        _delivery!.Tick(node.Points.Clock.WallMs).ForEach(Deliver);
+        if (IsEmpty)
+        {
+            world.Points.Oracle.HasNoHints(node);
+        }
+    }
 
     private void Commit()
     {
@@ -63,20 +74,41 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
         done.ForEach(post => post.Kept(post.IsKept));
     }
 
+    private static IEnumerable<PointWrite> Read(IEnumerable<ReadOnlyMemory<byte>> hints) =>
+        hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span));
+
     private void Deliver(HintSend send)
     {
-        var (delivery, (to, hints)) = (_delivery!, send.Parcel);
-        var request = new StorePointsRequest { Placement = PlacementCodec.Describe(node.Points.Map.Placement) };
-        request.Writes.Add(hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span)));
-        node.Points.Ask<StorePointsResponse>(PointMap.NodeOf(to), (peer, reply) => peer.Take(request, reply), answer =>
+        var (map, (to, hints)) = (node.Points.Map, send.Parcel);
+        var request = new StorePointsRequest { Placement = PlacementCodec.Describe(map.Placement) };
+        request.Writes.Add(Read(hints));
+        if (to == map.Self)
+        {
+            node.Points.Take(request, answer => End(send, map, answer));
+            return;
+        }
+
+        node.Points.Ask<StorePointsResponse>(map.Find(to), (peer, reply) => peer.Take(request, reply), answer =>
         {
             Heard(to, answer is not null);
-            var isStored = answer is not null && answer.Outcomes.All(outcome => PointMessages.Read(outcome).IsSettled);
-            if (delivery.Answered(send, world.Sabotage.HasPoints(node, isStored), node.Points.Clock.WallMs))
-            {
-                world.Counts.Add(SimulationCounts.Progress.PointHintsDelivered, hints.Count);
-                world.Points.Oracle.GivenUp(node, PointMap.NodeOf(to), request.Writes);
-            }
+            End(send, map, answer);
         });
+    }
+
+    private void End(HintSend send, ShardRouter sentBy, StorePointsResponse? answer)
+    {
+        var isStored = answer is not null && answer.Outcomes.All(outcome => PointMessages.Read(outcome).IsSettled);
+        var isGivenUp = true; // Only deleting a delivered batch writes to the disk, which may fail.
+        try
+        {
+            isGivenUp = _delivery!.Answered(send, world.Sabotage.HasPoints(node, isStored), node.Points.Clock.WallMs);
+        }
+        finally
+        {
+            if (isGivenUp)
+            {
+                world.Points.Oracle.GivenUp(node, send.Batch.Target, sentBy, Read(send.Batch.Hints));
+            }
+        }
     }
 }

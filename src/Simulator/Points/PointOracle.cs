@@ -1,5 +1,8 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Quorums;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
 
@@ -15,6 +18,9 @@ namespace Trefoil.Simulator.Points;
 /// <item><c>any</c> (mode asynchronous): of one owner, or, as a hint for one that is away, of the node that took it; the same, and that owner has to come back.</item>
 /// </list>
 /// "Has it" means that value or one with a higher version.
+/// Where points follow the topology, the removal of a node excuses nothing, and a wiped disk only the writes that were
+/// acknowledged with a single copy. A call by an old map may reach the successor of a wiped node, which then holds that
+/// node's copy.
 /// </remarks>
 internal sealed class PointOracle(Simulation world)
 {
@@ -26,12 +32,41 @@ internal sealed class PointOracle(Simulation world)
     private readonly Dictionary<long, ulong> _versions = []; // by number of the write
     private readonly Dictionary<PointCell, PointValue>[] _kept = [.. world.Nodes.Select(_ => new Dictionary<PointCell, PointValue>())]; // by node
     private readonly List<WrittenPoints> _acknowledged = [];
+    private readonly Dictionary<PointCell, PointValue>[] _dropped =
+        [.. world.Nodes.Select(_ => new Dictionary<PointCell, PointValue>())]; // by node
+
+    private readonly List<(int By, NodeId For, (PointCell Cell, PointValue Value) First)> _undelivered = [];
+    private (int Node, int Successor)? _wiped;
+
+    private PointMap Map => world.Points.Map;
 
     /// <summary>A client's points are on their way.</summary>
-    public WrittenPoints Written(IReadOnlyList<(PointCell Cell, PointValue Value)> values, IReadOnlyList<NodeId> owners, Consistency level)
+    public WrittenPoints Written(
+        IReadOnlyList<(PointCell Cell, PointValue Value)> values, ShardRouter map, OwnerGroup group, Consistency? asked)
     {
         _versions[values[0].Value.Number] = values[0].Value.Version;
-        return new WrittenPoints(values, owners, level);
+
+        // In a managed cluster in quorum mode, "all" promises no more than a quorum.
+        var isQuorum = asked == Consistency.All && map is { MinCopies: > 1, Mode: ReplicationMode.Quorum };
+        var level = isQuorum ? Consistency.Quorum : asked ?? Consistencies.Of(map.Mode);
+        return new WrittenPoints(values, group, level, map.MinCopies);
+    }
+
+    /// <summary>A machine loses its disk, and an empty one takes its address.</summary>
+    public void Wiped(SimulatedNode node, SimulatedNode successor) => _wiped = (node.Index, successor.Index);
+
+    /// <summary>A node drops its points of a shard.</summary>
+    /// <exception cref="OracleViolation">An owner has not got them.</exception>
+    public void Dropped(SimulatedNode node, Shard shard)
+    {
+        world.Note("points", node.Index, -1, (ulong)shard.Id, $"dropped shard {shard.Id}");
+        world.Counts.Add(SimulationCounts.Progress.PointShardsHandedOver);
+        foreach (var (cell, value) in _kept[node.Index].Where(kept => kept.Key.Shard == shard.Id).ToList())
+        {
+            RequireAt(shard.Owners, node, (cell, value), $"of shard {shard.Id}");
+            Raise(_dropped[node.Index], [(cell, value)]);
+            _kept[node.Index].Remove(cell);
+        }
     }
 
     /// <summary>A node has points on its disk.</summary>
@@ -43,23 +78,42 @@ internal sealed class PointOracle(Simulation world)
         world.Counts.Add(isKept ? SimulationCounts.Progress.PointHintsKept : SimulationCounts.Progress.PointHintsRefused);
         if (isKept)
         {
-            written.Hints.Add((node.Index, PointMap.NodeOf(target)));
+            written.Hints.Add((node.Index, Map.NodeOf(target)));
+            _undelivered.Add((node.Index, target, written.Values[0]));
+        }
+    }
+
+    /// <summary>A node's store of hints is empty.</summary>
+    /// <exception cref="OracleViolation">A hint was never delivered.</exception>
+    public void HasNoHints(SimulatedNode node)
+    {
+        // Without a control plane nothing replaces a node that is gone, and its hints expire.
+        if (world.Points.FollowsTopology && _undelivered.FindIndex(hint => hint.By == node.Index) is >= 0 and var at)
+        {
+            var (_, target, (_, value)) = _undelivered[at];
+            throw new OracleViolation($"n{node.Index} lost its hint of write {value.Number} for n{Map.NodeOf(target)}");
         }
     }
 
     /// <summary>A node keeps hints for another one no longer.</summary>
-    /// <exception cref="OracleViolation">That one has not got the points.</exception>
-    public void GivenUp(SimulatedNode node, int target, IEnumerable<PointWrite> hints)
+    /// <exception cref="OracleViolation">Their target lacks them, or an owner if the target was removed.</exception>
+    public void GivenUp(SimulatedNode node, NodeId target, ShardRouter sentBy, IEnumerable<PointWrite> hints)
     {
-        var batch = new PointBatch();
+        var (batch, isRemoved) = (new PointBatch(), sentBy.Find(target) is null);
         foreach (var hint in hints)
         {
             batch.TryLoad(hint.Points.Span);
-            var values = PointValues.Of(batch, hint.Version, node.Points.Map.Placement);
-            if (!Has(target, values))
+            var values = PointValues.Of(batch, hint.Version, Map.Placement);
+            foreach (var value in values)
             {
-                throw new OracleViolation($"n{node.Index} gave up write {values[0].Value.Number}, which it kept for n{target}, and n{target} has not got it");
+                var receivers = isRemoved ? sentBy.Shards[value.Cell.Shard].Owners : [target];
+                RequireAt(receivers, node, value, $"as a hint for n{Map.NodeOf(target)}");
             }
+
+            _undelivered.Remove((node.Index, target, values[0]));
+            world.Counts.Add(isRemoved
+                ? SimulationCounts.Progress.PointHintsRedirected
+                : SimulationCounts.Progress.PointHintsDelivered);
         }
     }
 
@@ -74,15 +128,21 @@ internal sealed class PointOracle(Simulation world)
             return;
         }
 
-        int[] owners = [.. written.Owners.Select(PointMap.NodeOf).Where(owner => Has(owner, written.Values))];
-        var needed = Consistencies.CopiesOf(written.Level, written.Owners.Count);
-        var copies = owners.Length + (written.Level == Consistency.Any ? written.Hints.Count : 0);
-        if (copies < needed)
+        var (owners, joining, _) = written.Group;
+        var told = $"n{node.Index} acknowledged write {written.Values[0].Value.Number} of level {written.Level}";
+        var needed = Consistencies.CopiesOf(written.Level, owners.Count);
+        var hints = written.Level == Consistency.Any ? written.Hints.Count : 0;
+        if (HoldersAmong(owners, written.Values).Count + hints is var copies && copies < needed)
         {
-            throw new OracleViolation($"n{node.Index} acknowledged write {written.Values[0].Value.Number} of level {written.Level}, and {copies} of {written.Owners.Count} owners have it, not {needed}");
+            throw new OracleViolation($"{told}, and {copies} of {owners.Count} owners have it, not {needed}");
         }
 
-        written.Holders = owners;
+        written.Holders = HoldersAmong([.. owners, .. joining], written.Values);
+        if (written.MinCopies > 1 && written.Holders.Count < written.MinCopies)
+        {
+            throw new OracleViolation($"{told}, and {written.Holders.Count} nodes have it, not {written.MinCopies}");
+        }
+
         _acknowledged.Add(written);
         world.Counts.Add(SimulationCounts.Progress.AcknowledgedPoints(written.Level), written.Values.Count);
     }
@@ -129,8 +189,32 @@ internal sealed class PointOracle(Simulation world)
         }
     }
 
-    private bool Has(int node, IReadOnlyList<(PointCell Cell, PointValue Value)> values) =>
-        values.All(each => _kept[node].TryGetValue(each.Cell, out var kept) && kept.CompareTo(each.Value) >= 0);
+    private static bool Covers(Dictionary<PointCell, PointValue> values, (PointCell Cell, PointValue Value) each) =>
+        values.TryGetValue(each.Cell, out var value) && value.CompareTo(each.Value) >= 0;
+
+    /// <summary>It has the value, or had it and handed it over.</summary>
+    private bool Has(int node, (PointCell Cell, PointValue Value) each) =>
+        Covers(_kept[node], each) || Covers(_dropped[node], each);
+
+    /// <summary>The machines that have all values, at most one for each of these nodes.</summary>
+    private List<int> HoldersAmong(IEnumerable<NodeId> nodes, IReadOnlyList<(PointCell Cell, PointValue Value)> values)
+    {
+        return [.. nodes.Select(Map.NodeOf)
+            .Select(node => node == _wiped?.Node && !HasAll(node) ? _wiped.Value.Successor : node)
+            .Where(HasAll).Distinct()];
+
+        bool HasAll(int node) => values.All(each => Has(node, each));
+    }
+
+    private void RequireAt(
+        IEnumerable<NodeId> receivers, SimulatedNode giver, (PointCell Cell, PointValue Value) each, string what)
+    {
+        if (receivers.FirstOrDefault(node => HoldersAmong([node], [each]).Count == 0) is { IsNone: false } lacking)
+        {
+            throw new OracleViolation(
+                $"n{giver.Index} gave up write {each.Value.Number} {what}, and n{Map.NodeOf(lacking)} has not got it");
+        }
+    }
 
     private Dictionary<PointCell, PointValue> Shown(SimulatedNode node) =>
         PointValues.In(node.Points.Store).ToDictionary(shown => shown.Key, shown => new PointValue(_versions[shown.Value], shown.Value));
@@ -138,18 +222,23 @@ internal sealed class PointOracle(Simulation world)
     private string? Problem()
     {
         var living = world.Nodes.Where(node => node is { Up: true, Gone: false }).ToList();
-        foreach (var shard in world.Points.Map.Of(0).Shards)
+        foreach (var shard in Enumerable.Range(0, Map.Placement.ShardCount))
         {
-            var owners = living.FindAll(node => Owns(node, shard.Id));
-            var digests = owners.ConvertAll(owner => owner.Points.Store.DigestWindows(shard.Id, ulong.MaxValue));
-            if (digests.FindIndex(digest => !digest.SequenceEqual(digests[0])) is >= 0 and var other)
+            var owners = living.FindAll(node => Owns(node, shard));
+            if (owners.Count == 0 && world.Points.FollowsTopology)
             {
-                return $"n{owners[0].Index} and n{owners[other].Index} have different points of shard {shard.Id}";
+                return $"shard {shard} has no owner";
             }
 
-            if (owners.Select(owner => PointQueries.Answer(owner.Points.Store, shard.Id)).Distinct().Count() > 1)
+            var digests = owners.ConvertAll(owner => owner.Points.Store.DigestWindows(shard, ulong.MaxValue));
+            if (digests.FindIndex(digest => !digest.SequenceEqual(digests[0])) is >= 0 and var other)
             {
-                return $"the owners of shard {shard.Id} answer a query differently";
+                return $"n{owners[0].Index} and n{owners[other].Index} have different points of shard {shard}";
+            }
+
+            if (owners.Select(owner => PointQueries.Answer(owner.Points.Store, shard)).Distinct().Count() > 1)
+            {
+                return $"the owners of shard {shard} answer a query differently";
             }
         }
 
@@ -158,6 +247,11 @@ internal sealed class PointOracle(Simulation world)
     }
 
     private bool IsThere(int node) => !world.Nodes[node].Gone;
+
+    private bool MustSurvive(WrittenPoints written) => !world.Points.FollowsTopology
+        ? written.Holders.Any(IsThere) || written.Hints.Any(hint => IsThere(hint.By) && IsThere(hint.For))
+        : written.Holders.Count > 1 || _wiped is not var (wiped, _)
+            || !(written.Values.Any(each => Has(wiped, each)) || written.Hints.Any(hint => hint.By == wiped));
 
     private static bool Owns(SimulatedNode node, int shard) => node.Points.Map.Holds(shard);
 
@@ -170,7 +264,7 @@ internal sealed class PointOracle(Simulation world)
             Raise(highest, _kept[node.Index].Select(kept => (kept.Key, kept.Value)));
         }
 
-        foreach (var written in _acknowledged.Where(written => written.Holders.Any(IsThere) || written.Hints.Any(hint => IsThere(hint.By) && IsThere(hint.For))))
+        foreach (var written in _acknowledged.Where(MustSurvive))
         {
             Raise(highest, written.Values);
         }

@@ -13,6 +13,7 @@ internal sealed class PointTraffic
     private const int MostPoints = 5;
     private static readonly string[] Measurements = ["cpu", "mem"];
     private static readonly string[] Fields = ["a", "b"];
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
 
     private readonly Simulation _world;
     private readonly Prng _random;
@@ -22,12 +23,17 @@ internal sealed class PointTraffic
     public PointTraffic(Simulation world, Prng random)
     {
         (_world, _random) = (world, random);
-        Map = new PointMap(world.Nodes.Count, random.Fork());
+        Map = world.Options is { Points: true, TimeSeries: true, Scenario.Lifecycle: not null }
+            ? new TopologyPointMap(world, random.Fork())
+            : new StaticPointMap(world, random.Fork());
         Oracle = new PointOracle(world);
     }
 
     /// <summary>Who keeps what.</summary>
     public PointMap Map { get; }
+
+    /// <summary>The control plane decides who keeps points, and they move with their shards.</summary>
+    public bool FollowsTopology => Map is TopologyPointMap;
 
     /// <summary>Judges what becomes of it.</summary>
     public PointOracle Oracle { get; }
@@ -35,9 +41,11 @@ internal sealed class PointTraffic
     /// <summary>By how much the clocks are ahead of the world once people have set them.</summary>
     public long AheadMs => _aheadMs ??= Math.Max(0, _world.Nodes.Max(node => node.Points.Clock.AheadMs));
 
+    private TimeSpan LongestPause => TimeSpan.FromSeconds(FollowsTopology ? 1 : 3);
+
     public void Start() => Next();
 
-    private void Next() => _world.Queue.At(_world.Now + _random.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(3)), () =>
+    private void Next() => _world.Queue.At(_world.Now + _random.Between(ShortestPause, LongestPause), () =>
     {
         if (!_world.IsHealing)
         {

@@ -34,6 +34,7 @@ internal sealed class SimulatedPoints
     private readonly MemoryOrderedStore _ordered = new();
     private readonly PointBatch _received = new();
     private readonly List<Action> _staged = []; // what follows the next sync
+    private readonly List<(PointCell Cell, PointValue Value)> _unsynced = [];
     private TimeSeriesStore? _store;
     private SealTask? _sealing;
 
@@ -44,6 +45,7 @@ internal sealed class SimulatedPoints
         Clock = new PointClock(node, world, Disk);
         Hints = new PointHints(node, world, _random.Fork());
         Comparisons = new PointComparisons(node, world, _random.Fork());
+        HandOver = new PointHandOver(node);
     }
 
     /// <summary>What outlives every process; the ordered store, which has checks of its own, is beside it.</summary>
@@ -61,8 +63,11 @@ internal sealed class SimulatedPoints
     /// <summary>Keeps it equal to the other owners' stores.</summary>
     public PointComparisons Comparisons { get; }
 
+    /// <summary>How far the present process is with leaving the cluster.</summary>
+    public PointHandOver HandOver { get; private set; }
+
     /// <summary>Who keeps what.</summary>
-    public ShardRouter Map => _world.Points.Map.Of(_node.Index);
+    public ShardRouter Map => _world.Points.Map.Of(_node);
 
     /// <summary>A process starts on what the disk holds.</summary>
     /// <exception cref="OracleViolation">Something is not there that was said to be durable.</exception>
@@ -76,8 +81,9 @@ internal sealed class SimulatedPoints
             throw _node.Refused(((StoreOpenResult.Refused)opened).Refusal);
         }
 
-        (_store, _sealing) = (store, null);
+        (_store, _sealing, HandOver) = (store, null, new PointHandOver(_node));
         _staged.Clear();
+        _unsynced.Clear();
         Clock.Start();
         store.Begin(Always);
         store.Stage(new StoreChange.CreateDatabase(Database), Always);
@@ -125,27 +131,49 @@ internal sealed class SimulatedPoints
     /// <summary>Puts points into the store; tells what became of them once they are durable.</summary>
     public void Merge(PointWrite write, PointBatch batch, Action<PointOutcome> merged)
     {
-        var points = PointValues.Of(batch, write.Version, Map.Placement);
+        _unsynced.AddRange(PointValues.Of(batch, write.Version, Map.Placement));
         var result = Store.Merge(write.Database, write.RetentionPolicy, batch, _world.Sabotage.PointVersion(_node, write.Version));
-        _staged.Add(() =>
-        {
-            _world.Points.Oracle.Kept(_node, points);
-            merged(PointMessages.Write(result));
-        });
+        _staged.Add(() => merged(PointMessages.Write(result)));
         if (_staged.Count == 1)
         {
             After(_node.SyncTime(), Commit);
         }
     }
 
+    /// <summary>Drops a shard that its owners have, unless it has changed since they were compared.</summary>
+    public void LetGo(Shard shard, ulong digest)
+    {
+        Sync();
+        var (now, isDropped) = (Clock.Read(), true); // If the disk fails, the drop may have reached it.
+        try
+        {
+            isDropped = Store.LetGo(shard.Id, digest, now);
+            Store.Commit();
+        }
+        finally
+        {
+            if (isDropped)
+            {
+                _world.Points.Oracle.Dropped(_node, shard);
+            }
+        }
+    }
+
     /// <summary>Asks another node over the network. One answer comes, which is null if there was none in time, or nobody there.</summary>
-    public void Ask<T>(int peer, Action<SimulatedPoints, Action<T?>> question, Action<T?> answered)
+    public void Ask<T>(ShardNode? peer, Action<SimulatedPoints, Action<T?>> question, Action<T?> answered)
         where T : class
     {
-        var (life, isOpen, asked) = (_node.Life, true, _world.Nodes[peer]);
-        _world.Network.Send(_world.Now, _node.Index, peer, () =>
+        var (life, isOpen, asked) = (_node.Life, true, peer is null ? null : _world.Points.Map.At(peer));
+        if (asked is not null)
         {
-            if (asked.Up)
+            _world.Network.Send(_world.Now, _node.Index, asked.Index, Arrive);
+        }
+
+        After(Patience, () => Once(null));
+
+        void Arrive()
+        {
+            if (asked.Up && _world.Points.Map.AnswersPeers(asked))
             {
                 asked.Points.After(TimeSpan.Zero, () => question(asked.Points, Reply));
             }
@@ -153,10 +181,9 @@ internal sealed class SimulatedPoints
             {
                 Reply(null);
             }
-        });
-        After(Patience, () => Once(null));
+        }
 
-        void Reply(T? answer) => _world.Network.Send(_world.Now, peer, _node.Index, () => Once(answer));
+        void Reply(T? answer) => _world.Network.Send(_world.Now, asked.Index, _node.Index, () => Once(answer));
 
         void Once(T? answer)
         {
@@ -171,9 +198,16 @@ internal sealed class SimulatedPoints
     /// <summary>In this life of the process, and not while it is stopped. A disk that fails ends it.</summary>
     public void After(TimeSpan delay, Action action) => SimulatedKeys.InLife(_node, _world, delay, () => _node.Keys.Guarded(action));
 
-    private void Commit()
+    private void Sync()
     {
         Store.Commit();
+        _world.Points.Oracle.Kept(_node, _unsynced);
+        _unsynced.Clear();
+    }
+
+    private void Commit()
+    {
+        Sync();
         Action[] staged = [.. _staged];
         _staged.Clear();
         Array.ForEach(staged, then => then());
@@ -184,6 +218,7 @@ internal sealed class SimulatedPoints
         After(TurnEvery, Turn);
         Hints.Turn();
         Comparisons.Turn();
+        HandOver.Check();
         if (_sealing is null && Store.WantsSeal && Store.CanSeal)
         {
             _sealing = Store.BeginSeal();
@@ -194,7 +229,7 @@ internal sealed class SimulatedPoints
                 After(_random.Between(TimeSpan.Zero, TurnEvery), () =>
                 {
                     Store.EndSeal(_sealing, Clock.Read());
-                    Store.Commit();
+                    Sync();
                     _sealing = null;
                 });
             });

@@ -74,7 +74,7 @@ public sealed class WriteCoordinator
         var version = _clock().Packed;
         var writes = parts.Select(part => new PartWrite(
             _paths, router.Self, part, PointMessages.Write(database, policy, version, part.Batch),
-            QuorumOf(router, part.Owners, level, within))).ToArray();
+            QuorumOf(router, part.Owners, level, IsUp, within))).ToArray();
         Array.ForEach(writes, write => write.Begin());
         return new PendingWrite(DecideAsync(writes, splitter.Refusals, within), Task.WhenAll(writes.Select(write => write.Settled)));
     }
@@ -83,14 +83,15 @@ public sealed class WriteCoordinator
     /// The influx shell asks for <c>all</c> by default. So that it outlives a node, a managed cluster in quorum mode
     /// reads that as every live owner, and at least a quorum.
     /// </summary>
-    private QuorumWrite QuorumOf(ShardRouter router, OwnerGroup group, Consistency? asked, TimeSpan within)
+    internal static QuorumWrite QuorumOf(
+        ShardRouter router, OwnerGroup group, Consistency? asked, Func<NodeId, bool> isUp, TimeSpan within)
     {
         var allLive = asked == Consistency.All && router is { MinCopies: > 1, Mode: ReplicationMode.Quorum };
         var level = allLive ? Consistency.Quorum : asked ?? Consistencies.Of(router.Mode);
         return new QuorumWrite(router.Self, group.Owners, group.Joining, level, TimeSpan.Zero, within)
         {
             MinCopies = router.MinCopies,
-            Awaited = allLive ? [.. group.Owners.Where(IsUp)] : [],
+            Awaited = allLive ? [.. group.Owners.Where(isUp)] : [],
         };
     }
 

@@ -2,6 +2,7 @@ using Trefoil.Cli.Simulate;
 using Trefoil.Simulator;
 using Trefoil.Unit.Testing;
 using Xunit;
+using Progress = Trefoil.Simulator.SimulationCounts.Progress;
 
 namespace Trefoil.Unit.Simulator;
 
@@ -11,18 +12,44 @@ public sealed class LifecycleSimulationTests
     [Trait(Soak.Trait, "yes")]
     [InlineData("founding", 12, 1)]
     [InlineData("scaling", 2, 10)]
-    [InlineData("operations", 3, 10)]
-    public void Managed_clusters_form_and_converge_under_faults(string scenario, int seeds, int layouts)
+    public void Managed_clusters_form_and_converge_under_faults(string scenario, int seeds, int layouts) =>
+        Run(scenario, seeds, layouts);
+
+    [Fact]
+    [Trait(Soak.Trait, "yes")]
+    public void Address_changes_wipes_drains_and_removals_lose_no_acknowledged_write()
     {
-        var writes = 0L;
+        string[] inEverySeed =
+        [
+            Progress.AddressesChanged, Progress.DisksWiped, Progress.NodesDrained, Progress.NodesRemoved,
+            Progress.ClaimsAcknowledged, Progress.ClaimsMoved, Progress.ClaimsJudged,
+            Progress.PointsMoved, Progress.PointShardsHandedOver, Progress.PointsJudged,
+        ];
+        string[] inSomeSeed =
+        [
+            Progress.PointsAny, Progress.PointsOne, Progress.PointsQuorum, Progress.PointsAll,
+            Progress.PointHintsDelivered, Progress.PointHintsRedirected,
+        ];
+
+        var runs = Run("operations", seeds: 3, layouts: 10);
+
+        Assert.All(inEverySeed, name => Assert.DoesNotContain(0, runs.Select(counts => counts[name])));
+        Assert.All(inSomeSeed, name => Assert.Contains(runs, counts => counts[name] > 0));
+    }
+
+    private static List<SimulationCounts> Run(string scenario, int seeds, int layouts)
+    {
+        var runs = new List<SimulationCounts>();
         for (var seed = 1; seed <= Soak.Times(seeds, 50 * seeds); seed++)
         {
             var result = Simulation.Run(ScenarioCatalog.Find(scenario)!.OptionsOf((ulong)seed));
             Assert.True(result.Failure is null, $"{result.Failure}\n{string.Join('\n', result.TraceTail.TakeLast(80))}");
-            Assert.True(result.Counts[SimulationCounts.Progress.Placed] >= layouts);
-            writes += result.Counts[SimulationCounts.Progress.AcknowledgedQuorum];
+            Assert.True(result.Counts[Progress.Placed] >= layouts);
+            runs.Add(result.Counts);
         }
 
+        var writes = runs.Sum(counts => counts[Progress.AcknowledgedQuorum]);
         Assert.True(writes > 50, $"only {writes} writes were acknowledged");
+        return runs;
     }
 }

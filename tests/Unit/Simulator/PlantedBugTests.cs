@@ -26,8 +26,10 @@ public sealed class PlantedBugTests
         var bug = PlantedBugs.Find(name)!;
         var oracles = bug.FoundBy.Split('`').Where((_, index) => index % 2 == 1).ToList();
         var others = new List<string>();
-        var seeds = Enumerable.Range(1, bug.WithinSeeds).Select(seed => (Dense, Seed: (ulong)seed));
-        foreach (var (scenario, seed) in seeds.Prepend((AllLayers, bug.Seed)).Prepend((Dense, bug.Seed)).Distinct())
+        var own = bug.Scenario is null ? null : ScenarioCatalog.Find(bug.Scenario)!;
+        var (brief, full) = (own ?? Dense, own ?? AllLayers);
+        var seeds = Enumerable.Range(1, bug.WithinSeeds).Select(seed => (brief, Seed: (ulong)seed));
+        foreach (var (scenario, seed) in seeds.Prepend((full, bug.Seed)).Prepend((brief, bug.Seed)).Distinct())
         {
             var result = Run(scenario, seed, bug);
             if (result.Oracle is { } oracle && oracles.Contains(oracle))
