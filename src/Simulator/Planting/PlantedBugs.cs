@@ -1,6 +1,6 @@
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>The table of planted bugs: each is switched on alone, against the scenario of <c>trefoil sim</c>, and must be found (docs/testing.md lists them).</summary>
+/// <summary>The table of planted bugs: each is switched on alone, against a scenario of <c>trefoil sim</c>, and must be found (docs/testing.md lists them).</summary>
 public static class PlantedBugs
 {
     /// <summary>All of them.</summary>
@@ -54,13 +54,13 @@ public static class PlantedBugs
         new("point-window-skipped", "owners never compare the last window of a shard", "driver of comparisons", "`PointOracle`: owners are equal after healing", 40, 37) { Plant = _ => new PointBugs.WindowSkipped() },
         new("point-dropped-early", "a former owner drops a shard before the owners have its points",
             "driver of comparisons, in scenario `operations`",
-            "`PointOracle`: a shard is dropped once its owners have it", 20, 1)
+            "`PointOracle`: a shard is dropped once its owners have it", 10, 1)
         {
             Plant = _ => new PointBugs.DroppedEarly(),
             Scenario = "operations",
         },
         new("point-orphan-dropped", "hints for a removed node are deleted, and not sent to the current owners",
-            "routes of the hints, in scenario `operations`", "`PointOracle`: every hint is delivered", 20, 1)
+            "routes of the hints, in scenario `operations`", "`PointOracle`: every hint is delivered", 10, 1)
         {
             Plant = _ => new PointBugs.OrphansDropped(),
             Scenario = "operations",
