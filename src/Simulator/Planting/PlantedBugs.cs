@@ -1,6 +1,6 @@
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>The table of planted bugs: each is switched on alone, against a scenario of <c>trefoil sim</c>, and must be found (docs/testing.md lists them).</summary>
+/// <summary>The table of planted bugs, as in docs/testing.md. Each is switched on alone, and must be found.</summary>
 public static class PlantedBugs
 {
     /// <summary>All of them.</summary>

@@ -23,7 +23,8 @@ internal sealed class CoordinatedWrite
     private readonly WrittenPoints _written;
     private readonly TimeSpan _began;
 
-    private CoordinatedWrite(SimulatedNode node, Simulation world, BatchPart part, PointWrite message, Consistency? level)
+    private CoordinatedWrite(
+        SimulatedNode node, Simulation world, BatchPart part, PointWrite message, Consistency? level)
     {
         var map = node.Points.Map;
         (_node, _world, _part, _message, _began) = (node, world, part, message, node.Clock.Now);
