@@ -111,7 +111,9 @@ public sealed partial class ClusterClient
         }
 
         var reply = await VisitAsync(node, errand, asking: false, alone);
-        for (var hop = 0; hop < options.MostRedirects && Redirect.Parse(reply, node) is { } redirect; hop++)
+        for (var hop = 0;
+            hop < options.MostRedirects && await RedirectOfAsync(reply, node, cancellation) is { } redirect;
+            hop++)
         {
             Interlocked.Increment(ref _redirects);
             node = redirect.Target;

@@ -49,7 +49,7 @@ public sealed partial class ClusterClient
 
                 // Both in one packet, the map last: what the node still owns after the scan it owned during it.
                 var replies = await connection.ExchangeAsync([scan, ClusterSlots], cancellation);
-                map = SlotMap.Parse(Wire.Resp.RespReply.Parse(replies[1]), owner);
+                map = SlotMap.Parse(Wire.Resp.RespReply.Parse(replies[1]), owner, options.IsDirect);
                 return map?.OwnerOf(slot) == owner ? replies[0] : ClientErrors.Error($"TRYAGAIN {owner} does not own slot {slot} any more");
             },
             repeatable: true,

@@ -71,6 +71,21 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
+    /// <summary>Where a reply of <paramref name="asked"/> redirects to; null if it is no redirect.</summary>
+    internal async ValueTask<Redirect?> RedirectOfAsync(byte[] reply, HostPort asked, CancellationToken cancellation)
+    {
+        var redirect = Redirect.Parse(reply, options.IsDirect ? asked with { Host = "" } : asked);
+        if (!options.IsDirect || redirect is not { Target.Host: "" } hostless)
+        {
+            return redirect;
+        }
+
+        // Where the slot has moved again meanwhile, the same node is asked once more.
+        var nodes = await SendToAsync(asked, new RespCommand("CLUSTER", "NODES"), cancellation);
+        var host = NodeList.HostOf(nodes.Text ?? "", hostless);
+        return hostless with { Target = host is null ? asked : hostless.Target with { Host = host } };
+    }
+
     private static RespCommand ClusterSlots { get; } = new("CLUSTER", "SLOTS");
 
     /// <summary>Those first that are connected: one that is gone may take its time to say nothing.</summary>
@@ -83,7 +98,7 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
             try
             {
                 var reply = await SendToAsync(node, ClusterSlots, patience.Token);
-                if (SlotMap.Parse(reply, node) is { Nodes.Count: > 0 } map)
+                if (SlotMap.Parse(reply, node, options.IsDirect) is { Nodes.Count: > 0 } map)
                 {
                     lock (_lock)
                     {

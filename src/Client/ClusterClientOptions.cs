@@ -23,4 +23,9 @@ public sealed record ClusterClientOptions
 
     /// <summary>What the nodes ask for (requirepass), read for each connection; empty: nothing.</summary>
     public Func<string> Password { get; init; } = () => "";
+
+    /// <summary>
+    /// No proxy stands before the nodes: an unknown endpoint means the node's own address, not the host that was asked.
+    /// </summary>
+    internal bool IsDirect { get; init; }
 }

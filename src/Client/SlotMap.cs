@@ -29,7 +29,10 @@ public sealed class SlotMap
 
     /// <summary>Reads a reply to CLUSTER SLOTS; null if it is something else.</summary>
     /// <remarks>A node that announces no host gets that of <paramref name="asked"/>, which is what Redis means by it.</remarks>
-    public static SlotMap? Parse(RespReply reply, HostPort asked)
+    public static SlotMap? Parse(RespReply reply, HostPort asked) => Parse(reply, asked, isDirect: false);
+
+    /// <summary>The same; for a direct client such a node gets the <c>ip</c> of its metadata instead.</summary>
+    internal static SlotMap? Parse(RespReply reply, HostPort asked, bool isDirect)
     {
         ArgumentNullException.ThrowIfNull(reply);
         if (reply.Items is not { } ranges)
@@ -47,7 +50,8 @@ public sealed class SlotMap
                 return null;
             }
 
-            var node = new HostPort(host.Text is { Length: > 0 } name ? name : asked.Host, (int)port.Integer);
+            var name = host.Text is { Length: > 0 } ? host.Text : isDirect ? IpOf(primary) : null;
+            var node = new HostPort(name ?? asked.Host, (int)port.Integer);
             owners.AsSpan((int)first.Integer, (int)(last.Integer - first.Integer + 1)).Fill(IndexOrAdd(nodes, node));
         }
 
@@ -62,6 +66,10 @@ public sealed class SlotMap
         owners[slot] = IndexOrAdd(nodes, owner);
         return new SlotMap(owners, nodes);
     }
+
+    private static string? IpOf(RespReply node) => node.Items is [_, _, _, { Items: { } metadata }, ..]
+        ? metadata.Chunk(2).FirstOrDefault(pair => pair is [{ Text: "ip" }, _])?[1].Text
+        : null;
 
     private static short IndexOrAdd(List<HostPort> nodes, HostPort node)
     {

@@ -43,7 +43,7 @@ public sealed class KeyProxy : IAsyncDisposable
         (_listener, _seeds, _log, Time, _random) = (listener, seeds, log, time, random);
         (Password, _mostClients) = (config.Password, config.MaxClients);
         BufferLimit = Math.Min(config.QueryBufferLimit, MaxBufferLimit);
-        var options = new ClusterClientOptions { Deadline = Patience, Password = Password };
+        var options = new ClusterClientOptions { Deadline = Patience, Password = Password, IsDirect = true };
         _clusters = [new ClusterClient(seeds, options, time), new ClusterClient(seeds, options with { Protocol = 3 }, time)];
         _accepting = AcceptAsync();
         _tending = TendAsync(time);

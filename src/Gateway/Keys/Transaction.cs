@@ -68,7 +68,8 @@ internal sealed class Transaction : IDisposable
             }
 
             await UnwatchAsync(cluster);
-            if (hop == MostRedirects || Redirect.Parse(reply, connection.Address) is not { Ask: false } redirect)
+            if (hop == MostRedirects
+                || await cluster.RedirectOfAsync(reply, connection.Address, cancellation) is not { Ask: false } redirect)
             {
                 return reply;
             }
