@@ -158,8 +158,13 @@ public sealed class AssertionStore : IDisposable
     }
 
     /// <summary>Reads a record of the log; null if it is none.</summary>
-    internal static Record? Decode(ReadOnlySpan<byte> bytes) =>
-        bytes.IsEmpty || bytes[0] != RecordFormat ? null : RecordCodec.TryRead(bytes[1..].ToArray());
+    internal static Record? Decode(ReadOnlySpan<byte> bytes)
+    {
+        var record = bytes.IsEmpty || bytes[0] != RecordFormat ? null : RecordCodec.TryRead(bytes[1..].ToArray());
+        return record is Record.Claim { Body: { IsEmpty: false } body } && !ClaimFields.TryRead(body.Span, out _)
+            ? null
+            : record;
+    }
 
     private void Trim()
     {

@@ -26,7 +26,11 @@ internal readonly ref struct ClaimFields
     public int ParentCount => Parents.Length / ParentBytes;
 
     /// <summary>The body must have been checked when it was received; another one is misuse and throws.</summary>
-    public static ClaimFields Read(ReadOnlySpan<byte> body)
+    public static ClaimFields Read(ReadOnlySpan<byte> body) => TryRead(body, out var fields)
+        ? fields
+        : throw new ArgumentException("the body is not canonical: check records before they are stored", nameof(body));
+
+    public static bool TryRead(ReadOnlySpan<byte> body, out ClaimFields fields)
     {
         var reader = new ByteReader(body);
         var version = reader.Byte();
@@ -39,9 +43,8 @@ internal readonly ref struct ClaimFields
         }
 
         var parents = reader.Bytes(Assertion.MaxParents * ParentBytes);
-        return reader.Failed || version != AssertionCodec.Version
-            ? throw new ArgumentException("the body is not canonical: check records before they are stored", nameof(body))
-            : new ClaimFields(subject, predicate, parents);
+        fields = new ClaimFields(subject, predicate, parents);
+        return !reader.Failed && version == AssertionCodec.Version;
     }
 
     /// <summary>Subject and predicate, with a zero between them.</summary>

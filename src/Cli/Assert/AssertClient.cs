@@ -129,18 +129,8 @@ internal sealed class AssertClient : IDisposable
     private static bool IsOfTheConnection(Exception error) =>
         error is HttpRequestException or IOException or OperationCanceledException { InnerException: TimeoutException };
 
-    private static JsonElement? Read(byte[] json)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(json);
-            return document.RootElement.Clone();
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    private static JsonElement? Read(byte[] json) =>
+        Members.Parse(json) is { ValueKind: not JsonValueKind.Undefined } value ? value : null;
 
     private static HttpRequestMessage Request(string target, byte[]? body, string type)
     {

@@ -39,23 +39,10 @@ internal static class FeedReader
                     break;
                 case [""] when ulong.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var arrival) && data.Length > 0:
                     // An event that was cut off has no empty line behind it: it is read again after reconnecting.
-                    yield return new FeedEvent(arrival, kind, Parse(data));
+                    yield return new FeedEvent(arrival, kind, Members.Parse(Encoding.UTF8.GetBytes(data)));
                     (id, kind, data) = ("", "", "");
                     break;
             }
-        }
-    }
-
-    private static JsonElement Parse(string data)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(data);
-            return document.RootElement.Clone();
-        }
-        catch (JsonException)
-        {
-            return default;
         }
     }
 }

@@ -1,10 +1,29 @@
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace Trefoil.Cli.Assert;
 
 /// <summary>Members of JSON objects that may be absent: a node of another version has more or fewer.</summary>
 internal static class Members
 {
+    /// <summary>The value; undefined if it is not JSON, or has a string that is not Unicode.</summary>
+    public static JsonElement Parse(ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            for (var reader = new Utf8JsonReader(json); reader.Read();)
+            {
+                _ = reader.ValueIsEscaped ? reader.GetString() : null;
+            }
+
+            return Utf8.IsValid(json) ? JsonElement.Parse(json) : default;
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            return default;
+        }
+    }
+
     /// <summary>A member; undefined if there is none.</summary>
     public static JsonElement Member(this JsonElement json, string name) =>
         json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var member) ? member : default;

@@ -9,18 +9,7 @@ namespace Trefoil.Cli.Assert;
 internal sealed record Problem(string Code, string Field, string Detail)
 {
     /// <summary>Reads a problem; null if it is none.</summary>
-    public static Problem? Read(ReadOnlyMemory<byte> json)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(json);
-            return Of(document.RootElement);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    public static Problem? Read(ReadOnlyMemory<byte> json) => Of(Members.Parse(json.Span));
 
     /// <summary>The problem in an object; null if it is none.</summary>
     public static Problem? Of(JsonElement json) =>

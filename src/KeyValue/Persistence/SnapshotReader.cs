@@ -339,7 +339,7 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
     {
         _crc = Crc64.Append(_crc, _window.AsSpan(0, consumed));
         var kept = _windowLength - consumed;
-        var size = Math.Max(WindowBytes, needed + TrailerBytes);
+        var size = Math.Max((int)Math.Min(WindowBytes, file.Length), needed + TrailerBytes);
         var target = _window.Length >= size ? _window : new byte[size];
         _window.AsSpan(consumed, kept).CopyTo(target);
         _window = target;

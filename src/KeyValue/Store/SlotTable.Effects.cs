@@ -26,9 +26,7 @@ public sealed partial class SlotTable
                 SetInteger(effect.Key, effect.Number(), expireAtMs);
                 return true;
             case EffectKind.WriteRange:
-                var offset = (int)effect.Number();
-                WriteRange(effect.Key, offset, effect.Bytes(), Replay);
-                return true;
+                return ApplyWriteRange(ref effect);
             case EffectKind.SetExpiry:
                 SetExpiry(effect.Key, effect.Number(), Replay);
                 return true;
@@ -64,6 +62,20 @@ public sealed partial class SlotTable
         var hash = KeyHash.Of(key);
         Put(hash, _index.Find(hash, key), entry);
         KeyedValue.SetClock(entry, clock ?? _owner.Clock.Initial);
+    }
+
+    private bool ApplyWriteRange(ref EffectReader effect)
+    {
+        var offset = effect.Number();
+        var bytes = effect.Bytes();
+        if (offset < 0 || offset > Array.MaxLength - bytes.Length
+            || Find(effect.Key, Replay) is { Exists: true, IsString: false })
+        {
+            return false;
+        }
+
+        WriteRange(effect.Key, (int)offset, bytes, Replay);
+        return true;
     }
 
     private bool ApplyToHash(ref EffectReader effect)

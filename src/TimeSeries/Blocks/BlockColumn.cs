@@ -60,6 +60,9 @@ internal static class BlockColumn
         }
     }
 
+    /// <summary>Whether the column that begins here is in the form of texts.</summary>
+    public static bool HasTexts(ReadOnlySpan<byte> column) => column is [Dictionary, ..];
+
     private static void WriteFloats(ByteWriter writer, ReadOnlySpan<ulong> values, Span<long> scratch)
     {
         var exponent = DecimalFloats.TryScale(values, scratch);

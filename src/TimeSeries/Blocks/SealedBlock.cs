@@ -133,22 +133,33 @@ internal static class SealedBlock
     /// <summary>Reads a checked block of values with the rows that they are in.</summary>
     /// <param name="key">Where it is.</param>
     /// <param name="block">The block.</param>
+    /// <param name="type">Of its field.</param>
     /// <param name="values">Room for them.</param>
-    /// <param name="rows">Room for their rows; not written if every row of the group has one.</param>
+    /// <param name="rows">As long as the group; not written if every row of the group has one.</param>
     /// <param name="texts">Gets the texts.</param>
     /// <returns>How many, and whether <paramref name="rows"/> says where.</returns>
-    public static (int Count, bool IsSparse) ReadValues(ReadOnlySpan<byte> key, ReadOnlySpan<byte> block, Span<ulong> values, Span<long> rows, ColumnBuffer texts)
+    public static (int Count, bool IsSparse) ReadValues(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> block, FieldType type, Span<ulong> values, Span<long> rows,
+        ColumnBuffer texts)
     {
         var reader = new ByteReader(block);
         var sparse = (reader.Byte() & Sparse) != 0;
-        var count = reader.Count(MaxRows);
+        var count = reader.Count(rows.Length);
         if (sparse)
         {
             PackedIntegers.Read(ref reader, rows[..count]);
-            if (count > 0 && (ulong)rows[count - 1] >= MaxRows)
+            for (var i = 0; i < count; i++)
             {
-                reader.Fail();
+                if ((ulong)rows[i] >= (ulong)rows.Length)
+                {
+                    reader.Fail();
+                }
             }
+        }
+
+        if (BlockColumn.HasTexts(reader.Rest) != (type == FieldType.Text))
+        {
+            reader.Fail();
         }
 
         BlockColumn.Read(ref reader, values[..count], texts);

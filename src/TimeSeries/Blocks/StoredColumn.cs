@@ -100,7 +100,9 @@ internal sealed class StoredColumn : IDisposable
         _space.Stored.TryGet(key, _space.TimesBlock);
         var times = _space.Times;
         var count = SealedBlock.ReadTimes(key, SealedBlock.Check(key, _space.TimesBlock.Written), times);
-        var (values, sparse) = SealedBlock.ReadValues(_cursor.Key, SealedBlock.WithoutChecksum(_cursor.Value), _space.Values, _space.Rows, into);
+        var (values, sparse) = SealedBlock.ReadValues(
+            _cursor.Key, SealedBlock.WithoutChecksum(_cursor.Value), _type, _space.Values, _space.Rows.AsSpan(0, count),
+            into);
         if (sparse)
         {
             // Rows ascend, so a time is read before its place is written over.
@@ -110,6 +112,6 @@ internal sealed class StoredColumn : IDisposable
             }
         }
 
-        into.Add(times.AsSpan(0, Math.Min(values, count)), _space.Values);
+        into.Add(times.AsSpan(0, values), _space.Values);
     }
 }

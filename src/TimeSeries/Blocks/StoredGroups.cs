@@ -92,7 +92,7 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
             _block.Clear();
             if (stored.TryGet(key, _block))
             {
-                ReadField(key, into.Column(field));
+                ReadField(key, into.Column(field), group.Rows);
             }
         }
 
@@ -113,10 +113,11 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
         return new GroupExtent(BlockKeys.TimeOf(cursor.Key), last, count);
     }
 
-    private void ReadField(ReadOnlySpan<byte> key, RowColumn column)
+    private void ReadField(ReadOnlySpan<byte> key, RowColumn column, int rows)
     {
         _texts.Clear();
-        var (count, sparse) = SealedBlock.ReadValues(key, SealedBlock.Check(key, _block.Written), _values, _rows, _texts);
+        var (count, sparse) = SealedBlock.ReadValues(
+            key, SealedBlock.Check(key, _block.Written), column.Field.Type, _values, _rows.AsSpan(0, rows), _texts);
         for (var i = 0; i < count; i++)
         {
             column.Set(sparse ? (int)_rows[i] : i, column.Texts is null ? _values[i] : column.NumberOf(_texts.Text(_values[i])), version: 0);

@@ -48,7 +48,7 @@ internal sealed class VersionBlock
     public void Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> block, RowGroup into)
     {
         var reader = new ByteReader(SealedBlock.Check(key, block));
-        var count = reader.Count(SealedBlock.MaxRows);
+        var count = reader.Count(into.Count);
         Unpack(ref reader, _rows.AsSpan(0, count));
         foreach (var column in into.Columns)
         {

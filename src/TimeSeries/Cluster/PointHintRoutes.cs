@@ -47,8 +47,20 @@ internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, boo
 
     private static IEnumerable<(PointWrite Write, PointBatch Points)> Read(IReadOnlyList<ReadOnlyMemory<byte>> hints) =>
         from hint in hints
-        let write = PointWrite.Parser.ParseFrom(hint.Span)
+        let write = TryParse(hint.Span)
         let points = new PointBatch()
-        where points.TryLoad(write.Points.Span)
+        where write is not null && points.TryLoad(write.Points.Span)
         select (write, points);
+
+    private static PointWrite? TryParse(ReadOnlySpan<byte> hint)
+    {
+        try
+        {
+            return PointWrite.Parser.ParseFrom(hint);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
 }

@@ -5,16 +5,21 @@ namespace Trefoil.TimeSeries.Model;
 
 /// <summary>Whether bytes are those of a <see cref="PointBatch"/>: everything that a <see cref="PointReader"/>, the store and its log take for granted.</summary>
 /// <remarks>They are when a batch could have been filled so, except for names that a client could not have spelled.</remarks>
-internal sealed class BatchCheck
+internal sealed class BatchCheck(bool checksContent)
 {
     private readonly List<(int Start, int Count)> _shapes = []; // by number: where its types are
     private readonly List<FieldType> _types = [];
     private int _series;
 
     /// <summary>How many points the bytes are; -1 if they are none.</summary>
-    public static int Count(ReadOnlySpan<byte> bytes)
+    public static int Count(ReadOnlySpan<byte> bytes) => Count(bytes, new BatchCheck(checksContent: true));
+
+    /// <summary>Whether the structure holds. The log may have any times, names and floats that a batch took.</summary>
+    public static bool IsReadable(ReadOnlySpan<byte> bytes) => Count(bytes, new BatchCheck(checksContent: false)) >= 0;
+
+    private static int Count(ReadOnlySpan<byte> bytes, BatchCheck check)
     {
-        var (check, count) = (new BatchCheck(), 0);
+        var count = 0;
         var reader = new ByteReader(bytes);
         while (reader.Remaining > 0)
         {
@@ -32,7 +37,7 @@ internal sealed class BatchCheck
     private bool IsPoint(ref ByteReader reader)
     {
         var (head, time) = (new PointHead(reader.UInt64()), (long)reader.UInt64());
-        if (reader.Failed || time is < PointBatch.EarliestNs or > PointBatch.LatestNs
+        if (reader.Failed || (checksContent && time is < PointBatch.EarliestNs or > PointBatch.LatestNs)
             || (head.HasNewSeries && !IsSeries(Part(ref reader))) || !IsNumbered(head.Series, head.HasNewSeries, _series)
             || (head.HasNewShape && !TryAddShape(Part(ref reader))) || !IsNumbered(head.Shape, head.HasNewShape, _shapes.Count))
         {
@@ -95,9 +100,10 @@ internal sealed class BatchCheck
             var bits = values.UInt64();
             switch (_types[i])
             {
-                case FieldType.Float when !double.IsFinite(BitConverter.UInt64BitsToDouble(bits)):
+                case FieldType.Float when checksContent && !double.IsFinite(BitConverter.UInt64BitsToDouble(bits)):
                 case FieldType.Boolean when bits > 1:
-                case FieldType.Text when bits > (ulong)texts.Length || !Utf8.IsValid(texts[..(int)bits]):
+                case FieldType.Text when bits > (ulong)texts.Length
+                    || (checksContent && !Utf8.IsValid(texts[..(int)bits])):
                     return false;
                 case FieldType.Text:
                     texts = texts[(int)bits..];
@@ -108,7 +114,7 @@ internal sealed class BatchCheck
         return texts.IsEmpty;
     }
 
-    private static bool IsName(ReadOnlySpan<byte> name) => !name.IsEmpty && Utf8.IsValid(name);
+    private bool IsName(ReadOnlySpan<byte> name) => !checksContent || (!name.IsEmpty && Utf8.IsValid(name));
 
     private static ReadOnlySpan<byte> Part(ref ByteReader reader) => reader.Raw((int)Math.Min(reader.UInt32(), int.MaxValue));
 }

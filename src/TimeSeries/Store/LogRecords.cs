@@ -96,9 +96,9 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options)
         var reader = new ByteReader(record);
         var kind = reader.Byte();
         var at = HybridTime.Read(ref reader);
-        if (kind == Points && Catalog.Find(reader.UInt32()) is { } policy)
+        if (kind == Points && Catalog.Find(reader.UInt32()) is { } policy && BatchCheck.IsReadable(reader.Rest))
         {
-            Stage.Replay(IntakeOf(policy, lsn, at), record[^reader.Remaining..]);
+            Stage.Replay(IntakeOf(policy, lsn, at), reader.Rest);
             return true;
         }
 
@@ -130,7 +130,8 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options)
         for (var count = reader.Count(reader.Remaining); count > 0 && !reader.Failed; count--)
         {
             var change = new ByteReader(reader.Bytes(int.MaxValue));
-            if (CatalogRecord.TryRead(ref change) is not { } known)
+            if (CatalogRecord.TryRead(ref change) is not { } known
+                || (known is CatalogRecord.Agree && Catalog.Agreed is null))
             {
                 return false;
             }
