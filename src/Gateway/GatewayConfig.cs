@@ -30,4 +30,7 @@ public sealed record GatewayConfig
 
     /// <summary>Bytes of one Redis client's commands, or of its unread replies, that may wait.</summary>
     internal long QueryBufferLimit { get; init; } = 1L << 30;
+
+    /// <summary>How long a stopping gateway is unready but still serves, so that load balancers can notice.</summary>
+    internal TimeSpan ShutdownDelay { get; init; }
 }

@@ -16,6 +16,8 @@ public sealed class GatewayHost : IAsyncDisposable
     private readonly KeyProxy _keys;
     private readonly TopologyFollower _topology;
     private HttpGateway? _http;
+    private Func<Task> _linger = static () => Task.CompletedTask;
+    private volatile bool _isStopping;
 
     private GatewayHost(ILogger log, KeyProxy keys, TopologyFollower topology) => (_log, _keys, _topology) = (log, keys, topology);
 
@@ -41,7 +43,14 @@ public sealed class GatewayHost : IAsyncDisposable
         try
         {
             var http = new IPEndPoint(config.Bind, config.HttpPort);
-            host._http = await HttpGateway.StartAsync(http, () => host._topology.Seen, config.Http, host.KeyMetrics, log, time, random);
+            var options = config.Http with
+            {
+                IsStopping = () => host._isStopping,
+                ServesKeys = () => host._topology.IsAnswered,
+            };
+            host._http = await HttpGateway.StartAsync(
+                http, () => host._topology.Seen, options, host.KeyMetrics, log, time, random);
+            host._linger = () => Task.Delay(config.ShutdownDelay, time);
             GatewayLog.Ready(log, typeof(GatewayHost).Assembly.GetName().Version!.ToString(3), $"{resp}", $"{http}", string.Join(", ", config.Seeds));
             if (clients < config.MaxClients)
             {
@@ -61,6 +70,8 @@ public sealed class GatewayHost : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         GatewayLog.Stopping(_log);
+        _isStopping = true;
+        await _linger();
         if (_http is not null)
         {
             await _http.DisposeAsync();

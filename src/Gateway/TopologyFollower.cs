@@ -21,6 +21,7 @@ public sealed class TopologyFollower : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _following;
     private volatile SeenCluster _seen = SeenCluster.Empty;
+    private volatile bool _isAnswered;
     private int _next;
     private long _heard;
 
@@ -37,6 +38,9 @@ public sealed class TopologyFollower : IAsyncDisposable
 
     /// <summary>The newest that was heard of.</summary>
     public SeenCluster Seen => _seen;
+
+    /// <summary>A node of the cluster answered in the last round.</summary>
+    internal bool IsAnswered => _isAnswered;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -85,10 +89,12 @@ public sealed class TopologyFollower : IAsyncDisposable
             {
                 _seen = _seen.With(topology is null || topology.Version < known.Version ? known : topology, await DeadAsync(node, time));
                 _heard = time.GetTimestamp();
+                _isAnswered = true;
                 return;
             }
         }
 
+        _isAnswered = false;
         _seen = strange is not null && time.GetElapsedTime(_heard) >= Abandoned ? new SeenCluster(strange, []) : _seen;
     }
 

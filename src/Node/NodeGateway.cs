@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Trefoil.Gateway;
 using Trefoil.Gateway.Http;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 
@@ -14,7 +15,7 @@ internal static class NodeGateway
 {
     /// <summary>Opens <c>gateway_port</c> if the configuration wants it.</summary>
     public static async Task<StartFailure?> StartAsync(
-        NodeConfig config, IClusterSource cluster, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
+        NodeConfig config, ClusterPlace place, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
     {
         if (!config.Gateway)
         {
@@ -25,8 +26,9 @@ internal static class NodeGateway
         {
             var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
             var gateway = await HttpGateway.StartAsync(
-                new IPEndPoint(IPAddress.Parse(config.Bind), config.GatewayPort), new Sight(cluster).Look,
-                config.HttpGateway with { Limits = config.Limits.Http }, () => "", log, time, random);
+                new IPEndPoint(IPAddress.Parse(config.Bind), config.GatewayPort), new Sight(place.Cluster).Look,
+                config.HttpGateway with { Limits = config.Limits.Http, IsStopping = () => place.Status.IsStopping },
+                () => "", log, time, random);
             stops.Push(gateway.DisposeAsync);
             return null;
         }

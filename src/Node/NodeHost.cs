@@ -183,9 +183,9 @@ public sealed class NodeHost : IAsyncDisposable
             }
 
             return failure
-                ?? await NodeGateway.StartAsync(config, place!.Cluster, log, time, stops)
+                ?? await NodeGateway.StartAsync(config, place!, log, time, stops)
                 ?? await TimeSeriesHosting.StartAsync(
-                    config, place, log, time, error => StopAtOnce(log, error), stops, cancellation);
+                    config, place!, log, time, error => StopAtOnce(log, error), stops, cancellation);
         }
 
         void RequestStop() => stopRequested.TrySetResult();

@@ -91,6 +91,11 @@ internal static partial class NodeLog
     [LoggerMessage(47, LogLevel.Error, "assertions: comparing ranges with other nodes failed inside; it is tried again")]
     public static partial void ComparingFaulted(ILogger log, Exception fault);
 
+    [LoggerMessage(49, LogLevel.Warning,
+        "hints of {Model}: {Expired} dropped at max_hint_age, {Refused} not kept at max_hint_size. "
+        + "Anti-entropy repairs the absent nodes instead")]
+    public static partial void HintsLost(ILogger log, string model, long expired, long refused);
+
     [LoggerMessage(50, LogLevel.Warning, "time series are off: {Reason} (timeseries = false says the same in silence, timeseries = true refuses to start)")]
     public static partial void TimeSeriesOff(ILogger log, string reason);
 

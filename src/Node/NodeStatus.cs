@@ -56,6 +56,8 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         }
     }
 
+    public bool IsStopping => _isStopping;
+
     public void Stop() => _isStopping = true;
 
     /// <summary>Why a load balancer should send no requests for these data models; empty if it should.</summary>

@@ -24,7 +24,9 @@ public static partial class AssertionEngine
         var ids = reader.Ids(subject, most + 1);
         if (ids.Count > most)
         {
-            return new Invalid(RefusalCodes.TooManyClaims, "/id", $"{subject} has more than {most} claims, which is the most a proof is made over");
+            return new Invalid(
+                RefusalCodes.TooManyClaims, "/id",
+                $"{subject} has more than {most} claims, which is the most a proof covers (max_claims_per_proof)");
         }
 
         ids.Sort();

@@ -2,10 +2,10 @@ using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Engine;
 
-/// <summary>How much one question may look at. Servers have the defaults; tests have less, to meet each limit.</summary>
+/// <summary>How much one question may look at.</summary>
 public sealed record EngineLimits
 {
-    /// <summary>What every server has.</summary>
+    /// <summary>What a server has unless it is configured otherwise.</summary>
     public static EngineLimits Default { get; } = new();
 
     /// <summary>Most claims that one subject and predicate may have to be asked about; the answer to more would be neither quick nor read.</summary>

@@ -16,7 +16,8 @@ public sealed class AssertionApi : IDisposable
     private readonly Func<ClusterView> _cluster;
     private readonly Action<Exception> _failed;
     private readonly ApiMetrics _metrics = new();
-    private readonly BodyBudget _bodies = new();
+    private readonly BodyBudget _bodies;
+    private readonly ApiLimits _limits;
     private readonly CancellationTokenSource _stopping = new();
     private volatile AssertionService? _service;
     private volatile RequestRouting? _routing;
@@ -26,8 +27,13 @@ public sealed class AssertionApi : IDisposable
     /// <param name="cluster">The cluster as the node sees it; any thread asks.</param>
     /// <param name="failed">Told of an exception that a request ended in.</param>
     public AssertionApi(Func<ClusterView> cluster, Action<Exception> failed)
+        : this(cluster, ApiLimits.Default, failed)
     {
-        (_cluster, _failed) = (cluster, failed);
+    }
+
+    internal AssertionApi(Func<ClusterView> cluster, ApiLimits limits, Action<Exception> failed)
+    {
+        (_cluster, _limits, _bodies, _failed) = (cluster, limits, new BodyBudget(limits.BodyMemory), failed);
         _routes = RouteTable.Of(this, service: null, cluster: null, _metrics, _stopping.Token);
     }
 
@@ -76,7 +82,13 @@ public sealed class AssertionApi : IDisposable
             var invalid = RequestTarget.TryRead(raw.StartsWith('/') ? raw : context.Request.Path + context.Request.QueryString, out var target);
             invalid = RequestDeadline.Read(context.Request, out var within) ?? invalid;
             var service = _service;
-            exchange = new Exchange(context, target) { Visible = service is null ? null : () => service.Visible, Bodies = _bodies, Within = within };
+            exchange = new Exchange(context, target)
+            {
+                Visible = service is null ? null : () => service.Visible,
+                Bodies = _bodies,
+                Limits = _limits,
+                Within = within,
+            };
             var (route, refusal) = invalid is null ? Find(exchange) : (null, invalid);
             pattern = route?.Pattern ?? pattern;
             if (service is null && route is { IsAlwaysOpen: false })

@@ -12,10 +12,7 @@ namespace Trefoil.Assertions.Http;
 /// <remarks>A line that is refused does not hold up the others. A batch that is too long is refused whole.</remarks>
 internal sealed class BatchRoute(AssertionService service, AssertionCluster cluster)
 {
-    /// <summary>Most lines of a batch.</summary>
-    public const int MaxLines = 10_000;
-
-    /// <summary>Longest batch, in bytes.</summary>
+    /// <summary>Default of the longest batch, in bytes.</summary>
     public const int MaxBytes = 16 << 20;
 
     private readonly ContentRouting _content = new(cluster);
@@ -29,15 +26,16 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             return;
         }
 
-        if (await exchange.BodyAsync(MaxBytes, ProblemCodes.BatchTooLong) is not { } body)
+        if (await exchange.BodyAsync(exchange.Limits.MaxBatchBytes, ProblemCodes.BatchTooLong) is not { } body)
         {
             return;
         }
 
         var count = CountLines(body.Span);
-        if (count > MaxLines)
+        if (count > exchange.Limits.MaxBatchLines)
         {
-            await exchange.RefuseAsync(ProblemCodes.BatchTooLong, $"the batch has {count} lines, at most {MaxLines} are allowed: nothing of it was stored");
+            await exchange.RefuseAsync(ProblemCodes.BatchTooLong, $"the batch has {count} lines, at most "
+                + $"{exchange.Limits.MaxBatchLines} are allowed (max_batch_lines): nothing of it was stored");
             return;
         }
 

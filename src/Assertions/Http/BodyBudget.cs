@@ -1,9 +1,9 @@
 namespace Trefoil.Assertions.Http;
 
 /// <summary>Memory that bodies of requests may take, all together: many batches at once are refused, not taken until there is none left.</summary>
-internal sealed class BodyBudget
+internal sealed class BodyBudget(long limit = BodyBudget.MaxBytes)
 {
-    /// <summary>Sixteen batches of the largest size.</summary>
+    /// <summary>The default limit: sixteen batches of the default largest size.</summary>
     public const long MaxBytes = 16L * BatchRoute.MaxBytes;
 
     private long _taken;
@@ -14,7 +14,7 @@ internal sealed class BodyBudget
     /// <summary>Takes bytes; false, and none taken, if there are not as many left.</summary>
     public bool TryTake(long bytes)
     {
-        if (Interlocked.Add(ref _taken, bytes) <= MaxBytes)
+        if (Interlocked.Add(ref _taken, bytes) <= limit)
         {
             return true;
         }

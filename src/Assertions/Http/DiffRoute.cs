@@ -29,7 +29,8 @@ internal sealed class DiffRoute(AssertionService service)
         {
             QueryRoutes.Select(exchange, required: false, out selection);
             using var reader = service.Read(exchange.Only);
-            invalid = AssertionEngine.Compare(reader, selection, options, times, new PageRequest(after, (int)limit, exchange.Aborted), out page);
+            var wanted = new PageRequest(after, (int)limit, exchange.Aborted) { Limits = exchange.Limits.Reads };
+            invalid = AssertionEngine.Compare(reader, selection, options, times, wanted, out page);
         }
 
         if (invalid is not null)

@@ -30,6 +30,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>What all bodies together may take.</summary>
     public BodyBudget Bodies { get; init; } = new();
 
+    public ApiLimits Limits { get; init; } = ApiLimits.Default;
+
     /// <summary>The cluster as it was when the request came.</summary>
     public ClusterMap Map { get; set; } = null!;
 
@@ -107,7 +109,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             {
                 await (isTooLong
                     ? RefuseAsync(TooLarge(limit, tooLong, "more"))
-                    : RefuseAsync(ProblemCodes.Busy, "the bodies of other requests take all the memory that bodies may: nothing was stored, send it again in a second"));
+                    : RefuseAsync(ProblemCodes.Busy, "request bodies take all their memory (max_body_memory): "
+                        + "nothing was stored, send it again in a second"));
                 return null;
             }
 
@@ -238,5 +241,6 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     }
 
     private static Invalid TooLarge(int limit, string code, string found) =>
-        new(code, "", $"the body has {found} bytes, at most {limit} are allowed");
+        new(code, "", $"the body has {found} bytes, at most {limit} are allowed"
+            + (code == ProblemCodes.BatchTooLong ? " (max_batch_size)" : ""));
 }

@@ -14,9 +14,6 @@ namespace Trefoil.Assertions.Http;
 /// </remarks>
 internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, CancellationToken stopping)
 {
-    /// <summary>Feeds at once; one more is refused.</summary>
-    public const int MaxFeeds = 1000;
-
     private const int PageArrivals = 256;
     private const int PageBytes = 256 << 10;
 
@@ -37,10 +34,11 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
             return;
         }
 
-        if (Interlocked.Increment(ref metrics.Feeds) > MaxFeeds)
+        if (Interlocked.Increment(ref metrics.Feeds) > exchange.Limits.MaxFeeds)
         {
             Interlocked.Decrement(ref metrics.Feeds);
-            await exchange.RefuseAsync(ProblemCodes.TooManyFeeds, $"{MaxFeeds} feeds are open, which is the most there may be");
+            await exchange.RefuseAsync(
+                ProblemCodes.TooManyFeeds, $"{exchange.Limits.MaxFeeds} feeds are open, the limit of max_feeds");
             return;
         }
 

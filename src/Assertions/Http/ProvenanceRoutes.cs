@@ -17,7 +17,7 @@ internal sealed class ProvenanceRoutes(AssertionService service)
         if (invalid is null)
         {
             using var reader = service.Read();
-            invalid = AssertionEngine.Prove(reader, id, out proof);
+            invalid = AssertionEngine.Prove(reader, id, out proof, exchange.Limits.Reads);
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";
@@ -47,7 +47,7 @@ internal sealed class ProvenanceRoutes(AssertionService service)
         if (invalid is null && AssertionId.TryParse(exchange.Variable.AsSpan(), out id))
         {
             using var reader = service.Read();
-            invalid = AssertionEngine.Trace(reader, id, (int)depth, out trace);
+            invalid = AssertionEngine.Trace(reader, id, (int)depth, out trace, exchange.Limits.Reads);
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";

@@ -110,7 +110,9 @@ internal sealed class QueryRoutes(AssertionService service)
         if (invalid is null)
         {
             using var reader = service.Read(exchange.Only);
-            invalid = AssertionEngine.Ask(reader, selection, options with { Lens = lens ?? options.Lens }, new PageRequest(after, (int)limit, exchange.Aborted), out page);
+            var wanted = new PageRequest(after, (int)limit, exchange.Aborted) { Limits = exchange.Limits.Reads };
+            invalid = AssertionEngine.Ask(
+                reader, selection, options with { Lens = lens ?? options.Lens }, wanted, out page);
         }
 
         if (invalid is not null)

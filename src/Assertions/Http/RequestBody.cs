@@ -9,9 +9,6 @@ internal sealed class RequestBody(BodyBudget budget, int longest)
 {
     private const int Smallest = 1024;
 
-    /// <summary>All bodies together stay below this too, which matters in a small container.</summary>
-    private static readonly long HeapShare = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4;
-
     private byte[] _bytes = [];
     private long _taken;
 
@@ -46,7 +43,7 @@ internal sealed class RequestBody(BodyBudget budget, int longest)
     {
         // While it is copied there are both buffers, so both are taken.
         var size = (int)Math.Max(needed, Math.Min(longest, Math.Max(Smallest, 2L * _bytes.Length)));
-        if (budget.Taken + size > HeapShare || !budget.TryTake(size))
+        if (!budget.TryTake(size))
         {
             return false;
         }

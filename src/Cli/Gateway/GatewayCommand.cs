@@ -46,6 +46,7 @@ internal static class GatewayCommand
             Password = () => config.Password,
             MaxClients = config.MaxClients,
             QueryBufferLimit = config.Limits.QueryBufferBytes,
+            ShutdownDelay = TimeSpan.FromMilliseconds(config.ShutdownDelayMs),
         };
         var (host, failure) = await GatewayHost.StartAsync(settings, logs, time);
         if (host is null)

@@ -5,7 +5,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Gateway.Http;
 
 /// <summary>The HTTP API of nodes.</summary>
-internal sealed class AssertionRoute : Route
+internal sealed class AssertionRoute(HttpLimits limits) : Route
 {
     private static readonly TimeSpan ForReads = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ForWrites = TimeSpan.FromSeconds(10);
@@ -15,12 +15,13 @@ internal sealed class AssertionRoute : Route
 
     public override string Probe => "/healthz";
 
-    /// <summary>A batch of the largest size and some.</summary>
-    public override long MostBody => HttpGateway.MostBodyBytes;
-
     public override int MostHeld => 64 << 10;
 
     public override bool IsLong => false;
+
+    /// <summary>The margin lets the longest single claim pass, and a node refuse a batch with its own code.</summary>
+    public override BodyLimit LimitOf(HttpRequest request) =>
+        new(limits.MaxBatchBytes + (1 << 20), "max_batch_size plus 1 MiB");
 
     public override Load LoadOf(HttpRequest request) => HttpMethods.IsPost(request.Method) ? Load.Write : Load.Read;
 

@@ -26,7 +26,7 @@ internal sealed class Forwarder(Route route, Func<SeenCluster> cluster, BodyMemo
     public async Task ForwardAsync(HttpContext context, TimeSpan timeout)
     {
         var target = TargetOf(context);
-        using var body = await RequestBody.ReadAsync(context, memory, route.MostHeld);
+        using var body = await RequestBody.ReadAsync(context, memory, route.MostHeld, route.LimitOf(context.Request));
         var isRead = body?.IsWhole != false && route.IsRead(context.Request, body); // what flows through can be sent to one node only
         var request = new NodeRequest(context, target, body) { IsRead = isRead, IsLong = route.IsLong, Left = timeout };
         using var attempt = await AskAsync(context, request, body, target);

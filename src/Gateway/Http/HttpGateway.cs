@@ -20,7 +20,7 @@ namespace Trefoil.Gateway.Http;
 /// <summary>The HTTP port of a gateway: health and limits are its own affair, everything else a node's.</summary>
 public sealed class HttpGateway : IAsyncDisposable
 {
-    /// <summary>The longest body, in bytes: a batch of the largest size and some.</summary>
+    /// <summary>The default longest body for the HTTP API: a batch of the largest size plus 1 MiB.</summary>
     public const int MostBodyBytes = 17 << 20;
 
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromMinutes(5);
@@ -39,6 +39,8 @@ public sealed class HttpGateway : IAsyncDisposable
     private readonly Deadlines _deadlines;
     private readonly Forwarder _assertions;
     private readonly Forwarder _timeSeries;
+    private readonly ReadinessCheck _readiness;
+    private readonly Func<bool> _isStopping;
     private readonly GatewayMetrics _metrics = new();
     private readonly long _start;
     private KestrelServer _kestrel = null!;
@@ -48,9 +50,10 @@ public sealed class HttpGateway : IAsyncDisposable
         (_cluster, _moreMetrics, _log, _time, _random) = (cluster, moreMetrics, log, time, random);
         (_reads, _writes, _origins) = (new Allowances(options.ReadsPerSecond), new Allowances(options.WritesPerSecond), new CrossOrigin(options.CorsOrigins));
         _deadlines = new Deadlines(time);
-        var memory = new BodyMemory();
-        _assertions = new Forwarder(new AssertionRoute(), cluster, memory, random.Fork(), _deadlines, time);
-        _timeSeries = new Forwarder(new TimeSeriesRoute(), cluster, memory, random.Fork(), _deadlines, time);
+        var (limits, memory) = (options.Limits, new BodyMemory { Limit = options.Limits.BodyMemory });
+        _assertions = new Forwarder(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time);
+        _timeSeries = new Forwarder(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time);
+        (_readiness, _isStopping) = (new(_assertions, _timeSeries, options.ServesKeys), options.IsStopping);
         _start = time.GetTimestamp();
     }
 
@@ -72,6 +75,7 @@ public sealed class HttpGateway : IAsyncDisposable
         var gateway = new HttpGateway(cluster, options, moreMetrics, log, time, random);
         var settings = new KestrelServerOptions { ApplicationServices = gateway._services, AddServerHeader = false };
         settings.Limits.MaxRequestLineSize = 64 << 10; // as the nodes'
+        settings.Limits.MaxRequestBodySize = null; // RequestBody enforces each route's own
         settings.Listen(endpoint, listen => listen.Protocols = HttpProtocols.Http1);
         var logs = gateway._services.GetRequiredService<ILoggerFactory>();
 
@@ -147,8 +151,17 @@ public sealed class HttpGateway : IAsyncDisposable
             case "/healthz":
                 await TextAsync(context, 200, "ok\n");
                 return;
+            case "/health" when _isStopping():
+                await TimeSeriesApi.HealthAsync(context, "the gateway is stopping");
+                return;
+            case "/readyz" when _isStopping():
+                await Problem.Stopping.AnswerAsync(context, "the gateway is stopping");
+                return;
             case "/readyz" when _cluster().Topology.Nodes.Count == 0:
                 await Problem.NoNode.AnswerAsync(context, "no seed has told the gateway of the cluster yet");
+                return;
+            case "/readyz" when await _readiness.RunAsync(_cluster()) is { } reasons:
+                await Problem.NotReady.AnswerAsync(context, reasons);
                 return;
             case "/readyz":
                 await TextAsync(context, 200, "ready\n");
@@ -175,7 +188,6 @@ public sealed class HttpGateway : IAsyncDisposable
             timeout = seconds < LongestTimeout.TotalSeconds ? TimeSpan.FromSeconds(seconds) : LongestTimeout;
         }
 
-        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = forwarder.Route.MostBody;
         await forwarder.ForwardAsync(context, timeout);
     }
 

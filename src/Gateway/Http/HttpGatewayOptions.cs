@@ -13,4 +13,10 @@ public sealed record HttpGatewayOptions
     public int WritesPerSecond { get; init; }
 
     internal HttpLimits Limits { get; init; } = new();
+
+    /// <summary>True once its host has begun to stop.</summary>
+    internal Func<bool> IsStopping { get; init; } = static () => false;
+
+    /// <summary>True while its host serves Redis clients, which is all there is to do for nodes without HTTP.</summary>
+    internal Func<bool> ServesKeys { get; init; } = static () => false;
 }

@@ -6,6 +6,13 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Http;
 
+/// <summary>The answer to a probe: status and body, or no status and why.</summary>
+internal readonly record struct ProbeResult(HostPort Node, int? Status, string Text)
+{
+    /// <summary>No connection could be opened.</summary>
+    public bool IsClosed { get; init; }
+}
+
 /// <summary>Requests to nodes: which node, how it went, and a second one beside a slow read.</summary>
 /// <param name="probe">A path that a node answers at once, whatever else it does.</param>
 /// <param name="random">For choices and pauses.</param>
@@ -162,6 +169,24 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines) 
     /// <summary>Until the returned object is disposed, the attempt ends if its node is there no more.</summary>
     public SilenceWatch Watch(Attempt attempt) => new(deadlines, () => IsThereAsync(attempt.Node), attempt.BeLate);
 
+    /// <summary>Asks a node for a path that it answers at once.</summary>
+    public async Task<ProbeResult> ProbeAsync(HostPort node, string path)
+    {
+        using var attempt = new Attempt(node, CancellationToken.None);
+        using var late = deadlines.After(ForProbe, attempt.BeLate);
+        using var message = new HttpRequestMessage(HttpMethod.Get, $"http://{node}{path}");
+        try
+        {
+            var answer = attempt.Answer = await _http.SendAsync(message, attempt.Ended);
+            return new(node, (int)answer.StatusCode, await answer.Content.ReadAsStringAsync(attempt.Ended));
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
+        {
+            attempt.Fail(error);
+            return new(node, null, attempt.Failure) { IsClosed = !attempt.WasSent };
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
@@ -200,21 +225,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines) 
     }
 
     /// <summary>Whatever it says: who is frozen or cut off says nothing.</summary>
-    private async Task<bool> IsThereAsync(HostPort node)
-    {
-        using var attempt = new Attempt(node, CancellationToken.None);
-        using var late = deadlines.After(ForProbe, attempt.BeLate);
-        using var message = new HttpRequestMessage(HttpMethod.Get, $"http://{node}{probe}");
-        try
-        {
-            attempt.Answer = await _http.SendAsync(message, attempt.Ended);
-            return true;
-        }
-        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
-        {
-            return false;
-        }
-    }
+    private async Task<bool> IsThereAsync(HostPort node) => (await ProbeAsync(node, probe)).Status is not null;
 
     private void Note(HostPort node, Action<Circuit> what)
     {

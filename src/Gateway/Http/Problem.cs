@@ -7,6 +7,8 @@ namespace Trefoil.Gateway.Http;
 internal sealed record Problem(int Status, string Code, string Title)
 {
     public static readonly Problem NoNode = new(503, "no_node", "No node of the cluster can be reached.");
+    public static readonly Problem NotReady = new(503, "not_ready", "No node of the cluster is ready.");
+    public static readonly Problem Stopping = new(503, "stopping", "The gateway is shutting down.");
     public static readonly Problem Unreachable = new(502, "upstream_failed", "The node that was asked broke off.");
     public static readonly Problem TimedOut = new(504, "upstream_timeout", "No node has answered in time.");
     public static readonly Problem RateLimited = new(429, "rate_limited", "This client asks more often than it may.");

@@ -11,17 +11,17 @@ internal sealed class RequestBody : IDisposable
     private const int Least = 4 << 10; // held where there is no memory for more
     private const int First = 64 << 10;
 
-    /// <summary>All bodies together stay below this too, which matters in a small container.</summary>
-    private static readonly long HeapShare = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4;
-
     private readonly HttpRequest _request;
     private readonly BodyMemory _memory;
+    private readonly BodyLimit _limit;
     private byte[] _buffer = []; // never from a pool: the kernel may still read it for a node that is not waited for any more
     private long _taken;
+    private long _received;
     private int _length;
     private bool _isUsed;
 
-    private RequestBody(HttpRequest request, BodyMemory memory) => (_request, _memory) = (request, memory);
+    private RequestBody(HttpRequest request, BodyMemory memory, BodyLimit limit) =>
+        (_request, _memory, _limit) = (request, memory, limit);
 
     /// <summary>What has been read of it.</summary>
     public ReadOnlyMemory<byte> Beginning => _buffer.AsMemory(0, _length);
@@ -39,14 +39,16 @@ internal sealed class RequestBody : IDisposable
     /// <param name="context">Of the request.</param>
     /// <param name="memory">What all bodies may take.</param>
     /// <param name="most">Bytes to hold at most.</param>
-    public static async ValueTask<RequestBody?> ReadAsync(HttpContext context, BodyMemory memory, int most)
+    /// <param name="limit">A longer body throws, here or while it flows through.</param>
+    public static async ValueTask<RequestBody?> ReadAsync(
+        HttpContext context, BodyMemory memory, int most, BodyLimit limit)
     {
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true)
         {
             return null;
         }
 
-        var body = new RequestBody(context.Request, memory);
+        var body = new RequestBody(context.Request, memory, limit);
         try
         {
             await body.ReadAsync(most, context.RequestAborted);
@@ -73,6 +75,7 @@ internal sealed class RequestBody : IDisposable
     private async Task ReadAsync(int most, CancellationToken gone)
     {
         var announced = _request.ContentLength;
+        Check(announced ?? 0);
         Grow((int)Math.Min(announced ?? First, most));
         while (true)
         {
@@ -87,7 +90,7 @@ internal sealed class RequestBody : IDisposable
                 return;
             }
 
-            var count = await _request.Body.ReadAsync(_buffer.AsMemory(_length), gone);
+            var count = await ReceiveAsync(_buffer.AsMemory(_length), gone);
             if (count == 0)
             {
                 IsWhole = true;
@@ -98,10 +101,27 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
+    /// <summary>Counts the body alone, as the nodes do; Kestrel would count the framing of chunks too.</summary>
+    private async ValueTask<int> ReceiveAsync(Memory<byte> into, CancellationToken cancellation)
+    {
+        var count = await _request.Body.ReadAsync(into, cancellation);
+        Check(_received += count);
+        return count;
+    }
+
+    private void Check(long length)
+    {
+        if (length > _limit.Bytes)
+        {
+            throw new BadHttpRequestException(
+                $"The limit is {_limit.Bytes} bytes ({_limit.Setting}).", StatusCodes.Status413PayloadTooLarge);
+        }
+    }
+
     /// <summary>False if there is no memory for it; the first time there always is for a little.</summary>
     private bool Grow(int size)
     {
-        if (_memory.Taken + size - _taken > HeapShare || !_memory.TryTake(size - _taken))
+        if (!_memory.TryTake(size - _taken))
         {
             _buffer = _length == 0 ? new byte[Math.Min(size, Least)] : _buffer;
             return false;
@@ -140,7 +160,7 @@ internal sealed class RequestBody : IDisposable
         {
             try
             {
-                return await body._request.Body.ReadAsync(buffer, cancellation);
+                return await body.ReceiveAsync(buffer, cancellation);
             }
             catch (IOException error)
             {

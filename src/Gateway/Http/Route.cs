@@ -13,20 +13,23 @@ internal enum Load
     Write,
 }
 
+/// <summary>A number of bytes, and the setting behind it for the refusal.</summary>
+internal readonly record struct BodyLimit(long Bytes, string Setting);
+
 /// <summary>What differs between the kinds of requests that nodes answer: on which port, how long, what may be asked twice, and how a failure is told.</summary>
 internal abstract class Route
 {
     /// <summary>A path that a node answers at once, whatever else it does.</summary>
     public abstract string Probe { get; }
 
-    /// <summary>The longest body, in bytes.</summary>
-    public abstract long MostBody { get; }
-
     /// <summary>Bytes of a body that are held, so that it can be sent again.</summary>
     public abstract int MostHeld { get; }
 
     /// <summary>A node that takes long is left to it as long as it is there.</summary>
     public abstract bool IsLong { get; }
+
+    /// <summary>The longest body of this request.</summary>
+    public abstract BodyLimit LimitOf(HttpRequest request);
 
     /// <summary>Whom it costs something.</summary>
     public abstract Load LoadOf(HttpRequest request);

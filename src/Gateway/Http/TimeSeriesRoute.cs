@@ -9,7 +9,7 @@ using Trefoil.TimeSeries.Http;
 namespace Trefoil.Gateway.Http;
 
 /// <summary>What clients of InfluxDB 1.x ask of the nodes' line protocol ports. Any node answers it for the whole cluster.</summary>
-internal sealed class TimeSeriesRoute : Route
+internal sealed class TimeSeriesRoute(HttpLimits limits) : Route
 {
     private static readonly TimeSpan ForEasy = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ForWrites = TimeSpan.FromSeconds(15); // a node says itself after ten that it takes too long
@@ -19,14 +19,16 @@ internal sealed class TimeSeriesRoute : Route
 
     public override string Probe => "/ping";
 
-    public override long MostBody => RepeatedRequests.MaxBodyBytes;
-
     public override int MostHeld => 4 << 20;
 
     public override bool IsLong => true;
 
     /// <summary>Whether a path is one of these.</summary>
     public static bool Has(string? path) => path is "/write" or "/query" or "/ping" or "/health" or "/api/v2/write";
+
+    public override BodyLimit LimitOf(HttpRequest request) => LoadOf(request) == Load.Write
+        ? new(limits.MaxWriteBytes, "max_body_size")
+        : new(RepeatedRequests.MaxBodyBytes, "fixed for queries");
 
     public override Load LoadOf(HttpRequest request) => request.Path.Value switch
     {

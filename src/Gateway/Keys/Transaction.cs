@@ -69,12 +69,12 @@ internal sealed class Transaction : IDisposable
 
             await UnwatchAsync(cluster);
             if (hop == MostRedirects
-                || await cluster.RedirectOfAsync(reply, connection.Address, cancellation) is not { Ask: false } redirect)
+                || await cluster.RedirectOfAsync(reply, connection.Address, cancellation) is not { Ask: false } moved)
             {
                 return reply;
             }
 
-            cluster.Correct(redirect.Slot, redirect.Target);
+            cluster.Correct(moved.Slot, moved.Target);
         }
     }
 

@@ -88,7 +88,7 @@ internal sealed class AssertionHosting : IAsyncDisposable
 
         status.Damage.Watch(ModelStore.Claims, ordered);
         var hasSeeds = config.HasOtherSeeds && cluster is ConsensusClusterSource;
-        var api = new AssertionApi(() => ClusterViews.Of(cluster, hasSeeds), fault =>
+        var api = new AssertionApi(() => ClusterViews.Of(cluster, hasSeeds), ClaimLimits.Of(config), fault =>
         {
             status.Damage.Notice(ModelStore.Claims, fault);
             NodeLog.RequestFaulted(log, fault);
@@ -147,13 +147,15 @@ internal sealed class AssertionHosting : IAsyncDisposable
             NotJoined = () => Status.Refusal,
         };
         source.TopologyChanged += _cluster.Changed;
-        var opened = HintStore.Open(disk, Hints, new HintLimits(), random.Fork());
+        var opened = HintStore.Open(disk, Hints, _config.Hints, random.Fork());
         if (opened is not HintOpenResult.Opened { Store: var hints })
         {
             return StartFailure.Failed(HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints));
         }
 
-        _hints = new HintKeeper(hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, diskFailed);
+        _hints = new HintKeeper(
+            hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, diskFailed,
+            (expired, refused) => NodeLog.HintsLost(_log, "claims", expired, refused));
         Status.HandOver.Add(() => _hints.Bytes > 0 ? "hints of claims" : null);
         _api.Open(_service, _cluster);
         ServePeers(calls, source, time, random.Fork(), stops);

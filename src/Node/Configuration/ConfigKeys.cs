@@ -79,6 +79,7 @@ public static class ConfigKeys
         new ConfigKey.Automatic("assertions", "assertions and their HTTP API on api_port; auto: wherever the bundled RocksDB loads",
             c => c.Assertions, (c, v) => c with { Assertions = v }),
         .. Ranges("assertion_"),
+        .. ClaimLimits.Keys,
         new ConfigKey.Flagged("gateway", "be a gateway too: HTTP clients reach the whole cluster through gateway_port",
             c => c.Gateway, (c, v) => c with { Gateway = v }),
         new ConfigKey.Text("cors_origins", "gateway: origins whose pages may use it from a browser, as https://app.example, separated by commas; *: all; empty: none",
@@ -98,6 +99,7 @@ public static class ConfigKeys
             Check = value => ShardingStrategy.Parse(value) is null ? $"{PointSettings.StrategyKey} must be {ShardingStrategy.Forms}, not '{value}'" : null,
         },
         .. PointLimits.Keys,
+        .. HintKeys.All,
         new ConfigKey.Text("log_level", "least severe level that is logged",
             c => c.LogLevel, (c, v) => c with { LogLevel = v }, "debug", "info", "warn", "error"),
     ];
@@ -117,6 +119,7 @@ public static class ConfigKeys
         Find("cors_origins")!,
         Find("read_rate")!,
         Find("write_rate")!,
+        Find("shutdown_delay_ms")!,
         Find("log_level")!,
     ];
 

@@ -47,6 +47,11 @@ public static class ConfigLoader
             config = Set(config, name, text, "command line", found, keys);
         }
 
+        if (config.Limits.Problem is { } problem)
+        {
+            found.Add(problem);
+        }
+
         problems = found;
         return found.Count == 0 ? config : null;
     }
@@ -92,8 +97,8 @@ public static class ConfigLoader
     /// <summary>The value as a flag would give it, when its TOML type fits the key.</summary>
     private static string? TextOf(ConfigKey key, TomlValue value) => (key, value) switch
     {
-        (ConfigKey.Text, TomlValue.Text text) => text.Value,
-        (ConfigKey.Number or LargeNumberKey, TomlValue.Integer number) =>
+        (ConfigKey.Text or SizeKey, TomlValue.Text text) => text.Value,
+        (ConfigKey.Number or LargeNumberKey or SizeKey, TomlValue.Integer number) =>
             number.Value.ToString(CultureInfo.InvariantCulture),
         (ConfigKey.Automatic, TomlValue.Text text) => text.Value,
         (ConfigKey.Flagged or ConfigKey.Automatic, TomlValue.Boolean flag) => flag.Value ? "true" : "false",

@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Net;
+using Trefoil.Assertions.Http;
 using Trefoil.ControlPlane;
 using Trefoil.Gateway.Http;
 using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
@@ -135,6 +137,10 @@ public sealed record NodeConfig
     internal ResourceLimits Limits { get; init; } = new();
 
     internal PointLimits PointLimits { get; init; } = new();
+
+    internal ApiLimits Claims { get; init; } = new();
+
+    internal HintLimits Hints { get; init; } = new();
 
     internal bool IsManaged => Placement == PlacementSettings.Auto;
 

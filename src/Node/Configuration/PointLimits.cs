@@ -1,3 +1,4 @@
+using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 
@@ -13,6 +14,8 @@ internal sealed record PointLimits
     public QueryLimits Queries { get; init; } = new();
 
     public TimeSeriesOptions Store { get; init; } = new();
+
+    public int MaxQueries { get; init; } = new PortLimits().MaxQueries;
 
     public static IEnumerable<ConfigKey> Keys =>
     [
@@ -44,7 +47,17 @@ internal sealed record PointLimits
         new ConfigKey.Number("query_timeout", "time series: seconds that one query may take", 1, 7 * 24 * 3600,
             c => (int)c.PointLimits.Queries.Timeout.TotalSeconds,
             (c, v) => With(c, c.PointLimits.Queries with { Timeout = TimeSpan.FromSeconds(v) })),
+        new ConfigKey.Number("max_concurrent_queries", "time series: queries that run at once; others wait", 1, 1024,
+            c => c.PointLimits.MaxQueries, (c, v) => c with { PointLimits = c.PointLimits with { MaxQueries = v } }),
     ];
+
+    /// <summary>The limits of the port; those on bodies a gateway has too.</summary>
+    public static PortLimits OfPort(NodeConfig config) => new()
+    {
+        MaxQueries = config.PointLimits.MaxQueries,
+        MaxWriteBytes = config.Limits.Http.MaxWriteBytes,
+        BodyMemory = config.Limits.Http.BodyMemory,
+    };
 
     private static ConfigKey.Number OfStore(
         string name, string summary, Func<TimeSeriesOptions, int> get,

@@ -17,6 +17,12 @@ internal sealed record ResourceLimits
 
     public long QueryBufferBytes => MemoryText.TryParse(QueryBuffer)!.Value;
 
+    /// <summary>Why the limits do not fit together; null if they do.</summary>
+    public string? Problem => Http.MaxBodyMemory < Http.MinBodyMemory
+        ? $"max_body_memory must be at least {SizeKey.Show(Http.MinBodyMemory)}, "
+            + "three times the larger of max_body_size and max_batch_size"
+        : null;
+
     /// <summary>The keys, which a gateway has too.</summary>
     public static IEnumerable<ConfigKey> Keys =>
     [
@@ -35,6 +41,16 @@ internal sealed record ResourceLimits
         new ConfigKey.Number(
             "upload_grace_ms", "after this time an HTTP body slower than 16 KiB/s gets 503", 1500, 3_600_000,
             c => c.Limits.Http.UploadGraceMs, (c, v) => With(c, c.Limits.Http with { UploadGraceMs = v })),
+        new SizeKey(
+            "max_body_size", "time series: bytes of one write, unpacked", 1 << 10, 256 << 20,
+            c => c.Limits.Http.MaxWriteBytes, (c, v) => With(c, c.Limits.Http with { MaxWriteBytes = (int)v })),
+        new SizeKey(
+            "max_batch_size", "claims: bytes of one batch", 1 << 10, 64 << 20,
+            c => c.Limits.Http.MaxBatchBytes, (c, v) => With(c, c.Limits.Http with { MaxBatchBytes = (int)v })),
+        new SizeKey(
+            "max_body_memory", "bytes of all request bodies on each HTTP port; unless set, at most 1/4 of the heap",
+            1 << 20, 1L << 40, c => c.Limits.Http.MaxBodyMemory ?? HttpLimits.DefaultBodyMemory,
+            (c, v) => With(c, c.Limits.Http with { MaxBodyMemory = v })),
     ];
 
     /// <summary>Options for each of a node's two RocksDB stores, within the limits of this process.</summary>

@@ -9,6 +9,7 @@ internal sealed class HintKeeper : IAsyncDisposable
 {
     private const long MaxWaitingBytes = 64 << 20;
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
@@ -17,11 +18,15 @@ internal sealed class HintKeeper : IAsyncDisposable
     private readonly Func<HintParcel, CancellationToken, Task<bool>> _deliver;
     private readonly TimeProvider _time;
     private readonly Action<IOException> _diskFailed;
+    private readonly Action<long, long> _lost;
     private readonly Lock _posting = new();
     private List<Post> _posts = []; // under _posting
     private long _waitingBytes; // the same
     private Task _committing = Task.CompletedTask; // the same
     private readonly Task _running;
+    private long _refused; // under _gate; since the last report
+    private long _reportedExpired;
+    private long? _reportedAt;
 
     /// <summary>Starts to deliver.</summary>
     /// <param name="store">Opened; this closes it.</param>
@@ -29,11 +34,12 @@ internal sealed class HintKeeper : IAsyncDisposable
     /// <param name="deliver">Sends hints to a node; true once they are durable there.</param>
     /// <param name="time">The wall clock.</param>
     /// <param name="diskFailed">Must end the process.</param>
+    /// <param name="lost">Told, at most once a minute, how many hints expired and how many found no room.</param>
     public HintKeeper(
         HintStore store, IHintRoutes routes, Func<HintParcel, CancellationToken, Task<bool>> deliver, TimeProvider time,
-        Action<IOException> diskFailed)
+        Action<IOException> diskFailed, Action<long, long> lost)
     {
-        (_store, _deliver, _time, _diskFailed) = (store, deliver, time, diskFailed);
+        (_store, _deliver, _time, _diskFailed, _lost) = (store, deliver, time, diskFailed, lost);
         _delivery = new HintDelivery(store, routes);
         _running = Task.Run(RunAsync);
     }
@@ -56,9 +62,10 @@ internal sealed class HintKeeper : IAsyncDisposable
         + "writes that were acknowledged only as hints are then missing.";
 
     /// <summary>Keeps hints for a member; completes with true when they are durable, with false, and no copy of all of them, if there is no room.</summary>
-    public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints)
+    /// <remarks>A hint that may be the only copy of an acknowledged write must not expire.</remarks>
+    public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires = true)
     {
-        var post = new Post(target, hints);
+        var post = new Post(target, hints, expires);
         lock (_posting)
         {
             if (_stop.IsCancellationRequested || (_posts.Count > 0 && _waitingBytes + post.Bytes > MaxWaitingBytes))
@@ -103,7 +110,9 @@ internal sealed class HintKeeper : IAsyncDisposable
             {
                 lock (_gate)
                 {
-                    posts.ForEach(post => post.IsKept = post.Hints.All(hint => _store.Add(post.Target, hint.Span, NowMs)));
+                    posts.ForEach(post => post.IsKept =
+                        post.Hints.All(hint => _store.Add(post.Target, hint.Span, NowMs, post.Expires)));
+                    _refused += posts.Where(post => !post.IsKept).Sum(post => post.Hints.Count);
                     _store.Commit();
                 }
             }
@@ -166,7 +175,18 @@ internal sealed class HintKeeper : IAsyncDisposable
     {
         lock (_gate)
         {
+            Report();
             return _delivery.Tick(NowMs);
+        }
+    }
+
+    private void Report()
+    {
+        var expired = _store.Expired - _reportedExpired;
+        if (expired + _refused > 0 && (_reportedAt is not { } last || _time.GetElapsedTime(last) >= ReportInterval))
+        {
+            _lost(expired, _refused);
+            (_reportedExpired, _refused, _reportedAt) = (_store.Expired, 0, _time.GetTimestamp());
         }
     }
 
@@ -179,7 +199,7 @@ internal sealed class HintKeeper : IAsyncDisposable
         }
     }
 
-    private sealed record Post(NodeId Target, IReadOnlyList<ReadOnlyMemory<byte>> Hints)
+    private sealed record Post(NodeId Target, IReadOnlyList<ReadOnlyMemory<byte>> Hints, bool Expires)
     {
         public long Bytes { get; } = Hints.Sum(hint => (long)hint.Length);
 

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using Trefoil.Node.Configuration;
 using Trefoil.Node.Hints;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
@@ -15,7 +17,7 @@ internal sealed class PointReplication : IAsyncDisposable
     private const string Hints = "wal/hints-ts";
 
     /// <summary>Whoever was away is to be equal within a minute, without a membership that says when it is back.</summary>
-    private static readonly HintLimits Limits = new() { LongestPause = TimeSpan.FromSeconds(5) };
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
     private readonly PointPeers _peers;
     private readonly HintKeeper _hints;
@@ -27,20 +29,30 @@ internal sealed class PointReplication : IAsyncDisposable
 
     /// <summary>Opens the hints and begins to deliver them; null, and why, if they are damaged.</summary>
     public static PointReplication? Start(
-        TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, string secret, IDisk disk, Prng random, TimeProvider time,
-        Action<IOException> diskFailed, out string refusal)
+        TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, NodeConfig config, ILogger log,
+        IDisk disk, Prng random, TimeProvider time, Action<IOException> diskFailed, out string refusal)
     {
         refusal = "";
-        var opened = HintStore.Open(disk, Hints, Limits, random);
+        var opened = HintStore.Open(disk, Hints, config.Hints with { LongestPause = LongestPause }, random);
         if (opened is not HintOpenResult.Opened { Store: var store })
         {
             refusal = HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints);
             return null;
         }
 
-        var peers = new PointPeers(new RpcClient(new CallProof(secret), time), router, service.Store);
-        var hints = new HintKeeper(store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed);
-        var coordinator = new WriteCoordinator(service, router, clock, peers, (node, points) => hints.KeepAsync(node, [points]), time) { HintBytes = () => hints.Bytes };
+        var peers = new PointPeers(new RpcClient(new CallProof(config.Secret), time), router, service.Store)
+        {
+            WaitingBytes = PointLimits.OfPort(config).QueueBytes,
+        };
+        var hints = new HintKeeper(
+            store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed,
+            (expired, refused) => NodeLog.HintsLost(log, "points", expired, refused));
+        var coordinator = new WriteCoordinator(
+            service, router, clock, peers, (node, points) => hints.KeepAsync(node, [points]), time)
+        {
+            HintBytes = () => hints.Bytes,
+            KeepOnlyCopy = (node, points) => hints.KeepAsync(node, [points], expires: false),
+        };
         return new PointReplication(peers, hints, coordinator);
 
         Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended) => parcel.To == router().Self

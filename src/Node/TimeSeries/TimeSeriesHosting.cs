@@ -141,6 +141,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
             NotJoined = () => status.Refusal,
             Unready = () => status.Unready(RangeKind.TimeSeries),
             Grace = QueryGrace,
+            Limits = PointLimits.OfPort(config),
         };
         try
         {
@@ -189,7 +190,9 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
             StreamsPoints = () => FeatureLevel.Of(place.Cluster.Topology) >= FeatureLevel.PointsByTime,
         };
         _peers = new SchemaPeers(_calls, shards, clock.Observe, time);
-        _service = new TimeSeriesService(store, clock.Read, time, limits, diskFailed, _gatherer, _peers);
+        _service = new TimeSeriesService(
+            store, clock.Read, time, limits, diskFailed, _gatherer, _peers,
+            new() { MaxWaitingBytes = _api.Limits.QueueBytes });
         var member = place with { Shards = shards, ConfirmShard = agreed is null ? null : agreed.ConfirmAsync };
         if (agreed is null)
         {
@@ -349,7 +352,8 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
     {
         var (service, shards, placement) = (_service!, place.Shards!, place.Shards!().Placement);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        _replication = PointReplication.Start(service, shards, clock.Read, _config.Secret, disk, random, time, diskFailed, out refusal);
+        _replication = PointReplication.Start(
+            service, shards, clock.Read, _config, _log, disk, random, time, diskFailed, out refusal);
         if (_replication is null)
         {
             return null;

@@ -6,7 +6,7 @@ public sealed record HintLimits
     /// <summary>Bytes kept for one member; beyond them a hint is not taken, and counts as no copy. Half an hour of 500 records a second.</summary>
     public long BytesPerTarget { get; init; } = 256 << 20;
 
-    /// <summary>A hint this old is dropped: by then whoever was away is made equal by comparison, or replaced.</summary>
+    /// <summary>A hint this old is dropped, unless it may be the only copy; anti-entropy repairs the rest.</summary>
     public TimeSpan MaxAge { get; init; } = TimeSpan.FromHours(3);
 
     /// <summary>Bytes of one batch, about.</summary>

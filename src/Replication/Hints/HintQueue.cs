@@ -7,6 +7,9 @@ namespace Trefoil.Replication.Hints;
 /// <summary>What one member has missed: a log of its own, read from the front and emptied once it has everything.</summary>
 internal sealed class HintQueue : IDisposable
 {
+    /// <summary>The stamp of a hint that never expires: a time that no clock reaches.</summary>
+    public const long Ageless = long.MaxValue / 2;
+
     private const int StampBytes = sizeof(long);
     private readonly HintLimits _limits;
     private readonly Wal _log;
@@ -30,28 +33,36 @@ internal sealed class HintQueue : IDisposable
 
     public static (HintQueue? Queue, string Refusal) Open(IDisk disk, string directory, HintLimits limits)
     {
-        var (bytes, oldest) = (0L, long.MaxValue);
+        var (bytes, oldest, isMalformed) = (0L, long.MaxValue, false);
         var opened = Wal.Open(disk, directory, new WalOptions { SegmentBytes = limits.SegmentBytes }, (step, _, record) =>
         {
+            isMalformed |= step == WalStep.Record && record.Length < StampBytes;
+
             // A log that was emptied begins anew.
-            (bytes, oldest) = step == WalStep.Record
+            (bytes, oldest) = step == WalStep.Record && !isMalformed
                 ? (bytes + record.Length - StampBytes, Math.Min(oldest, BinaryPrimitives.ReadInt64LittleEndian(record)))
                 : (0, long.MaxValue);
         });
+        if (isMalformed && opened is WalOpenResult.Opened(var unusable, _))
+        {
+            unusable.Dispose();
+            return (null, $"The log in '{directory}' has a hint without a time, which this version never writes.");
+        }
+
         return opened is WalOpenResult.Opened(var log, _) ? (new HintQueue(log, limits, bytes, oldest), "") : (null, ((WalOpenResult.Refused)opened).Refusal);
     }
 
     /// <summary>False, and nothing changed, if there is no room.</summary>
-    public bool Add(ReadOnlySpan<byte> hint, long nowMs)
+    public bool Add(ReadOnlySpan<byte> hint, long stampMs)
     {
         if (Bytes > 0 && Bytes + hint.Length > _limits.BytesPerTarget)
         {
             return false;
         }
 
-        _oldestMs = Count == 0 ? nowMs : _oldestMs;
+        _oldestMs = Count == 0 ? stampMs : _oldestMs;
         Span<byte> stamp = stackalloc byte[StampBytes];
-        BinaryPrimitives.WriteInt64LittleEndian(stamp, nowMs);
+        BinaryPrimitives.WriteInt64LittleEndian(stamp, stampMs);
         _log.Append(stamp, hint);
         Bytes += hint.Length;
         return true;
@@ -78,17 +89,17 @@ internal sealed class HintQueue : IDisposable
         var dropped = 0L;
         while (Count > 0 && !_underWay && IsOld(_oldestMs, nowMs))
         {
-            var (old, bytes, oldest) = (0, 0L, long.MaxValue);
+            var (old, bytes, firstKept) = (0, 0L, (long?)null);
             var next = _log.Read(_next, _limits.BatchBytes, (_, record) =>
             {
                 var at = BinaryPrimitives.ReadInt64LittleEndian(record);
-                if (oldest == long.MaxValue && IsOld(at, nowMs))
+                if (firstKept is null && IsOld(at, nowMs))
                 {
                     (old, bytes) = (old + 1, bytes + record.Length - StampBytes);
                 }
                 else
                 {
-                    oldest = Math.Min(oldest, at);
+                    firstKept ??= at;
                 }
             });
             if (next == _next)
@@ -97,7 +108,7 @@ internal sealed class HintQueue : IDisposable
             }
 
             // Where all that was read is old, what follows may be as well.
-            _oldestMs = oldest == long.MaxValue ? _oldestMs : oldest;
+            _oldestMs = firstKept ?? _oldestMs;
             dropped += old;
             Pass(_next + (ulong)old, bytes);
         }

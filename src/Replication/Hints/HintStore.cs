@@ -74,7 +74,10 @@ public sealed class HintStore : IDisposable
 
     /// <summary>Keeps a hint for a member. False: there is no room for it, and nobody may count it as a copy. Durable after <see cref="Commit"/>.</summary>
     /// <exception cref="DiskFailure">The disk failed; the process must end.</exception>
-    public bool Add(NodeId target, ReadOnlySpan<byte> hint, long nowMs)
+    public bool Add(NodeId target, ReadOnlySpan<byte> hint, long nowMs) => Add(target, hint, nowMs, expires: true);
+
+    /// <summary>The same. A hint that does not expire also holds those behind it until it is delivered.</summary>
+    internal bool Add(NodeId target, ReadOnlySpan<byte> hint, long nowMs, bool expires)
     {
         if (!_queues.TryGetValue(target, out var queue))
         {
@@ -89,7 +92,7 @@ public sealed class HintStore : IDisposable
         }
 
         Expired += queue.DropOld(nowMs);
-        if (!queue.Add(hint, nowMs))
+        if (!queue.Add(hint, expires ? nowMs : HintQueue.Ageless))
         {
             return false;
         }

@@ -23,6 +23,9 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
     private readonly ConcurrentDictionary<NodeId, Peer> _peers = new();
     private readonly CancellationTokenSource _stopping = new();
 
+    /// <summary>Bytes of points that may wait for one peer.</summary>
+    internal long WaitingBytes { get; init; } = Limits.Waiting;
+
     /// <summary>Whether a node answered when it was asked last.</summary>
     public bool IsThere(NodeId node) => !_peers.TryGetValue(node, out var peer) || !peer.IsAway;
 
@@ -90,7 +93,9 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
         {
             Id = id;
             Calls = new SharedCalls<PointWrite, PointAnswer>(
-                Limits, whenFull: new ReplicationError.ReplicationFailed("too much is on its way to it"), async writes => await peers.CallAsync(this, [.. writes]));
+                Limits with { Waiting = peers.WaitingBytes },
+                whenFull: new ReplicationError.ReplicationFailed("too much is on its way to it"),
+                async writes => await peers.CallAsync(this, [.. writes]));
         }
 
         public NodeId Id { get; }

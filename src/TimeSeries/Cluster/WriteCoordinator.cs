@@ -38,6 +38,9 @@ public sealed class WriteCoordinator
     /// <summary>What the failure detector says of a node.</summary>
     internal Func<NodeId, bool> IsUp { get; set; } = static _ => true;
 
+    /// <summary>Keeps a hint that may be the only copy of a write; null: like any other hint.</summary>
+    internal Func<NodeId, ReadOnlyMemory<byte>, Task<bool>>? KeepOnlyCopy { get; init; }
+
     /// <summary>Writes that fewer nodes had than were asked for.</summary>
     public long TooFew => Interlocked.Read(ref _tooFew);
 
@@ -72,8 +75,10 @@ public sealed class WriteCoordinator
         }
 
         var version = _clock().Packed;
+        var hintsSuffice = (level ?? Consistencies.Of(router.Mode)) == Consistency.Any && router.MinCopies <= 1;
+        var paths = hintsSuffice && KeepOnlyCopy is { } keep ? _paths with { Keep = keep } : _paths;
         var writes = parts.Select(part => new PartWrite(
-            _paths, router.Self, part, PointMessages.Write(database, policy, version, part.Batch),
+            paths, router.Self, part, PointMessages.Write(database, policy, version, part.Batch),
             QuorumOf(router, part.Owners, level, within))).ToArray();
         Array.ForEach(writes, write => write.Begin());
         return new PendingWrite(DecideAsync(writes, splitter.Refusals, within), Task.WhenAll(writes.Select(write => write.Settled)));

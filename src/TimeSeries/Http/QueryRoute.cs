@@ -8,19 +8,17 @@ namespace Trefoil.TimeSeries.Http;
 
 /// <summary>Questions: <c>/query</c> with InfluxQL in <c>q</c>, by GET or POST, or with a question in JSON (<see cref="JsonQuery"/>).</summary>
 /// <param name="service">Answers them.</param>
+/// <param name="maxAtOnce">Queries that run at once.</param>
 /// <param name="stopping">The port is closing.</param>
-internal sealed class QueryRoute(TimeSeriesService service, CancellationToken stopping) : IDisposable
+internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, CancellationToken stopping) : IDisposable
 {
-    /// <summary>Queries that compute at once, each on a thread; the others wait in line. Writes need threads too.</summary>
-    public const int MaxAtOnce = 32;
-
     private const int ChunkRows = 10_000; // InfluxDB's default
     private const int MaxBodyBytes = 4 << 20;
     private const int MaxFormBytes = 3 * MaxBodyBytes; // q, params, and the rest
     private const int GuessedBodyBytes = 256 << 10;
     private const int BytesPerCharacter = 20; // of a query, with its syntax tree
     private static readonly FormOptions Forms = new() { BufferBodyLengthLimit = MaxBodyBytes, ValueLengthLimit = MaxBodyBytes, MultipartBodyLengthLimit = MaxBodyBytes };
-    private readonly SemaphoreSlim _places = new(MaxAtOnce);
+    private readonly SemaphoreSlim _places = new(maxAtOnce);
     private readonly QueryThreads _threads = new();
     private readonly BodyMemory _texts = new();
 

@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Http;
 /// <summary>What may be asked of another node when nobody knows whether the first has done it.</summary>
 public static class RepeatedRequests
 {
-    /// <summary>The longest body of a write, in bytes, as it comes and unpacked.</summary>
+    /// <summary>The default longest body of a write. One that unpacks to more is not repeated.</summary>
     public const int MaxBodyBytes = WriteBody.MaxBytes;
 
     /// <summary>True if a query changes nothing, or cannot be read at all.</summary>

@@ -33,6 +33,8 @@ public sealed class TimeSeriesApi : IDisposable
     /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
+    internal PortLimits Limits { get; init; } = new();
+
     /// <summary>How long queries may still run after <see cref="Stop"/>.</summary>
     internal TimeSpan Grace { get; init; }
 
@@ -51,7 +53,9 @@ public sealed class TimeSeriesApi : IDisposable
     /// <param name="coordinator">Sends points to who keeps them; null: that is this node alone.</param>
     public void Open(TimeSeriesService service, WriteCoordinator? coordinator = null)
     {
-        _opened = new Opened(service, coordinator, new WriteRoute(service, coordinator, _metrics), _opened?.Query ?? new QueryRoute(service, _stopping.Token));
+        _opened = new Opened(
+            service, coordinator, new WriteRoute(service, coordinator, _metrics, Limits),
+            _opened?.Query ?? new QueryRoute(service, Limits.MaxQueries, _stopping.Token));
         _held?.TrySetResult();
     }
 
@@ -193,12 +197,18 @@ public sealed class TimeSeriesApi : IDisposable
     private Task HealthAsync(HttpContext context)
     {
         var obstacle = Obstacle ?? (Unready() is [_, ..] reasons ? string.Join("; ", reasons) : null);
-        var isOpen = obstacle is null && !_stopping.IsCancellationRequested;
+        return HealthAsync(context, obstacle ?? (_stopping.IsCancellationRequested ? "stopping" : null));
+    }
+
+    /// <summary>Answers <c>/health</c>: it fails with <paramref name="obstacle"/>, or passes if that is null.</summary>
+    internal static Task HealthAsync(HttpContext context, string? obstacle)
+    {
+        var isOpen = obstacle is null;
         context.Response.StatusCode = isOpen ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         return AnswerAsync(context, json =>
         {
             json.WriteString("name", "influxdb");
-            json.WriteString("message", isOpen ? "ready for queries and writes" : obstacle ?? "stopping");
+            json.WriteString("message", obstacle ?? "ready for queries and writes");
             json.WriteString("status", isOpen ? "pass" : "fail");
             json.WriteStartArray("checks");
             json.WriteEndArray();

@@ -25,9 +25,16 @@ public sealed class TimeSeriesService : IDisposable
     /// <param name="peers">Those who must agree on databases, policies, types and deletions; null: nobody else.</param>
     public TimeSeriesService(
         TimeSeriesStore store, Func<HybridTime> clock, TimeProvider time, QueryLimits limits, Action<IOException> diskFailed, Gatherer? cluster = null, SchemaPeers? peers = null)
+        : this(store, clock, time, limits, diskFailed, cluster, peers, new TimeSeriesPumpOptions())
+    {
+    }
+
+    internal TimeSeriesService(
+        TimeSeriesStore store, Func<HybridTime> clock, TimeProvider time, QueryLimits limits,
+        Action<IOException> diskFailed, Gatherer? cluster, SchemaPeers? peers, TimeSeriesPumpOptions pump)
     {
         (Store, _time, _peers) = (store, time, peers);
-        Pump = new TimeSeriesPump(store, new TimeSeriesPumpOptions(), clock, diskFailed);
+        Pump = new TimeSeriesPump(store, pump, clock, diskFailed);
         Queries = new QueryEngine(store, ChangeAsync, limits, time, cluster);
     }
 

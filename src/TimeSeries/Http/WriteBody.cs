@@ -6,15 +6,12 @@ using Microsoft.AspNetCore.Http;
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>The text of a write, whole in memory, unpacked. Dispose it.</summary>
-internal sealed class WriteBody(BodyMemory memory) : IDisposable
+internal sealed class WriteBody(BodyMemory memory, int maxBytes) : IDisposable
 {
-    /// <summary>The longest, unpacked: 300 000 points of a usual agent. InfluxDB's default is 25 MB.</summary>
+    /// <summary>The default limit, unpacked: 300 000 points of a usual agent. InfluxDB's default is 25 MB.</summary>
     public const int MaxBytes = 32 << 20;
 
     private const int Smallest = 64 << 10;
-
-    /// <summary>All bodies together stay below this too, which matters in a small container.</summary>
-    private static readonly long HeapShare = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4;
 
     private byte[] _bytes = [];
     private int _length;
@@ -31,7 +28,7 @@ internal sealed class WriteBody(BodyMemory memory) : IDisposable
             return new Refusal(StatusCodes.Status415UnsupportedMediaType, $"Content-Encoding is gzip or none, not '{encoding}'");
         }
 
-        if (request.ContentLength > MaxBytes)
+        if (request.ContentLength > maxBytes)
         {
             return TooLong;
         }
@@ -54,7 +51,9 @@ internal sealed class WriteBody(BodyMemory memory) : IDisposable
         (_bytes, _length) = ([], 0);
     }
 
-    private static Refusal TooLong => new(StatusCodes.Status413PayloadTooLarge, $"Request Entity Too Large: a write has at most {MaxBytes} bytes, unpacked; send it in parts");
+    private Refusal TooLong => new(
+        StatusCodes.Status413PayloadTooLarge,
+        $"Request Entity Too Large: a write has at most {maxBytes} bytes, unpacked (max_body_size); send it in parts");
 
     private async Task<Refusal?> ReadAsync(Stream source, int expected, CancellationToken cancellation)
     {
@@ -63,7 +62,9 @@ internal sealed class WriteBody(BodyMemory memory) : IDisposable
             // One byte more than was announced: it takes a read to learn that this was all.
             if (_length == _bytes.Length && !TryGrow(Math.Max(expected + 1, Math.Max(Smallest, 2 * _length))))
             {
-                return new Refusal(StatusCodes.Status503ServiceUnavailable, "too many writes are under way: send it again in a second");
+                return new Refusal(
+                    StatusCodes.Status503ServiceUnavailable,
+                    "too many writes are under way (max_body_memory): send it again in a second");
             }
 
             var read = await source.ReadAsync(_bytes.AsMemory(_length), cancellation);
@@ -73,7 +74,7 @@ internal sealed class WriteBody(BodyMemory memory) : IDisposable
             }
 
             _length += read;
-            if (_length > MaxBytes)
+            if (_length > maxBytes)
             {
                 return TooLong;
             }
@@ -84,7 +85,7 @@ internal sealed class WriteBody(BodyMemory memory) : IDisposable
     {
         // Taken before it is allocated; the pool's sizes are powers of two.
         size = (int)BitOperations.RoundUpToPowerOf2((uint)size);
-        if (memory.Taken + size > HeapShare || !memory.TryTake(size))
+        if (!memory.TryTake(size))
         {
             return false;
         }

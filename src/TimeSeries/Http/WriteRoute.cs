@@ -11,7 +11,9 @@ namespace Trefoil.TimeSeries.Http;
 /// <param name="service">This node's store.</param>
 /// <param name="coordinator">Sends points to who keeps them; null: that is this node alone.</param>
 /// <param name="metrics">Counted in.</param>
-internal sealed class WriteRoute(TimeSeriesService service, WriteCoordinator? coordinator, ApiMetrics metrics)
+/// <param name="limits">On bodies.</param>
+internal sealed class WriteRoute(
+    TimeSeriesService service, WriteCoordinator? coordinator, ApiMetrics metrics, PortLimits limits)
 {
     /// <summary>Waits for the disk at most so long; the points may be stored later all the same. InfluxDB's default.</summary>
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
@@ -21,7 +23,7 @@ internal sealed class WriteRoute(TimeSeriesService service, WriteCoordinator? co
 
     private const int LongestKept = 2 << 20; // bytes of text, 20 000 points of a usual agent: a loader's buffers are a few times as long
     private const int MostKept = 32;
-    private readonly BodyMemory _memory = new();
+    private readonly BodyMemory _memory = new() { Limit = limits.BodyMemory };
     private readonly Stack<PointLoader> _idle = [];
 
     /// <summary>Loaders that are kept for later writes.</summary>
@@ -54,7 +56,7 @@ internal sealed class WriteRoute(TimeSeriesService service, WriteCoordinator? co
     /// <summary>Stores what can be; null if that was everything.</summary>
     public async Task<Refusal?> WriteAsync(HttpContext context, WriteTarget target)
     {
-        using var body = new WriteBody(_memory);
+        using var body = new WriteBody(_memory, limits.MaxWriteBytes);
         if (await body.ReadAsync(context.Request, context.RequestAborted) is { } unread)
         {
             return unread;

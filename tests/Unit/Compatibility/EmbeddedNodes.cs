@@ -19,6 +19,8 @@ internal sealed class EmbeddedNodes : ILoggerFactory, ILogger
 
     public ConcurrentQueue<string> Lines { get; } = new();
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public NodeConfig Config(string name) => new()
     {
         DataDir = Directory.CreateDirectory(Path.Combine(_root, name)).FullName,
@@ -76,5 +78,5 @@ internal sealed class EmbeddedNodes : ILoggerFactory, ILogger
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     private Task<(NodeHost? Host, StartFailure? Failure)> TryStartAsync(NodeConfig config) =>
-        NodeHost.StartAsync(config, this, TimeProvider.System, Cancellation);
+        NodeHost.StartAsync(config, this, Time, Cancellation);
 }

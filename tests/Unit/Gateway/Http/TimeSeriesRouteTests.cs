@@ -1,5 +1,6 @@
 using System.Net;
 using Trefoil.Gateway.Http;
+using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.Testing;
@@ -93,6 +94,20 @@ public sealed class TimeSeriesRouteTests
         Assert.EndsWith("\r\n\r\n" + long1, Assert.Single(node.Heard), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("256mb", 3)]
+    [InlineData("1mb", 1)]
+    public async Task A_body_is_sent_again_only_if_there_was_memory_to_hold_it(string memory, int attempts)
+    {
+        var limits = ConfigKeys.Find("max_body_memory")!.Set(new NodeConfig(), memory, out _)!.Limits.Http;
+        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("503 Service Unavailable"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port], new() { Limits = limits });
+
+        using var answer = await gateway.PostAsync("/write?db=house", Timed + new string('#', 2 << 20));
+
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, attempts), (answer.StatusCode, node.Heard.Count));
+    }
+
     [Fact]
     public async Task Each_part_of_a_chunked_answer_arrives_before_the_next_is_there()
     {
@@ -167,7 +182,9 @@ public sealed class TimeSeriesRouteTests
         NodeRecord Node(ulong id, int port, bool keeps) =>
             new() { Id = new NodeId(id, id), Endpoints = new NodeEndpoints("n", LineProtocolPort: port), KeepsTimeSeries = keeps };
         IEnumerable<int> PortsOf(params NodeRecord[] nodes) =>
-            new TimeSeriesRoute().NodesOf(Topology.Fixed(nodes, [.. nodes.Select(_ => Array.Empty<SlotRange>())], new ClusterId(1, 1), "c")).Select(node => node.Port);
+            new TimeSeriesRoute(new())
+                .NodesOf(Topology.Fixed(nodes, [.. nodes.Select(_ => Array.Empty<SlotRange>())], new ClusterId(1, 1), "c"))
+                .Select(node => node.Port);
 
         Assert.Equal([2], PortsOf(Node(1, 1, keeps: false), Node(2, 2, keeps: true), Node(3, 0, keeps: false)));
         Assert.Equal([1, 2], PortsOf(Node(1, 1, keeps: false), Node(2, 2, keeps: false), Node(3, 0, keeps: false)));

@@ -79,6 +79,18 @@ public sealed class HintStoreTests : IDisposable
         Assert.Equal(3, _hints.Expired);
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task An_old_hint_behind_a_young_one_waits_after_the_clock_was_set_back()
+    {
+        var later = (long)Small.MaxAge.TotalMilliseconds + 1;
+        _hints.Add(Ann, Bytes(1), later);
+        Keep(Ann, 2);
+        _hints.Dispose();
+        _hints = Open(Small);
+
+        Assert.Equal([1, 2], await Task.Run(() => Deliver(Ann, later), TestContext.Current.CancellationToken));
+    }
+
     [Fact]
     public void A_member_that_takes_nothing_is_tried_after_pauses_that_double_and_at_once_when_it_returns()
     {

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Trefoil.Node.Configuration;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
 using Trefoil.Replication.Quorums;
@@ -176,7 +178,9 @@ internal sealed class PointCluster : IAsyncDisposable
 
         public SchemaSyncer Compare() => new(_router, Agreed, _peers, _ => { }, new Prng((ulong)Number), TimeProvider.System);
 
-        public void Join() => Replication = PointReplication.Start(Service, _router, Read, "", new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, out _)!;
+        public void Join() => Replication = PointReplication.Start(
+            Service, _router, Read, new NodeConfig(), NullLogger.Instance,
+            new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, out _)!;
 
         private void Observe(HybridTime at) => Interlocked.Exchange(ref _ticks, Math.Max(_ticks, at.PhysicalMs));
 

@@ -60,7 +60,7 @@ public sealed class GoneClientTests
     {
         using var world = SeriesWorld.Open();
         using var service = new TimeSeriesService(world.Store, () => SeriesWorld.At(1), TimeProvider.System, new QueryLimits(), failure => throw failure);
-        var route = new WriteRoute(service, null, new ApiMetrics());
+        var route = new WriteRoute(service, null, new ApiMetrics(), new PortLimits());
 
         await WriteAsync("m s=\"short\" 1");
         Assert.Equal(1, route.Idle);
