@@ -250,7 +250,7 @@ fuzz() {
     export DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
     rm -rf "${folder:?}/bin"
     cp -R artifacts/bin/Unit/debug "$folder/bin"
-    for assembly in "$folder"/bin/Trefoil.*.dll; do
+    for assembly in "$folder"/bin/Trefoil.*.dll "$folder"/bin/trefoil.dll; do
         if [[ $assembly != */Trefoil.Unit.dll ]]; then "$folder/tool/sharpfuzz" "$assembly"; fi
     done
     export TREFOIL_FUZZ_SEED=${TREFOIL_FUZZ_SEED:-$RANDOM} TREFOIL_FUZZ_SECONDS=${1:-10}

@@ -5,6 +5,7 @@ using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Client;
 using Trefoil.Consensus;
 using Trefoil.ControlPlane;
@@ -40,11 +41,25 @@ internal static class FuzzTargets
         ["peer-question"] = TimeSeriesTargets.Questions,
         ["peer-answer"] = TimeSeriesTargets.Answers,
         ["point-records"] = TimeSeriesTargets.Records,
+        ["point-log"] = StoredPointTargets.Records,
+        ["point-blocks"] = StoredPointTargets.Blocks,
+        ["point-hints"] = StoredPointTargets.Hints,
+        ["wal"] = LogTargets.Segments,
+        ["raft-snapshot"] = LogTargets.RaftSnapshots,
+        ["hint-log"] = LogTargets.Hints,
+        ["claim-log"] = LogTargets.Claims,
+        ["key-log"] = KeyTargets.Records,
+        ["key-snapshot"] = KeyTargets.Snapshots,
+        ["cli-arguments"] = CliTargets.Arguments,
+        ["cli-answers"] = CliTargets.Answers,
+        ["cli-files"] = () => new(CliTargets.Files, "«m v=№\r\n»", "m s=\"«a\n»\"", "«a»"),
         ["resp-command"] = () => new(
             Commands, "«*2\r\n$3\r\nGET\r\n$1\r\nk\r\n»", "«*1\r\n»", "SET «\"a\\x41\\n\" 'b\\'' »\r\n"),
         ["resp-reply"] = () => new(
             Replies, "«*1\r\n»:1\r\n", "«%1\r\n+k\r\n»=5\r\ntxt:a\r\n", "«~2\r\n_\r\n,1.5\r\n»", "-MOVED 1 a:1\r\n",
-            "*1\r\n*3\r\n:0\r\n:5\r\n*2\r\n$1\r\na\r\n:1\r\n"),
+            "*1\r\n*3\r\n:0\r\n:5\r\n*2\r\n$1\r\na\r\n:1\r\n",
+            "*1\r\n*3\r\n:0\r\n:5\r\n*4\r\n_\r\n:1\r\n+id\r\n%1\r\n+ip\r\n+a\r\n",
+            "*1\r\n%2\r\n+slot_ranges\r\n+«0-5 »7\r\n+attempt\r\n:1\r\n"),
         ["rdb"] = () => new(
             Rdb, "\0\u00c3\u0005\u000b\0a\u00e0\u0001\0", "\u0001\u0080\0\0\u00ff\u00ff«\u0001a»",
             "\u0003\u0001\u0001a\u00031.5", "\u000b\u000a\u0002\0\0\0\u0001\0\0\0\u0007\0",
@@ -98,6 +113,7 @@ internal static class FuzzTargets
         while (reader.TryRead(out var reply))
         {
             _ = (reply.ToString(), Redirect.Parse(reply, default), Trefoil.Client.SlotMap.Parse(reply, default));
+            _ = (Trefoil.Client.SlotMap.Parse(reply, default, isDirect: true), MigrationRow.ReadAll(reply));
         }
     }
 
