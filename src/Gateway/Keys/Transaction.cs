@@ -68,12 +68,13 @@ internal sealed class Transaction : IDisposable
             }
 
             await UnwatchAsync(cluster);
-            if (hop == MostRedirects || Redirect.Parse(reply, connection.Address) is not { Ask: false } redirect)
+            if (hop == MostRedirects
+                || await cluster.RedirectOfAsync(reply, connection.Address, cancellation) is not { Ask: false } moved)
             {
                 return reply;
             }
 
-            cluster.Correct(redirect.Slot, redirect.Target);
+            cluster.Correct(moved.Slot, moved.Target);
         }
     }
 
