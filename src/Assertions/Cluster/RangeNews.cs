@@ -36,7 +36,7 @@ internal static class RangeNews
                 }
             }
         }
-        catch (JsonException)
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
             // No problem+json: what stands there tells nothing.
         }

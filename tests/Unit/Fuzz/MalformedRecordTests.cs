@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Store;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
@@ -85,6 +86,10 @@ public sealed class MalformedRecordTests
 
         Assert.True(Assert.Throws<OrderedStoreFailure>(() => world.Read("m", field)).IsCorruption);
     }
+
+    [Fact]
+    public void News_of_ranges_with_half_a_surrogate_pair() =>
+        Assert.Empty(RangeNews.Read("""{"ranges":"\ude00"}"""u8.ToArray(), default));
 
     [Fact]
     public void An_answer_to_the_command_line_with_half_a_surrogate_pair() =>
