@@ -233,6 +233,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         var calls = await PeerCalls.ServeAsync(config, hosting.Transport, log, time, stops, cancellation);
+        calls.Refusal = () => Readiness.Removal(source.Topology, source.Self);
         failure = assertions?.Recover(calls, hosting.Disk, source, time, random.Fork(), error => StopAtOnce(log, error), stops);
         if (failure is not null)
         {

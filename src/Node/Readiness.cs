@@ -11,24 +11,20 @@ namespace Trefoil.Node;
 internal static class Readiness
 {
     /// <summary>Why the node must not serve: the cluster would not have what it acknowledges. Null if it may.</summary>
-    public static string? Refusal(Topology topology, NodeId self, NodeEndpoints endpoints)
-    {
-        if (topology.IsRemoved())
-        {
-            return "This node was removed from its cluster. Use another node, or add this one to a cluster again";
-        }
-
-        if (topology.IsLeaving(self) && topology.RangesOwnedBy(self) == 0)
-        {
-            return "This node is being removed from its cluster. Use another node";
-        }
-
-        // Its new address may be recorded for another member, and it would count itself as two copies.
-        return topology.Nodes.Count > 1 && topology.Find(self) is { } node
+    /// <remarks>A new address may be recorded for another member, and the node would count itself as two copies.</remarks>
+    public static string? Refusal(Topology topology, NodeId self, NodeEndpoints endpoints) => Removal(topology, self)
+        ?? (topology.Nodes.Count > 1 && topology.Find(self) is { } node
             && !Departures.SharesAddress(node.Endpoints, endpoints)
             ? "The cluster has not recorded this node's new address yet. Try again in a moment"
-            : null;
-    }
+            : null);
+
+    /// <summary>The refusals that hold for peers too: one with an old topology would count this node as a copy.</summary>
+    public static string? Removal(Topology topology, NodeId self) =>
+        topology.IsRemoved()
+            ? "This node was removed from its cluster. Use another node, or add this one to a cluster again"
+        : topology.IsLeaving(self) && topology.RangesOwnedBy(self) == 0
+            ? "This node is being removed from its cluster. Use another node"
+        : null;
 
     /// <summary>Why no range can take a write at the default level; null if one can.</summary>
     /// <remarks>A single unavailable range is unavailable through every node, so it makes no node unready.</remarks>

@@ -53,6 +53,9 @@ public sealed class RpcServer : IAsyncDisposable
         _kestrel = new KestrelServer(Options.Create(options), _sockets, logs);
     }
 
+    /// <summary>Why every call gets <see cref="GrpcCode.Unavailable"/> now; null if calls are answered.</summary>
+    internal Func<string?> Refusal { get; set; } = static () => null;
+
     /// <summary>Starts to answer what is added; it binds nothing.</summary>
     /// <param name="port">Where the sockets that it is given are accepted: for messages only.</param>
     /// <param name="proof">Of the cluster's secret.</param>
@@ -102,6 +105,10 @@ public sealed class RpcServer : IAsyncDisposable
         if (Interlocked.Increment(ref _calls) > MaxCalls)
         {
             status = new GrpcStatus(GrpcCode.ResourceExhausted, $"{MaxCalls} calls are being answered, which is the most; try again");
+        }
+        else if (Refusal() is { } refusal)
+        {
+            status = new GrpcStatus(GrpcCode.Unavailable, refusal);
         }
         else if (!_handlers.TryGetValue(context.Request.Path.Value ?? "", out var handler))
         {

@@ -1,5 +1,8 @@
+using Trefoil.Assertions.Rpc;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
+using Trefoil.Replication.Merkle;
+using Trefoil.Rpc;
 using Xunit;
 using static Trefoil.Cluster.Lifecycle.NodeCalls;
 using static Trefoil.Cluster.Managed.SeededNodes;
@@ -31,6 +34,7 @@ public sealed class RemovalTests
         Assert.Equal(503, (await leaving.QueryAsync("SELECT * FROM m")).Status);
         Assert.Equal(503, (await GetAsync($"{leaving.Influx}/health")).Status);
         Assert.Contains("was removed from its cluster", (await GetAsync($"{leaving.Api}/readyz")).Body);
+        Assert.Contains("was removed from its cluster", $"{await StoreAsPeerAsync(leaving)}");
         leaving.Destroy();
         Assert.Equal("", await ledger.LackAsync(staying));
     }
@@ -110,6 +114,14 @@ public sealed class RemovalTests
         Assert.Equal(3, (await primary.TopologyAsync()).Nodes.Count);
         Assert.Equal(await primary.CallAsync("DBSIZE"), await replica.CallAsync("DBSIZE"));
         await ledger.AwaitWholeAsync(replica);
+    }
+
+    /// <summary>What a peer with an old topology does when it takes the node for an owner.</summary>
+    private static async Task<SyncAnswer> StoreAsPeerAsync(SeededNode node)
+    {
+        using var calls = new RpcClient(new CallProof(""), TimeProvider.System);
+        return await new SyncClient(calls).AskAsync(
+            node.Rpc, new SyncRequest.StoreRecords(default, []), Deadline, CancellationToken.None);
     }
 
     private static Task<string> AwaitVotersAsync(SeededNode node) => Eventually.See(

@@ -27,6 +27,8 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public string Influx => $"http://127.0.0.1:{_ports[1]}";
 
+    public HostPort Rpc => new("127.0.0.1", _ports[2]);
+
     public bool IsRunning => _process is not null;
 
     public string Log => string.Join('\n', _log);
