@@ -199,7 +199,16 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         var (inner, body) = (new DefaultHttpContext { RequestAborted = Aborted }, new MemoryStream());
         inner.Request.Method = HttpMethods.Get;
         inner.Response.Body = body;
-        await route.Handle(new Exchange(inner, instead ?? target) { Visible = Visible, Bodies = Bodies, Within = TimeLeft, Map = Map, Only = only, Variable = Variable });
+        await route.Handle(new Exchange(inner, instead ?? target)
+        {
+            Visible = Visible,
+            Bodies = Bodies,
+            Limits = Limits,
+            Within = TimeLeft,
+            Map = Map,
+            Only = only,
+            Variable = Variable,
+        });
         await inner.Response.BodyWriter.FlushAsync(Aborted);
         return new PeerAnswer(inner.Response.StatusCode, [.. inner.Response.Headers.Select(header => KeyValuePair.Create(header.Key, header.Value.ToString()))], body.ToArray());
     }
