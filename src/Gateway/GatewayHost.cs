@@ -4,7 +4,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Trefoil.Gateway.Http;
 using Trefoil.Gateway.Keys;
-using Trefoil.KeyValue.Transport;
+using Trefoil.Http;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;

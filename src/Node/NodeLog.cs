@@ -73,8 +73,8 @@ internal static partial class NodeLog
     [LoggerMessage(41, LogLevel.Information, "assertions: HTTP {Api}, {Claims} claims and {Records} records back in {Milliseconds} ms, {Replayed} of them from the log, torn bytes dropped {TornBytes}")]
     public static partial void AssertionsReady(ILogger log, string api, long claims, long records, long milliseconds, long replayed, long tornBytes);
 
-    [LoggerMessage(42, LogLevel.Error, "assertions: a request failed inside and was answered with 500")]
-    public static partial void RequestFaulted(ILogger log, Exception fault);
+    [LoggerMessage(42, LogLevel.Error, "assertions: internal error in request {RequestId}")]
+    public static partial void RequestFaulted(ILogger log, string requestId, Exception fault);
 
     [LoggerMessage(43, LogLevel.Error, "a call of another node failed inside and was answered with INTERNAL")]
     public static partial void CallFaulted(ILogger log, Exception fault);
@@ -105,8 +105,8 @@ internal static partial class NodeLog
     [LoggerMessage(59, LogLevel.Error, "time series: this node goes on without them: {Reason}")]
     public static partial void TimeSeriesClosed(ILogger log, string reason);
 
-    [LoggerMessage(52, LogLevel.Error, "time series: a request failed inside and was answered with 500")]
-    public static partial void PointRequestFaulted(ILogger log, Exception fault);
+    [LoggerMessage(52, LogLevel.Error, "time series: internal error in request {RequestId}")]
+    public static partial void PointRequestFaulted(ILogger log, string requestId, Exception fault);
 
     [LoggerMessage(53, LogLevel.Information, "time series: databases, types and deletions compared with {Peer}: {Received} records came, {Sent} went, {Refused} were refused")]
     public static partial void SchemaCompared(ILogger log, string peer, long received, long sent, long refused);

@@ -1,12 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Logging.Abstractions;
+using Trefoil.Http;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;
@@ -25,33 +24,19 @@ public sealed class RpcServer : IAsyncDisposable
 
     private const int MaxCallsOfConnection = MaxCalls;
     private const int WindowBytes = 8 << 20; // of a connection and of a call: a message of the greatest length comes without a pause
-    private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5);
 
     private readonly CallProof _proof;
     private readonly TimeProvider _time;
     private readonly Action<Exception> _faulted;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly AcceptedSockets _sockets;
-    private readonly ServiceProvider _services;
-    private readonly KestrelServer _kestrel;
+    private readonly AcceptedSockets _sockets = new(NullLoggerFactory.Instance);
+    private HttpHost _host = null!;
     private volatile Dictionary<string, RpcHandler> _handlers = []; // replaced whole, looked up, never walked
     private int _calls;
     private bool _isDisposed;
 
-    private RpcServer(IPEndPoint port, CallProof proof, TimeProvider time, Action<Exception> faulted)
-    {
+    private RpcServer(CallProof proof, TimeProvider time, Action<Exception> faulted) =>
         (_proof, _time, _faulted) = (proof, time, faulted);
-        _services = new ServiceCollection().AddLogging().BuildServiceProvider();
-        var logs = _services.GetRequiredService<ILoggerFactory>();
-        _sockets = new AcceptedSockets(logs);
-        var options = new KestrelServerOptions { ApplicationServices = _services, AddServerHeader = false };
-        options.Limits.MaxRequestBodySize = null; // a message has its own limit, and is refused with a status
-        options.Limits.MaxConcurrentConnections = MaxConnections;
-        options.Limits.Http2.MaxStreamsPerConnection = MaxCallsOfConnection;
-        options.Limits.Http2.InitialConnectionWindowSize = options.Limits.Http2.InitialStreamWindowSize = WindowBytes;
-        options.Listen(port, listen => listen.Protocols = HttpProtocols.Http2);
-        _kestrel = new KestrelServer(Options.Create(options), _sockets, logs);
-    }
 
     /// <summary>Why every call gets <see cref="GrpcCode.Unavailable"/> now; null if calls are answered.</summary>
     internal Func<string?> Refusal { get; set; } = static () => null;
@@ -65,8 +50,18 @@ public sealed class RpcServer : IAsyncDisposable
     public static async Task<RpcServer> StartAsync(
         IPEndPoint port, CallProof proof, TimeProvider time, Action<Exception> faulted, CancellationToken cancellation)
     {
-        var server = new RpcServer(port, proof, time, faulted);
-        await server._kestrel.StartAsync(new Application(server), cancellation);
+        var server = new RpcServer(proof, time, faulted);
+        var host = new HttpHostOptions(port, server._sockets, listen => listen.Protocols = HttpProtocols.Http2)
+        {
+            Limits = limits =>
+            {
+                limits.MaxConcurrentConnections = MaxConnections;
+                limits.Http2.MaxStreamsPerConnection = MaxCallsOfConnection;
+                limits.Http2.InitialConnectionWindowSize = limits.Http2.InitialStreamWindowSize = WindowBytes;
+            },
+            Application = app => app.Run(server.HandleAsync),
+        };
+        server._host = await HttpHost.StartAsync(host, cancellation);
         return server;
     }
 
@@ -86,10 +81,7 @@ public sealed class RpcServer : IAsyncDisposable
         }
 
         await _stopping.CancelAsync();
-        using var deadline = new CancellationTokenSource(StopDeadline);
-        await _kestrel.StopAsync(deadline.Token);
-        _kestrel.Dispose();
-        await _services.DisposeAsync();
+        await _host.DisposeAsync();
         _stopping.Dispose();
     }
 
@@ -169,17 +161,6 @@ public sealed class RpcServer : IAsyncDisposable
         if (status.Message.Length > 0)
         {
             headers[GrpcStatus.MessageHeader] = status.MessageText;
-        }
-    }
-
-    private sealed class Application(RpcServer server) : IHttpApplication<HttpContext>
-    {
-        public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
-
-        public Task ProcessRequestAsync(HttpContext context) => server.HandleAsync(context);
-
-        public void DisposeContext(HttpContext context, Exception? exception)
-        {
         }
     }
 }

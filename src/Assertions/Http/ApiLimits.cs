@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Engine;
+using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
@@ -12,7 +13,7 @@ internal sealed record ApiLimits
     public int MaxBatchBytes { get; init; } = BatchRoute.MaxBytes;
 
     /// <summary>Bytes that the bodies of all requests may take together.</summary>
-    public long BodyMemory { get; init; } = BodyBudget.MaxBytes;
+    public long BodyMemory { get; init; } = HttpLimits.DefaultBodyMemory;
 
     public int MaxFeeds { get; init; } = 1000;
 

@@ -1,20 +1,17 @@
-using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
 /// <summary>Every route of the API, from the first request on: until <see cref="Open"/> all but those about health answer that it is starting.</summary>
-public sealed class AssertionApi : IDisposable
+public sealed class AssertionApi : IDisposable, IHttpApi
 {
-    /// <summary>Connections at once; one more is closed.</summary>
-    internal const int MaxConnections = 10_000;
-
     private readonly Func<ClusterView> _cluster;
-    private readonly Action<Exception> _failed;
+    private readonly Action<string, Exception> _failed;
     private readonly ApiMetrics _metrics = new();
     private readonly BodyBudget _bodies;
     private readonly ApiLimits _limits;
@@ -27,11 +24,11 @@ public sealed class AssertionApi : IDisposable
     /// <param name="cluster">The cluster as the node sees it; any thread asks.</param>
     /// <param name="failed">Told of an exception that a request ended in.</param>
     public AssertionApi(Func<ClusterView> cluster, Action<Exception> failed)
-        : this(cluster, ApiLimits.Default, failed)
+        : this(cluster, ApiLimits.Default, (_, fault) => failed(fault))
     {
     }
 
-    internal AssertionApi(Func<ClusterView> cluster, ApiLimits limits, Action<Exception> failed)
+    internal AssertionApi(Func<ClusterView> cluster, ApiLimits limits, Action<string, Exception> failed)
     {
         (_cluster, _limits, _bodies, _failed) = (cluster, limits, new BodyBudget(limits.BodyMemory), failed);
         _routes = RouteTable.Of(this, service: null, cluster: null, _metrics, _stopping.Token);
@@ -70,76 +67,58 @@ public sealed class AssertionApi : IDisposable
     /// <summary>The cluster now.</summary>
     internal ClusterView Cluster() => _cluster();
 
-    /// <summary>Answers one request.</summary>
-    internal async Task HandleAsync(HttpContext context)
+    bool IHttpApi.IsStopping => _stopping.IsCancellationRequested;
+
+    async Task IHttpApi.HandleAsync(HttpContext context)
     {
-        var began = TimeProvider.System.GetTimestamp();
-        var pattern = "none";
-        Exchange? exchange = null;
+        var raw = context.Features.Get<IHttpRequestFeature>()!.RawTarget;
+        var invalid = RequestTarget.TryRead(
+            raw.StartsWith('/') ? raw : context.Request.Path + context.Request.QueryString, out var target);
+        invalid = RequestDeadline.Read(context.Request, out var within) ?? invalid;
+        var service = _service;
+        var exchange = new Exchange(context, target)
+        {
+            Visible = service is null ? null : () => service.Visible,
+            Bodies = _bodies,
+            Limits = _limits,
+            Within = within,
+        };
+        var (route, refusal) = invalid is null ? Find(exchange) : (null, invalid);
+        context.SetEndpoint(route?.Endpoint);
+        if (service is null && route is { IsAlwaysOpen: false })
+        {
+            refusal = new(ProblemCodes.Starting, "", "the node is recovering its claims; /readyz shows when it is done");
+        }
+
         try
         {
-            var raw = context.Features.Get<IHttpRequestFeature>()!.RawTarget;
-            var invalid = RequestTarget.TryRead(raw.StartsWith('/') ? raw : context.Request.Path + context.Request.QueryString, out var target);
-            invalid = RequestDeadline.Read(context.Request, out var within) ?? invalid;
-            var service = _service;
-            exchange = new Exchange(context, target)
-            {
-                Visible = service is null ? null : () => service.Visible,
-                Bodies = _bodies,
-                Limits = _limits,
-                Within = within,
-            };
-            var (route, refusal) = invalid is null ? Find(exchange) : (null, invalid);
-            pattern = route?.Pattern ?? pattern;
-            if (service is null && route is { IsAlwaysOpen: false })
-            {
-                refusal = new Invalid(ProblemCodes.Starting, "", "assertions are read back from the disk; /readyz tells when that is done");
-            }
-
-            await (refusal is not null ? exchange.RefuseAsync(refusal) : service is null ? route!.Handle(exchange) : _routing!.RunAsync(exchange, route!));
-        }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested || _stopping.IsCancellationRequested)
-        {
-            // The client has gone, or we have.
-        }
-        catch (ConnectionResetException)
-        {
-            context.Abort(); // The client has gone in the middle of its body.
-        }
-        catch (BadHttpRequestException error)
-        {
-            await FailAsync(context, Below(error));
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            _failed(error);
-            await FailAsync(context, new Invalid(ProblemCodes.Internal, "", "the request failed inside; the server's log says how"));
+            await (refusal is not null ? exchange.RefuseAsync(refusal)
+                : service is null ? route!.Handle(exchange)
+                : _routing!.RunAsync(exchange, route!));
         }
         finally
         {
-            exchange?.End();
-            _metrics.Requests.Observe(context.Request.Method, pattern, context.Response.StatusCode, TimeProvider.System.GetElapsedTime(began));
+            exchange.End();
         }
     }
 
-    /// <summary>What Kestrel finds wrong while a request is read.</summary>
-    internal static Invalid Below(BadHttpRequestException error) => error.StatusCode switch
+    Task IHttpApi.RefuseAsync(HttpContext context, int status, string detail) =>
+        new Exchange(context, new RequestTarget()).RefuseAsync(ProblemOf(status, detail));
+
+    void IHttpApi.Faulted(string requestId, Exception fault) => _failed(requestId, fault);
+
+    void IHttpApi.Completed(HttpContext context, TimeSpan took) => _metrics.Requests.Observe(
+        context.Request.Method, context.GetEndpoint()?.DisplayName ?? "none", context.Response.StatusCode, took);
+
+    /// <summary>The problem for a failure that the pipeline reports.</summary>
+    internal static Invalid ProblemOf(int status, string detail) => status switch
     {
-        StatusCodes.Status408RequestTimeout => new Invalid(ProblemCodes.TooSlow, "", $"the body came at less than {AssertionListener.SlowestBody.BytesPerSecond} bytes a second"),
-        StatusCodes.Status413PayloadTooLarge => new Invalid(InvalidCodes.BodyTooLarge, "", error.Message.TrimEnd('.')),
-        _ => new Invalid(ProblemCodes.MalformedRequest, "", error.Message.TrimEnd('.')),
+        StatusCodes.Status408RequestTimeout =>
+            new(ProblemCodes.TooSlow, "", $"the body came at less than {HttpLimits.SlowestBytesPerSecond} bytes a second"),
+        StatusCodes.Status413PayloadTooLarge => new(InvalidCodes.BodyTooLarge, "", detail.TrimEnd('.')),
+        StatusCodes.Status500InternalServerError => new(ProblemCodes.Internal, "", detail),
+        _ => new(ProblemCodes.MalformedRequest, "", detail.TrimEnd('.')),
     };
-
-    private static Task FailAsync(HttpContext context, Invalid problem)
-    {
-        if (context.Response.HasStarted)
-        {
-            context.Abort();
-            return Task.CompletedTask;
-        }
-
-        return new Exchange(context, new RequestTarget()).RefuseAsync(problem);
-    }
 
     private (Route? Route, Invalid? Refusal) Find(Exchange exchange)
     {

@@ -4,6 +4,7 @@ using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
+using Trefoil.Http;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
@@ -13,7 +14,7 @@ namespace Trefoil.Assertions.Http;
 internal sealed class BatchRoute(AssertionService service, AssertionCluster cluster)
 {
     /// <summary>Default of the longest batch, in bytes.</summary>
-    public const int MaxBytes = 16 << 20;
+    public const int MaxBytes = HttpLimits.DefaultBatchBytes;
 
     private readonly ContentRouting _content = new(cluster);
     private readonly BatchParts _parts = new(cluster);

@@ -6,6 +6,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
+using Trefoil.Http;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;

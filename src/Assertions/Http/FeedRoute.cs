@@ -57,6 +57,10 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
             await response.BodyWriter.WriteAsync(": a feed of arrivals\nretry: 2000\n\n"u8.ToArray(), ended.Token);
             await PumpAsync(exchange, new Place { After = (ulong)since, Left = limit, Prefix = prefix }, ended.Token);
         }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // The stream ends cleanly, and its client reconnects.
+        }
         finally
         {
             Interlocked.Decrement(ref metrics.Feeds);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 

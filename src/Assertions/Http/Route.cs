@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Http;
+
 namespace Trefoil.Assertions.Http;
 
 /// <summary>What a request is about, which tells where in a cluster it can be answered.</summary>
@@ -29,6 +31,8 @@ internal sealed record Route(string Method, string Pattern, About About, Func<Ex
 {
     /// <summary>True without recovery: what tells how the server is.</summary>
     public bool IsAlwaysOpen { get; init; }
+
+    public Endpoint Endpoint { get; } = new(null, null, Pattern);
 
     /// <summary>Whether the path is one of this route's, and what stands for its variable.</summary>
     public bool Matches(string path, out string variable)

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,14 +1,14 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Gateway.Http;
 
 /// <summary>Takes a request to a node that can answer it, and its answer back, both as they are.</summary>
-internal sealed class Forwarder(Route route, Func<SeenCluster> cluster, BodyMemory memory, Prng random, Deadlines deadlines, TimeProvider time) : IDisposable
+internal sealed class Forwarder(Route route, Func<SeenCluster> cluster, BodyBudget memory, Prng random, Deadlines deadlines, TimeProvider time) : IDisposable
 {
     /// <summary>Nodes that one request is sent to at most, one after the other.</summary>
     public const int MostAttempts = 3;

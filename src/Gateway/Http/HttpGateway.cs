@@ -1,24 +1,18 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestException;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 using Trefoil.Gateway.Upstreams;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Gateway.Http;
 
 /// <summary>The HTTP port of a gateway: health and limits are its own affair, everything else a node's.</summary>
-public sealed class HttpGateway : IAsyncDisposable
+public sealed class HttpGateway : IAsyncDisposable, IHttpApi
 {
     /// <summary>The default longest body for the HTTP API: a batch of the largest size plus 1 MiB.</summary>
     public const int MostBodyBytes = 17 << 20;
@@ -26,7 +20,6 @@ public sealed class HttpGateway : IAsyncDisposable
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(2);
 
-    private readonly ServiceProvider _services = new ServiceCollection().AddLogging().BuildServiceProvider();
     private readonly Lock _lock = new();
     private readonly Func<SeenCluster> _cluster;
     private readonly Func<string> _moreMetrics;
@@ -43,14 +36,14 @@ public sealed class HttpGateway : IAsyncDisposable
     private readonly Func<bool> _isStopping;
     private readonly GatewayMetrics _metrics = new();
     private readonly long _start;
-    private KestrelServer _kestrel = null!;
+    private HttpHost? _host;
 
     private HttpGateway(Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
     {
         (_cluster, _moreMetrics, _log, _time, _random) = (cluster, moreMetrics, log, time, random);
         (_reads, _writes, _origins) = (new Allowances(options.ReadsPerSecond), new Allowances(options.WritesPerSecond), new CrossOrigin(options.CorsOrigins));
         _deadlines = new Deadlines(time);
-        var (limits, memory) = (options.Limits, new BodyMemory { Limit = options.Limits.BodyMemory });
+        var (limits, memory) = (options.Limits, new BodyBudget(options.Limits.BodyMemory));
         _assertions = new Forwarder(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time);
         _timeSeries = new Forwarder(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time);
         (_readiness, _isStopping) = (new(_assertions, _timeSeries, options.ServesKeys), options.IsStopping);
@@ -73,76 +66,60 @@ public sealed class HttpGateway : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(random);
         ArgumentNullException.ThrowIfNull(time);
         var gateway = new HttpGateway(cluster, options, moreMetrics, log, time, random);
-        var settings = new KestrelServerOptions { ApplicationServices = gateway._services, AddServerHeader = false };
-        settings.Limits.MaxRequestLineSize = 64 << 10; // as the nodes'
-        settings.Limits.MaxRequestBodySize = null; // RequestBody enforces each route's own
-        settings.Listen(endpoint, listen => listen.Protocols = HttpProtocols.Http1);
-        var logs = gateway._services.GetRequiredService<ILoggerFactory>();
 
         // Nothing here blocks, so a request stays on the thread that read it: each change of threads is a tenth of what a gateway adds.
-        var transport = options.Limits.Apply(
-            settings.Limits, new() { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false });
-        gateway._kestrel = new KestrelServer(Options.Create(settings), transport, logs);
+        var host = HttpPipeline.For(
+            gateway, endpoint, options.Limits,
+            new() { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false });
         try
         {
-            await gateway._kestrel.StartAsync(new Application(gateway), CancellationToken.None);
+            gateway._host = await HttpHost.StartAsync(
+                host with { Listen = listen => listen.Protocols = HttpProtocols.Http1, StopDeadline = StopDeadline },
+                CancellationToken.None);
             return gateway;
         }
-        catch (Exception error) when (error is SocketException or IOException)
+        catch (IOException)
         {
             await gateway.DisposeAsync();
-            throw new IOException(error.Message, error);
+            throw;
         }
     }
+
+    bool IHttpApi.IsStopping => false;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(StopDeadline);
-        await _kestrel.StopAsync(deadline.Token);
-        _kestrel.Dispose();
+        await (_host?.DisposeAsync() ?? ValueTask.CompletedTask);
         _assertions.Dispose();
         _timeSeries.Dispose();
         _deadlines.Dispose();
-        await _services.DisposeAsync();
     }
 
-    private async Task HandleAsync(HttpContext context)
+    Task IHttpApi.HandleAsync(HttpContext context)
     {
-        var began = _time.GetTimestamp();
-        var id = Identity.Ensure(context, Draw);
-        var forwarder = TimeSeriesRoute.Has(context.Request.Path.Value) ? _timeSeries : _assertions;
-        try
-        {
-            await AnswerAsync(context, forwarder);
-        }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
-        {
-            return; // The client has gone.
-        }
-        catch (BadHttpRequestException error)
-        {
-            var problem = error.StatusCode switch
-            {
-                StatusCodes.Status413PayloadTooLarge => Problem.BodyTooLarge,
-                StatusCodes.Status408RequestTimeout => Problem.BodyTooSlow,
-                _ => Problem.Malformed,
-            };
-            await forwarder.Route.RefuseAsync(context, problem, error.Message);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            GatewayLog.RequestFaulted(_log, id, error);
-            await forwarder.Route.RefuseAsync(context, Problem.Internal, $"request {id}");
-        }
+        TraceContext.Ensure(context, Draw);
+        return AnswerAsync(context, ForwarderOf(context));
+    }
 
+    Task IHttpApi.RefuseAsync(HttpContext context, int status, string detail) =>
+        ForwarderOf(context).Route.RefuseAsync(context, Problem.Of(status), detail);
+
+    void IHttpApi.Faulted(string requestId, Exception fault) => GatewayLog.RequestFaulted(_log, requestId, fault);
+
+    void IHttpApi.Completed(HttpContext context, TimeSpan took)
+    {
         var status = context.Response.StatusCode;
-        _metrics.Observe(context.Request.Method, status, _time.GetElapsedTime(began));
+        _metrics.Observe(context.Request.Method, status, took);
         if (status >= 500)
         {
-            GatewayLog.RequestFailed(_log, id, context.Request.Method, context.Request.Path, status);
+            GatewayLog.RequestFailed(
+                _log, context.TraceIdentifier, context.Request.Method, context.Request.Path, status);
         }
     }
+
+    private Forwarder ForwarderOf(HttpContext context) =>
+        TimeSeriesRoute.Has(context.Request.Path.Value) ? _timeSeries : _assertions;
 
     private async Task AnswerAsync(HttpContext context, Forwarder forwarder)
     {
@@ -236,25 +213,5 @@ public sealed class HttpGateway : IAsyncDisposable
         {
             return new UInt128(_random.Next(), _random.Next());
         }
-    }
-
-    private sealed class Application(HttpGateway gateway) : IHttpApplication<DefaultHttpContext>
-    {
-        /// <summary>One for all requests of a connection, where Kestrel can keep it.</summary>
-        public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
-        {
-            var context = (contextFeatures as IHostContextContainer<DefaultHttpContext>)?.HostContext ?? new DefaultHttpContext();
-            if (contextFeatures is IHostContextContainer<DefaultHttpContext> container)
-            {
-                container.HostContext = context;
-            }
-
-            context.Initialize(contextFeatures);
-            return context;
-        }
-
-        public Task ProcessRequestAsync(DefaultHttpContext context) => gateway.HandleAsync(context);
-
-        public void DisposeContext(DefaultHttpContext context, Exception? exception) => context.Uninitialize();
     }
 }

@@ -1,3 +1,5 @@
+using Trefoil.Http;
+
 namespace Trefoil.Gateway.Http;
 
 /// <summary>What the HTTP side of a gateway lets whom do. Immutable.</summary>

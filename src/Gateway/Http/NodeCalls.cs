@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Trefoil.Gateway.Upstreams;
-using Trefoil.KeyValue.Transport;
+using Trefoil.Http;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Http;

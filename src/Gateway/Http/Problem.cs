@@ -19,6 +19,15 @@ internal sealed record Problem(int Status, string Code, string Title)
     public static readonly Problem Malformed = new(400, "malformed_request", "The request is not HTTP as the gateway reads it.");
     public static readonly Problem Internal = new(500, "internal", "The gateway failed; its log says how.");
 
+    /// <summary>The problem for a failure that the pipeline reports.</summary>
+    public static Problem Of(int status) => status switch
+    {
+        StatusCodes.Status413PayloadTooLarge => BodyTooLarge,
+        StatusCodes.Status408RequestTimeout => BodyTooSlow,
+        StatusCodes.Status500InternalServerError => Internal,
+        _ => Malformed,
+    };
+
     /// <summary>Answers with it.</summary>
     public async Task AnswerAsync(HttpContext context, string detail)
     {

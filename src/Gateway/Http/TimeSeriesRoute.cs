@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Primitives;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Http;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Client;
-using Trefoil.KeyValue.Transport;
+using Trefoil.Http;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Keys;

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Trefoil.Client;
+using Trefoil.Http;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
-using Trefoil.KeyValue.Transport;
+using Trefoil.Http;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Migration;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Trefoil.Http;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;

@@ -1,13 +1,8 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
+using Trefoil.Http;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
@@ -15,14 +10,13 @@ namespace Trefoil.KeyValue.Transport;
 /// <summary>The RESP port: a Kestrel host of its own, apart from HTTP's, with everything scheduled inline on one I/O thread.</summary>
 internal sealed class KestrelTransport : IAsyncDisposable
 {
-    private readonly KestrelServer _kestrel;
-    private readonly ServiceProvider _services;
+    private readonly HttpHost _host;
     private readonly KeyValueServer _server;
     private readonly ITimer _timer;
 
-    private KestrelTransport(KestrelServer kestrel, ServiceProvider services, KeyValueServer server)
+    private KestrelTransport(HttpHost host, KeyValueServer server)
     {
-        (_kestrel, _services, _server) = (kestrel, services, server);
+        (_host, _server) = (host, server);
         _timer = server.Time.CreateTimer(_ => server.Tick(), null, TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(100));
     }
 
@@ -30,28 +24,18 @@ internal sealed class KestrelTransport : IAsyncDisposable
     /// <exception cref="IOException">The address is in use or not ours.</exception>
     public static async Task<KestrelTransport> StartAsync(KeyValueServer server, IPEndPoint endpoint, CancellationToken cancellation)
     {
-        var services = new ServiceCollection().AddLogging().AddSingleton(server).AddSingleton<RespConnectionHandler>().BuildServiceProvider();
-        var options = new KestrelServerOptions { ApplicationServices = services, AddServerHeader = false };
-        options.Limits.MaxConcurrentConnections = null;
-        options.Listen(endpoint, listen => listen.UseConnectionHandler<RespConnectionHandler>());
         var sockets = new SocketConnectionFactoryOptions { IOQueueCount = 0, UnsafePreferInlineScheduling = true };
         var listener = new ClientListener(sockets, ClientListener.RespRefusal, int.MaxValue)
         {
             Refused = () => server.Statistics.RejectedConnections++,
         };
-        var kestrel =
-            new KestrelServer(Options.Create(options), listener, services.GetRequiredService<ILoggerFactory>());
-        try
+        var host = new HttpHostOptions(
+            endpoint, listener, listen => listen.UseConnectionHandler<RespConnectionHandler>())
         {
-            await kestrel.StartAsync(new NoApplication(), cancellation);
-        }
-        catch (SocketException error)
-        {
-            // Kestrel translates a refused bind, not a listen that another process's came before.
-            throw new IOException(error.Message, error);
-        }
-
-        return new KestrelTransport(kestrel, services, server);
+            Services = services => services.AddSingleton(server).AddSingleton<RespConnectionHandler>(),
+            StopDeadline = Timeout.InfiniteTimeSpan,
+        };
+        return new KestrelTransport(await HttpHost.StartAsync(host, cancellation), server);
     }
 
     /// <inheritdoc/>
@@ -64,20 +48,6 @@ internal sealed class KestrelTransport : IAsyncDisposable
             client.Abort();
         }
 
-        await _kestrel.StopAsync(CancellationToken.None);
-        _kestrel.Dispose();
-        await _services.DisposeAsync();
-    }
-
-    /// <summary>Kestrel wants an HTTP application; no endpoint here speaks HTTP.</summary>
-    private sealed class NoApplication : IHttpApplication<IFeatureCollection>
-    {
-        public IFeatureCollection CreateContext(IFeatureCollection contextFeatures) => contextFeatures;
-
-        public Task ProcessRequestAsync(IFeatureCollection context) => Task.CompletedTask;
-
-        public void DisposeContext(IFeatureCollection context, Exception? exception)
-        {
-        }
+        await _host.DisposeAsync();
     }
 }

@@ -44,18 +44,6 @@ internal static unsafe partial class LibC
         return (time[0] * TimeSpan.TicksPerSecond) + (time[1] / TimeSpan.NanosecondsPerTick);
     }
 
-    /// <summary>The soft RLIMIT_NOFILE on Linux and macOS; <see cref="int.MaxValue"/> where there is none.</summary>
-    public static int OpenFileLimit()
-    {
-        var limits = stackalloc nuint[2];
-        return OperatingSystem.IsWindows() || ResourceLimit(OperatingSystem.IsLinux() ? 7 : 8, limits) != 0
-            ? int.MaxValue
-            : (int)Math.Min(limits[0], int.MaxValue);
-    }
-
-    [LibraryImport("libc", EntryPoint = "getrlimit")]
-    private static partial int ResourceLimit(int resource, nuint* limits);
-
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     [SuppressGCTransition]
     private static partial int ClockTime(int clock, long* time);

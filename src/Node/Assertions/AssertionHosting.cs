@@ -88,10 +88,10 @@ internal sealed class AssertionHosting : IAsyncDisposable
 
         status.Damage.Watch(ModelStore.Claims, ordered);
         var hasSeeds = config.HasOtherSeeds && cluster is ConsensusClusterSource;
-        var api = new AssertionApi(() => ClusterViews.Of(cluster, hasSeeds), ClaimLimits.Of(config), fault =>
+        var api = new AssertionApi(() => ClusterViews.Of(cluster, hasSeeds), ClaimLimits.Of(config), (request, fault) =>
         {
             status.Damage.Notice(ModelStore.Claims, fault);
-            NodeLog.RequestFaulted(log, fault);
+            NodeLog.RequestFaulted(log, request, fault);
         })
         {
             Unready = () => status.Unready(RangeKind.Assertions, RangeKind.TimeSeries),
@@ -99,7 +99,7 @@ internal sealed class AssertionHosting : IAsyncDisposable
         try
         {
             var listener = await AssertionListener.StartAsync(
-                api, new IPEndPoint(bind, config.ApiPort), config.Limits.Apply, cancellation);
+                api, new IPEndPoint(bind, config.ApiPort), config.Limits.Http, cancellation);
             var leaf = new AssertionHosting(config, log, ordered, api, listener) { Status = status };
             stops.Push(leaf.DisposeAsync);
             return (leaf, null);

@@ -1,8 +1,5 @@
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Trefoil.Gateway.Http;
+using Trefoil.Http;
 using Trefoil.KeyValue.Commands.Server;
-using Trefoil.KeyValue.Transport;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Configuration;
@@ -69,9 +66,6 @@ internal sealed record ResourceLimits
             };
         }
     }
-
-    /// <summary>Sets the limits of one of a node's HTTP ports and returns its transport.</summary>
-    public IConnectionListenerFactory Apply(KestrelServerLimits limits) => Http.Apply(limits, new());
 
     private static NodeConfig With(NodeConfig config, HttpLimits http) =>
         config with { Limits = config.Limits with { Http = http } };

@@ -132,10 +132,10 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         }
 
         status.Damage.Watch(ModelStore.Points, ordered);
-        var api = new TimeSeriesApi(fault =>
+        var api = new TimeSeriesApi((request, fault) =>
         {
             status.Damage.Notice(ModelStore.Points, fault);
-            NodeLog.PointRequestFaulted(log, fault);
+            NodeLog.PointRequestFaulted(log, request, fault);
         })
         {
             NotJoined = () => status.Refusal,
@@ -146,7 +146,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         try
         {
             var listener = await TimeSeriesListener.StartAsync(
-                api, new(IPAddress.Parse(config.Bind), config.LineProtocolPort), config.Limits.Apply, cancellation);
+                api, new(IPAddress.Parse(config.Bind), config.LineProtocolPort), config.Limits.Http, cancellation);
             return (new TimeSeriesHosting(config, log, ordered, api, listener), null);
         }
         catch (IOException error)

@@ -1,3 +1,4 @@
+using Trefoil.Http;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;
@@ -9,7 +10,7 @@ internal sealed record PortLimits
     public int MaxWriteBytes { get; init; } = WriteBody.MaxBytes;
 
     /// <summary>Bytes that the bodies of all writes may take together.</summary>
-    public long BodyMemory { get; init; } = Http.BodyMemory.MaxBytes;
+    public long BodyMemory { get; init; } = HttpLimits.DefaultBodyMemory;
 
     /// <summary>Queries that run at once, each on a thread; the others wait.</summary>
     public int MaxQueries { get; init; } = 32;

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Trefoil.Http;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Query;
 using Trefoil.Wire.LineProtocol;
@@ -20,7 +21,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     private static readonly FormOptions Forms = new() { BufferBodyLengthLimit = MaxBodyBytes, ValueLengthLimit = MaxBodyBytes, MultipartBodyLengthLimit = MaxBodyBytes };
     private readonly SemaphoreSlim _places = new(maxAtOnce);
     private readonly QueryThreads _threads = new();
-    private readonly BodyMemory _texts = new();
+    private readonly BodyBudget _texts = new();
 
     /// <inheritdoc/>
     public void Dispose() => _places.Dispose();

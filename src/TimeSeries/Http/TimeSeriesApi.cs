@@ -1,22 +1,26 @@
 using System.Text.Json;
-using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 using Trefoil.TimeSeries.Cluster;
 
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>What clients of InfluxDB 1.x find on their port. Until <see cref="Open"/> it answers that it is starting.</summary>
-public sealed class TimeSeriesApi : IDisposable
+public sealed class TimeSeriesApi : IDisposable, IHttpApi
 {
     /// <summary>What clients are told: the version whose protocol this is.</summary>
     public const string Version = "1.8.10-trefoil";
 
-    /// <summary>Connections at once; one more is closed.</summary>
-    internal const int MaxConnections = 10_000;
+    /// <summary>The methods of each path.</summary>
+    internal static readonly OrderedDictionary<string, (string[] Methods, Endpoint Endpoint)> Routes = new(
+    [
+        Route("/ping", "GET", "HEAD"), Route("/health", "GET", "HEAD"), Route("/metrics", "GET", "HEAD"),
+        Route("/query", "GET", "POST"), Route("/write", "POST"), Route("/api/v2/write", "POST"),
+    ]);
 
     private const int MaxHeader = 1000;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10); // of a request that is held
-    private readonly Action<Exception> _failed;
+    private readonly Action<string, Exception> _failed;
     private readonly ApiMetrics _metrics = new();
     private readonly CancellationTokenSource _stopping = new();
     private volatile Opened? _opened;
@@ -25,7 +29,9 @@ public sealed class TimeSeriesApi : IDisposable
 
     /// <summary>Makes the API of a node.</summary>
     /// <param name="failed">Told of an exception that a request ended in.</param>
-    public TimeSeriesApi(Action<Exception> failed) => _failed = failed;
+    public TimeSeriesApi(Action<Exception> failed) => _failed = (_, fault) => failed(fault);
+
+    internal TimeSeriesApi(Action<string, Exception> failed) => _failed = failed;
 
     /// <summary>Why this node serves no points, as before joining a cluster or after leaving it; null if it does.</summary>
     internal Func<string?> NotJoined { get; set; } = static () => null;
@@ -79,67 +85,43 @@ public sealed class TimeSeriesApi : IDisposable
         _stopping.Dispose();
     }
 
-    /// <summary>Answers one request.</summary>
-    internal async Task HandleAsync(HttpContext context)
+    bool IHttpApi.IsStopping => _stopping.IsCancellationRequested;
+
+    async Task IHttpApi.HandleAsync(HttpContext context)
     {
-        var began = TimeProvider.System.GetTimestamp();
         var headers = context.Response.Headers;
         headers["X-Influxdb-Version"] = Version;
         headers["X-Influxdb-Build"] = "OSS";
-        var route = context.Request.Path.Value ?? "";
-        try
+        if (await DispatchAsync(context, context.Request.Path.Value ?? "") is { } refusal)
         {
-            if (await DispatchAsync(context, route) is { } refusal)
-            {
-                route = refusal.Status == StatusCodes.Status404NotFound && MethodsOf(route) is null ? "none" : route;
-                await RefuseAsync(context, refusal);
-            }
-        }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested || _stopping.IsCancellationRequested)
-        {
-            context.Abort(); // the client has gone, or we have: half an answer must not look like a whole one
-        }
-        catch (ConnectionResetException)
-        {
-            context.Abort(); // the client has gone in the middle of its body
-        }
-        catch (BadHttpRequestException error)
-        {
-            // Agents such as Telegraf drop a batch on any 4xx, and a slow upload may succeed the next time.
-            var isSlow = error.StatusCode == StatusCodes.Status408RequestTimeout;
-            await FailAsync(
-                context, new(isSlow ? StatusCodes.Status503ServiceUnavailable : error.StatusCode, error.Message));
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            _failed(error);
-            await FailAsync(context, new Refusal(StatusCodes.Status500InternalServerError, "the request failed inside; the server's log says how"));
-        }
-        finally
-        {
-            _metrics.Count(route, context.Response.StatusCode, TimeProvider.System.GetElapsedTime(began));
+            await RefuseAsync(context, refusal);
         }
     }
 
-    /// <summary>What a path answers; null if there is no such path.</summary>
-    private static string? MethodsOf(string path) => path switch
-    {
-        "/ping" or "/health" or "/metrics" => "GET, HEAD",
-        "/query" => "GET, POST",
-        "/write" or "/api/v2/write" => "POST",
-        _ => null,
-    };
+    // Agents such as Telegraf drop a batch on any 4xx, and a slow upload may succeed the next time.
+    Task IHttpApi.RefuseAsync(HttpContext context, int status, string detail) => RefuseAsync(
+        context, status == StatusCodes.Status408RequestTimeout ? StatusCodes.Status503ServiceUnavailable : status,
+        detail);
+
+    void IHttpApi.Faulted(string requestId, Exception fault) => _failed(requestId, fault);
+
+    void IHttpApi.Completed(HttpContext context, TimeSpan took) =>
+        _metrics.Count(context.GetEndpoint()?.DisplayName ?? "none", context.Response.StatusCode, took);
+
+    private static KeyValuePair<string, (string[], Endpoint)> Route(string path, params string[] methods) =>
+        new(path, (methods, new(null, null, path)));
 
     private async Task<Refusal?> DispatchAsync(HttpContext context, string path)
     {
-        if (MethodsOf(path) is not { } methods)
+        if (!Routes.TryGetValue(path, out var route))
         {
-            return new Refusal(StatusCodes.Status404NotFound, $"there is no {path} here: /ping, /health, /metrics, /query, /write and /api/v2/write are");
+            return new(StatusCodes.Status404NotFound, $"no route {path}; use {string.Join(", ", Routes.Keys)}");
         }
 
-        if (!methods.Split(", ").Contains(context.Request.Method))
+        context.SetEndpoint(route.Endpoint);
+        if (!route.Methods.Contains(context.Request.Method))
         {
-            context.Response.Headers.Allow = methods;
+            var methods = context.Response.Headers.Allow = string.Join(", ", route.Methods);
             return new Refusal(StatusCodes.Status405MethodNotAllowed, $"{path} answers {methods}, not {context.Request.Method}");
         }
 
@@ -214,17 +196,6 @@ public sealed class TimeSeriesApi : IDisposable
             json.WriteEndArray();
             json.WriteString("version", Version);
         });
-    }
-
-    private static Task FailAsync(HttpContext context, Refusal refusal)
-    {
-        if (context.Response.HasStarted)
-        {
-            context.Abort();
-            return Task.CompletedTask;
-        }
-
-        return RefuseAsync(context, refusal);
     }
 
     /// <summary>Answers that a request is refused, in the form that clients of InfluxDB know.</summary>

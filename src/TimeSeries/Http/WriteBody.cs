@@ -2,14 +2,15 @@ using System.Buffers;
 using System.IO.Compression;
 using System.Numerics;
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>The text of a write, whole in memory, unpacked. Dispose it.</summary>
-internal sealed class WriteBody(BodyMemory memory, int maxBytes) : IDisposable
+internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
 {
     /// <summary>The default limit, unpacked: 300 000 points of a usual agent. InfluxDB's default is 25 MB.</summary>
-    public const int MaxBytes = 32 << 20;
+    public const int MaxBytes = HttpLimits.DefaultWriteBytes;
 
     private const int Smallest = 64 << 10;
 

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 using Trefoil.Replication.Quorums;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Model;
@@ -23,7 +24,7 @@ internal sealed class WriteRoute(
 
     private const int LongestKept = 2 << 20; // bytes of text, 20 000 points of a usual agent: a loader's buffers are a few times as long
     private const int MostKept = 32;
-    private readonly BodyMemory _memory = new() { Limit = limits.BodyMemory };
+    private readonly BodyBudget _memory = new(limits.BodyMemory);
     private readonly Stack<PointLoader> _idle = [];
 
     /// <summary>Loaders that are kept for later writes.</summary>

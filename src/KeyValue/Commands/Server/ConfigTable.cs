@@ -1,8 +1,8 @@
 using System.Globalization;
+using Trefoil.Http;
 using Trefoil.KeyValue.Commands.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Transport;
 using Trefoil.Sharding;
 using static Trefoil.KeyValue.Commands.Server.ConfigParameter;
 

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
+using Trefoil.Http;
 using Xunit;
 
 namespace Trefoil.Unit.Assertions.Http;
@@ -14,11 +15,11 @@ public class BodyBudgetTests
     public void What_does_not_fit_takes_nothing_and_fits_once_there_is_room()
     {
         var budget = new BodyBudget();
-        Assert.True(budget.TryTake(BodyBudget.MaxBytes - 10));
+        Assert.True(budget.TryTake(HttpLimits.DefaultBodyMemory - 10));
         Assert.False(budget.TryTake(11));
         Assert.True(budget.TryTake(10));
 
-        budget.Return(BodyBudget.MaxBytes - 10);
+        budget.Return(HttpLimits.DefaultBodyMemory - 10);
 
         Assert.Equal(10, budget.Taken);
         Assert.True(budget.TryTake(11));
@@ -49,7 +50,7 @@ public class BodyBudgetTests
     public async Task A_body_that_finds_no_room_while_it_comes_is_refused_and_gives_back_what_it_took()
     {
         var (budget, pipe) = (new BodyBudget(), new Pipe(Inline));
-        Assert.True(budget.TryTake(BodyBudget.MaxBytes - 2000));
+        Assert.True(budget.TryTake(HttpLimits.DefaultBodyMemory - 2000));
         var exchange = Sending(pipe, 10_000, budget);
         var reading = exchange.BodyAsync(BatchRoute.MaxBytes, InvalidCodes.BodyTooLarge);
 
@@ -60,7 +61,7 @@ public class BodyBudgetTests
         Assert.Null(await reading);
         Assert.Equal(503, exchange.Context.Response.StatusCode);
         exchange.End();
-        Assert.Equal(BodyBudget.MaxBytes - 2000, budget.Taken);
+        Assert.Equal(HttpLimits.DefaultBodyMemory - 2000, budget.Taken);
     }
 
     [Theory]
@@ -70,7 +71,7 @@ public class BodyBudgetTests
     [InlineData(431, "malformed_request")]
     public void What_the_server_below_refuses_keeps_its_status_unless_a_retry_may_help(int status, string code)
     {
-        Assert.Equal(code, AssertionApi.Below(new BadHttpRequestException("no", status)).Code);
+        Assert.Equal(code, AssertionApi.ProblemOf(status, "no").Code);
         Assert.Equal(status switch { 431 => 400, 408 => 503, _ => status }, ProblemCodes.Of(code).Status);
     }
 

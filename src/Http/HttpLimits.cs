@@ -2,17 +2,18 @@ using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
-using Trefoil.KeyValue.Transport;
-using Trefoil.TimeSeries.Http;
 
-namespace Trefoil.Gateway.Http;
+namespace Trefoil.Http;
 
 /// <summary>Limits on the connections and bodies of each HTTP port, a node's or a gateway's.</summary>
 internal sealed record HttpLimits
 {
     public const long DefaultBodyMemory = 256 << 20;
+    public const int DefaultWriteBytes = 32 << 20;
+    public const int DefaultBatchBytes = 16 << 20;
 
-    private const int SlowestBytesPerSecond = 16 << 10;
+    /// <summary>A body that arrives more slowly on average is refused, so that it cannot hold memory for long.</summary>
+    public const int SlowestBytesPerSecond = 16 << 10;
 
     // `error` is what clients of InfluxDB show; the other fields are those of a problem.
     private const string RefusalBody = """
@@ -30,10 +31,10 @@ internal sealed record HttpLimits
     public int UploadGraceMs { get; init; } = 10_000;
 
     /// <summary>The longest write of points.</summary>
-    public int MaxWriteBytes { get; init; } = RepeatedRequests.MaxBodyBytes;
+    public int MaxWriteBytes { get; init; } = DefaultWriteBytes;
 
     /// <summary>The longest batch of claims.</summary>
-    public int MaxBatchBytes { get; init; } = 16 << 20;
+    public int MaxBatchBytes { get; init; } = DefaultBatchBytes;
 
     /// <summary><see cref="BodyMemory"/> as configured; null: derived.</summary>
     public long? MaxBodyMemory { get; init; }
@@ -45,11 +46,13 @@ internal sealed record HttpLimits
     public long BodyMemory => MaxBodyMemory
         ?? Math.Min(Math.Max(DefaultBodyMemory, MinBodyMemory), GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
 
-    /// <summary>Sets Kestrel's limits and returns the transport that enforces the rest.</summary>
-    public IConnectionListenerFactory Apply(KestrelServerLimits limits, SocketConnectionFactoryOptions sockets)
+    public void Apply(KestrelServerLimits limits)
     {
         limits.MinRequestBodyDataRate = new(SlowestBytesPerSecond, TimeSpan.FromMilliseconds(UploadGraceMs));
-        limits.MaxConcurrentConnections = null;
-        return new ClientListener(sockets, Refusal, MaxConnections);
+        limits.MaxRequestLineSize = 64 << 10; // queries come percent-encoded in the URL
     }
+
+    /// <summary>The transport that enforces <see cref="MaxConnections"/>.</summary>
+    public IConnectionListenerFactory Transport(SocketConnectionFactoryOptions sockets) =>
+        new ClientListener(sockets, Refusal, MaxConnections);
 }

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Trefoil.KeyValue.Transport;
+namespace Trefoil.Http;
 
 /// <summary>Kestrel's transport for one client port: refuses connections that do not fit, with an error.</summary>
 /// <remarks>Kestrel's own listener spins when descriptors run out, and its connection limit closes silently.</remarks>

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 
-namespace Trefoil.KeyValue.Transport;
+namespace Trefoil.Http;
 
 /// <summary>
 /// Divides the process's file descriptors, so that clients cannot take those that files and peers need.
@@ -10,10 +11,10 @@ namespace Trefoil.KeyValue.Transport;
 /// lower ones are in use, whoever opened them, and listeners need no shared counter: each refuses sockets whose number
 /// lies in the reserve. Windows has no such limit.
 /// </remarks>
-internal static class Descriptors
+internal static unsafe partial class Descriptors
 {
     /// <summary>RLIMIT_NOFILE. The runtime raises the soft limit to the hard one at start-up.</summary>
-    public static int Limit { get; } = LibC.OpenFileLimit();
+    public static int Limit { get; } = OpenFileLimit();
 
     /// <summary>The highest descriptors, which accepted clients never get.</summary>
     public static int Reserve { get; } = Math.Min(Limit / 4, 4096);
@@ -36,6 +37,18 @@ internal static class Descriptors
     public static string Lowered(string setting, long asked, long allowed) =>
         $"{setting} is lowered from {asked} to {allowed}: the limit of open files is {Limit}, and {Reserve} are "
         + "reserved for files and peers. Raise it with 'ulimit -n' or LimitNOFILE";
+
+    /// <summary>The soft RLIMIT_NOFILE on Linux and macOS; <see cref="int.MaxValue"/> where there is none.</summary>
+    private static int OpenFileLimit()
+    {
+        var limits = stackalloc nuint[2];
+        return OperatingSystem.IsWindows() || ResourceLimit(OperatingSystem.IsLinux() ? 7 : 8, limits) != 0
+            ? int.MaxValue
+            : (int)Math.Min(limits[0], int.MaxValue);
+    }
+
+    [LibraryImport("libc", EntryPoint = "getrlimit")]
+    private static partial int ResourceLimit(int resource, nuint* limits);
 
     private static int LowestFree()
     {

@@ -1,11 +1,8 @@
-namespace Trefoil.Assertions.Http;
+namespace Trefoil.Http;
 
 /// <summary>Memory that bodies of requests may take, all together: many batches at once are refused, not taken until there is none left.</summary>
-internal sealed class BodyBudget(long limit = BodyBudget.MaxBytes)
+internal sealed class BodyBudget(long limit = HttpLimits.DefaultBodyMemory)
 {
-    /// <summary>The default limit: sixteen batches of the default largest size.</summary>
-    public const long MaxBytes = 16L * BatchRoute.MaxBytes;
-
     private long _taken;
 
     /// <summary>Bytes that are taken now.</summary>

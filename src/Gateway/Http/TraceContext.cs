@@ -3,32 +3,23 @@ using Microsoft.AspNetCore.Http;
 
 namespace Trefoil.Gateway.Http;
 
-/// <summary>By what a request is found again in every log on its way: X-Request-Id, and W3C's traceparent.</summary>
-internal static class Identity
+/// <summary>W3C's traceparent header.</summary>
+internal static class TraceContext
 {
-    public const string RequestId = "X-Request-Id";
-    public const string TraceParent = "traceparent";
+    private const string TraceParent = "traceparent";
 
-    private const int MostCharacters = 128;
     private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
 
-    /// <summary>Takes what the client sent if it is well formed, else makes it; both stand in the request and in the answer then.</summary>
-    public static string Ensure(HttpContext context, Func<UInt128> draw)
+    /// <summary>Takes what the client sent if it is well formed, else makes it; it stands in the request and in the answer then.</summary>
+    public static void Ensure(HttpContext context, Func<UInt128> draw)
     {
         var headers = context.Request.Headers;
-        if (headers[RequestId] is not [{ Length: > 0 and <= MostCharacters } id] || id.AsSpan().IndexOfAnyExceptInRange('!', '~') >= 0)
-        {
-            headers[RequestId] = id = $"{(ulong)draw():x16}";
-        }
-
         if (headers[TraceParent] is not [{ } trace] || !IsTraceParent(trace))
         {
             headers[TraceParent] = trace = $"00-{draw() | 1:x32}-{(ulong)draw() | 1:x16}-00";
         }
 
-        context.Response.Headers[RequestId] = id;
         context.Response.Headers[TraceParent] = trace;
-        return id;
     }
 
     /// <summary>Version 00: 32, 16 and 2 hex digits in lower case, neither id zero.</summary>

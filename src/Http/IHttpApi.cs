@@ -1,0 +1,25 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Trefoil.Http;
+
+/// <summary>The routes of one port, behind <see cref="HttpPipeline"/>.</summary>
+internal interface IHttpApi
+{
+    /// <summary>True once the API cancels its own requests.</summary>
+    bool IsStopping { get; }
+
+    /// <summary>Routes and answers a request. The name of the endpoint that it sets is the route in metrics.</summary>
+    Task HandleAsync(HttpContext context);
+
+    /// <summary>Answers with an error in this API's format. The response has not started.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="status">408 for a slow body, 413 for a long one, 500 for a fault, or another 4xx.</param>
+    /// <param name="detail">The cause.</param>
+    Task RefuseAsync(HttpContext context, int status, string detail);
+
+    /// <summary>Logs an unexpected exception.</summary>
+    void Faulted(string requestId, Exception fault);
+
+    /// <summary>Called once for each request, after its response.</summary>
+    void Completed(HttpContext context, TimeSpan took);
+}
