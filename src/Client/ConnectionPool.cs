@@ -10,6 +10,7 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
     private const int MostIdle = 16;
 
     private readonly Lock _lock = new();
+    private readonly CancellationTokenSource _closing = new(); // ends attempts to open a shared connection
     private readonly Dictionary<HostPort, Task<(RespConnection? Connection, string? Failure)>> _shared = []; // under _lock
     private readonly Dictionary<HostPort, Stack<RespConnection>> _idle = []; // under _lock
     private readonly HashSet<RespConnection> _watched = []; // under _lock
@@ -28,7 +29,9 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
     {
         lock (_lock)
         {
-            return _shared.TryGetValue(node, out var known) && (!known.IsCompleted || IsOpen(known)) ? known : _shared[node] = OpenAsync(node);
+            return _shared.TryGetValue(node, out var known) && (!known.IsCompleted || IsOpen(known))
+                ? known
+                : _shared[node] = RespConnection.OpenAsync(node, options, time, unasked: null, _closing.Token);
         }
     }
 
@@ -137,6 +140,7 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
             _idle.Clear();
         }
 
+        await _closing.CancelAsync();
         foreach (var connecting in shared)
         {
             if ((await connecting).Connection is { } connection)
@@ -155,39 +159,6 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
         known is { IsCompletedSuccessfully: true, Result.Connection.IsOpen: true };
 
     /// <summary>A new connection, greeted, that the pool knows nothing of.</summary>
-    public async Task<(RespConnection? Connection, string? Failure)> OpenAsync(HostPort node, IReplyReceiver? unasked = null)
-    {
-        var (connection, failure) = await RespConnection.ConnectAsync(node, options.ConnectTimeout, time, CancellationToken.None, unasked);
-        if (connection is null || Greeting() is not { } greeting)
-        {
-            return (connection, failure);
-        }
-
-        using var patience = new CancellationTokenSource(options.ConnectTimeout, time);
-        try
-        {
-            var reply = await connection.SendAsync(greeting, patience.Token);
-            if (!reply.IsError)
-            {
-                return (connection, null);
-            }
-
-            failure = reply.Text;
-        }
-        catch (OperationCanceledException)
-        {
-            failure = $"no answer within {options.ConnectTimeout.TotalSeconds:0.#} s";
-        }
-
-        await connection.DisposeAsync();
-        return (null, failure);
-    }
-
-    private RespCommand? Greeting() => (options.Protocol, options.Password()) switch
-    {
-        (3, { Length: > 0 } password) => new RespCommand("HELLO", "3", "AUTH", "default", password),
-        (3, _) => new RespCommand("HELLO", "3"),
-        (_, { Length: > 0 } password) => new RespCommand("AUTH", password),
-        _ => null,
-    };
+    public Task<(RespConnection? Connection, string? Failure)> OpenAsync(HostPort node, IReplyReceiver? unasked = null) =>
+        RespConnection.OpenAsync(node, options, time, unasked, CancellationToken.None);
 }

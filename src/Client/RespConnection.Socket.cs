@@ -50,7 +50,7 @@ public sealed partial class RespConnection
             {
                 while (_sending.Length > 0)
                 {
-                    _sending.Drain(await _socket.SendAsync(_sending.WrittenMemory, SocketFlags.None));
+                    _sending.Drain(await _socket.WriteAsync(_sending.WrittenMemory));
                 }
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -70,10 +70,10 @@ public sealed partial class RespConnection
         {
             while (true)
             {
-                var count = await _socket.ReceiveAsync(_received.Room(), SocketFlags.None);
+                var count = await _socket.ReadAsync(_received.Room());
                 if (count == 0)
                 {
-                    Lose("the node closed the connection");
+                    Lose(RespSocket.Closed);
                     return;
                 }
 
@@ -146,7 +146,7 @@ public sealed partial class RespConnection
             _waiting.Clear();
         }
 
-        _socket.Close();
+        _socket.Dispose();
         var error = ClientErrors.ConnectionLost(Address, why);
         var afterwards = new List<Action>();
         foreach (var receiver in unanswered)

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -15,7 +14,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     /// <summary>Callers that may wait for replies; the next one waits for one of them.</summary>
     public const int MostInFlight = 4096;
 
-    private readonly Socket _socket;
+    private readonly RespSocket _socket;
     private readonly TimeProvider _time;
     private readonly IReplyReceiver? _unasked;
     private readonly SemaphoreSlim _room = new(MostInFlight);
@@ -25,7 +24,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     private long _progress; // when the oldest unanswered command began to be the oldest
     private Task _reading = Task.CompletedTask;
 
-    private RespConnection(Socket socket, HostPort address, TimeProvider time, IReplyReceiver? unasked)
+    private RespConnection(RespSocket socket, HostPort address, TimeProvider time, IReplyReceiver? unasked)
     {
         _socket = socket;
         _time = time;
@@ -57,19 +56,24 @@ public sealed partial class RespConnection : IAsyncDisposable
     public static async Task<(RespConnection? Connection, string? Failure)> ConnectAsync(
         HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, IReplyReceiver? unasked = null)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        KeepWatch(socket);
-        using var deadline = new CancellationTokenSource(timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        try
+        var opened = await OpenAsync(address, new() { ConnectTimeout = timeout }, time, unasked, cancellation);
+        if (opened.Connection is null)
         {
-            await socket.ConnectAsync(address.Host, address.Port, either.Token);
+            cancellation.ThrowIfCancellationRequested();
         }
-        catch (Exception e) when (e is SocketException or OperationCanceledException)
+
+        return opened;
+    }
+
+    /// <summary>Connects and completes the handshake. Cancellation is reported as a failure, not thrown.</summary>
+    internal static async Task<(RespConnection? Connection, string? Failure)> OpenAsync(
+        HostPort address, ClusterClientOptions options, TimeProvider time, IReplyReceiver? unasked, CancellationToken cancellation)
+    {
+        var socket = new RespSocket(time);
+        if (!await socket.DialAsync(address, options.ConnectTimeout, cancellation, options.Password(), options.Protocol))
         {
             socket.Dispose();
-            cancellation.ThrowIfCancellationRequested();
-            return (null, e is SocketException refused ? refused.Message : $"no connection within {timeout.TotalSeconds:0.#} s");
+            return (null, socket.Failure);
         }
 
         var connection = new RespConnection(socket, address, time, unasked);
@@ -167,7 +171,7 @@ public sealed partial class RespConnection : IAsyncDisposable
             _lost ??= "the node has left the cluster";
         }
 
-        _socket.Close();
+        _socket.Dispose();
         return true;
     }
 
@@ -178,22 +182,6 @@ public sealed partial class RespConnection : IAsyncDisposable
         await _reading;
         _room.Dispose();
         _socket.Dispose();
-    }
-
-    /// <summary>A subscriber, or who waits for an element, says nothing for hours: without this the loss of the node's machine would not be noticed. It takes ten seconds.</summary>
-    private static void KeepWatch(Socket socket)
-    {
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        try
-        {
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 5);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 5);
-        }
-        catch (SocketException error) when (error.SocketErrorCode == SocketError.ProtocolOption)
-        {
-            // Wine and older Windows lack these options; their own keepalive timing applies.
-        }
     }
 
     private void Enqueue(IReadOnlyList<RespCommand> commands, AwaitedReplies replies)

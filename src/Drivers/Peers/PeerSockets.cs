@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Trefoil.Drivers.Peers;
 
-/// <summary>Socket options for connections between nodes. The gRPC client compiles this file too.</summary>
+/// <summary>Socket options for connections between nodes. The gRPC and RESP clients compile this file too.</summary>
 internal static class PeerSockets
 {
     private const int TcpLevel = 6;
@@ -14,14 +14,18 @@ internal static class PeerSockets
     /// TCP doubles its retransmission delay, so a connection that outlives a partition stays unusable for about as
     /// long again (RFC 6298). Only Linux can limit that; elsewhere keepalive covers idle connections.
     /// </remarks>
-    public static void FailWhenSilent(Socket socket)
+    public static void FailWhenSilent(Socket socket) => KeepAlive(socket, limitRetransmission: true);
+
+    /// <summary>Makes an idle connection fail about ten seconds after the peer's machine is lost.</summary>
+    public static void KeepAlive(Socket socket, bool limitRetransmission = false)
     {
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         try
         {
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 5);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
-            if (OperatingSystem.IsLinux())
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 5);
+            if (limitRetransmission && OperatingSystem.IsLinux())
             {
                 socket.SetRawSocketOption(TcpLevel, TcpUserTimeout, BitConverter.GetBytes(UnacknowledgedMs));
             }

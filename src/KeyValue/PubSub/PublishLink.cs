@@ -1,7 +1,6 @@
-using System.Net.Sockets;
+using Trefoil.Client;
 using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
-using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.PubSub;
 
@@ -24,7 +23,7 @@ internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDi
 
     private readonly Lock _lock = new();
     private readonly Queue<byte[]> _queue = new();
-    private Socket? _socket;
+    private RespSocket? _socket;
     private long _bytes;
     private long _failedAt;
     private bool _hasFailed;
@@ -77,8 +76,10 @@ internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDi
         var batch = new List<byte[]>();
         while (TakeBatch(batch))
         {
-            if (await SocketAsync() is not { } socket || !await TrySendAsync(socket, Joined(batch), SendPatience))
+            var socket = await SocketAsync();
+            if (socket is null || !await socket.SendAsync(Joined(batch), SendPatience, CancellationToken.None))
             {
+                Drop(socket);
                 server.Statistics.Dropped(batch.Count);
             }
         }
@@ -114,7 +115,7 @@ internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDi
     }
 
     /// <summary>The open connection, or a new one; null if there can be none now.</summary>
-    private async Task<Socket?> SocketAsync()
+    private async Task<RespSocket?> SocketAsync()
     {
         lock (_lock)
         {
@@ -124,9 +125,9 @@ internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDi
             }
         }
 
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        var isOpen = await AttemptAsync(async cancellation => await socket.ConnectAsync(address.Host, address.Port, cancellation), Patience)
-            && await IntroduceAsync(socket);
+        var socket = new RespSocket(server.Time);
+        var isOpen = await socket.DialAsync(address, Patience, CancellationToken.None, server.Settings.Password)
+            && await socket.SendAsync(new RespCommand("CLIENT", "REPLY", "OFF"), Patience, CancellationToken.None);
         lock (_lock)
         {
             _hasFailed = !isOpen;
@@ -144,92 +145,23 @@ internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDi
         return socket;
     }
 
-    /// <summary>Gives the cluster's password, if it has one, and asks for silence.</summary>
-    private async Task<bool> IntroduceAsync(Socket socket)
-    {
-        if (server.Settings.Password is { Length: > 0 } password)
-        {
-            var answer = new byte[64];
-            var count = 0;
-            if (!await TrySendAsync(socket, Command("AUTH", password), Patience)
-                || !await AttemptAsync(async cancellation => count = await socket.ReceiveAsync(answer, cancellation), Patience)
-                || count == 0 || answer[0] != (byte)'+')
-            {
-                return false;
-            }
-        }
-
-        return await TrySendAsync(socket, Command("CLIENT", "REPLY", "OFF"), Patience);
-    }
-
     /// <summary>Nothing ever comes but the end, and that is to be noticed before the next message is lost on a dead connection.</summary>
-    private async Task WatchAsync(Socket socket)
+    private async Task WatchAsync(RespSocket socket)
     {
-        var buffer = new byte[64];
-        try
+        while (await socket.ReceiveAsync(Timeout.InfiniteTimeSpan, CancellationToken.None) is not null)
         {
-            while (await socket.ReceiveAsync(buffer) > 0)
-            {
-            }
-        }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
-        {
-            // An end like any other.
         }
 
         Drop(socket);
     }
 
-    private async Task<bool> TrySendAsync(Socket socket, ReadOnlyMemory<byte> bytes, TimeSpan patience)
-    {
-        while (!bytes.IsEmpty)
-        {
-            var sent = 0;
-            if (!await AttemptAsync(async cancellation => sent = await socket.SendAsync(bytes, cancellation), patience))
-            {
-                Drop(socket);
-                return false;
-            }
-
-            bytes = bytes[sent..];
-        }
-
-        return true;
-    }
-
-    private void Drop(Socket socket)
+    private void Drop(RespSocket? socket)
     {
         lock (_lock)
         {
             _socket = _socket == socket ? null : _socket;
         }
 
-        socket.Dispose();
-    }
-
-    private async Task<bool> AttemptAsync(Func<CancellationToken, Task> step, TimeSpan patience)
-    {
-        using var deadline = new CancellationTokenSource(patience, server.Time);
-        try
-        {
-            await step(deadline.Token);
-            return true;
-        }
-        catch (Exception failure) when (failure is SocketException or OperationCanceledException or ObjectDisposedException)
-        {
-            return false;
-        }
-    }
-
-    private static byte[] Command(params string[] words)
-    {
-        using var writer = new RespWriter();
-        writer.Array(words.Length);
-        foreach (var word in words)
-        {
-            writer.Bulk(word);
-        }
-
-        return writer.Written.ToArray();
+        socket?.Dispose();
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Trefoil.Client;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
 using Trefoil.Drivers;
@@ -89,7 +90,7 @@ internal sealed class ControlHosting(
                 + "Make sure that all other seeds are up, delete the file and start again."));
         }
 
-        var links = new OwnerLinks(() => source.Password(), time);
+        var links = new ConnectionPool(new() { Password = () => source.Password() }, time);
         stops.Push(links.DisposeAsync);
         source.TakeThrough(new SlotTaking(source, links, log, time));
         if (core.IsOffered)

@@ -8,7 +8,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Node.Cluster;
 
 /// <summary>Has another node give up a slot it owns; without it only if it is dead.</summary>
-internal sealed class SlotTaking(ConsensusClusterSource source, OwnerLinks links, ILogger log, TimeProvider time)
+internal sealed class SlotTaking(ConsensusClusterSource source, ConnectionPool links, ILogger log, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -33,12 +33,14 @@ internal sealed class SlotTaking(ConsensusClusterSource source, OwnerLinks links
             var address = new HostPort(node.Endpoints.Host, node.Endpoints.RespPort);
             var seen = source.Topology.Version.ToString(CultureInfo.InvariantCulture);
             var command = new RespCommand("TREFOIL.GIVESLOT", slot.ToString(CultureInfo.InvariantCulture), NodeRecord.RespIdOf(to), seen);
-            var (reply, problem) = await links.AskAsync(address, command, either.Token);
+            var (connection, failure) = await links.ShareAsync(address).WaitAsync(either.Token);
+            var reply = connection is null ? null : await connection.SendAsync(command, either.Token);
             if (reply is null || reply.Text?.StartsWith("UNREACHABLE", StringComparison.Ordinal) == true)
             {
+                var problem = reply?.Text ?? $"cannot reach {address}: {failure}";
                 return source.HealthOf(owner).State is NodeLiveness.Dead or NodeLiveness.Suspect
                     ? await TakeFromTheDeadAsync(node, slot, to, cancellation)
-                    : new CommandResult.Refused($"TRYAGAIN The owner of hash slot {slot} has to let go of it: {reply?.Text ?? problem}");
+                    : new CommandResult.Refused($"TRYAGAIN The owner of hash slot {slot} has to let go of it: {problem}");
             }
 
             if (reply.IsError)

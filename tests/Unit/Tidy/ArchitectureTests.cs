@@ -24,7 +24,7 @@ public sealed class ArchitectureTests
         ["ControlPlane"] = ["Consensus", "Primitives", "Sharding", "Storage"],
         ["Drivers"] = ["ControlPlane", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Wire"],
         ["Client"] = ["Primitives", "Wire"],
-        ["KeyValue"] = ["Http", "Migration", "Primitives", "Replication", "Sharding", "Storage", "Wire"],
+        ["KeyValue"] = ["Client", "Http", "Migration", "Primitives", "Replication", "Sharding", "Storage", "Wire"],
         ["Assertions"] = ["Http", "Primitives", "Replication", "Rpc", "Sharding", "Storage", "Wire"],
         ["TimeSeries"] = ["Http", "Primitives", "Replication", "Rpc", "Sharding", "Storage", "Wire"],
         ["Node"] = ["Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Sharding", "Storage", "TimeSeries", "Wire"],

@@ -18,9 +18,7 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
 
     private const int MaxAttempts = 3;
     private const string LostCode = "CONNECTIONLOST";
-    private readonly Lock _lock = new();
-    private readonly CancellationTokenSource _closing = new();
-    private readonly Dictionary<HostPort, Task<(RespConnection? Connection, string? Failure)>> _connections = []; // under _lock
+    private readonly ConnectionPool _connections = new(new() { ConnectTimeout = Patience.Reply, Password = () => password }, time);
 
     public TimeProvider Time => time;
 
@@ -83,27 +81,7 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
         reply.IsError && !reply.Text!.StartsWith(LostCode, StringComparison.Ordinal) && reply.Text != Refusals.OutcomeUnknown;
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        List<Task<(RespConnection? Connection, string? Failure)>> all;
-        lock (_lock)
-        {
-            all = [.. _connections.Values];
-            _connections.Clear();
-        }
-
-        await _closing.CancelAsync();
-        await ((Task)Task.WhenAll(all)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (var connecting in all.Where(attempt => attempt.IsCompletedSuccessfully))
-        {
-            if ((await connecting).Connection is { } connection)
-            {
-                await connection.DisposeAsync();
-            }
-        }
-
-        _closing.Dispose();
-    }
+    public ValueTask DisposeAsync() => _connections.DisposeAsync();
 
     private async Task<RespReply> SendAsync(HostPort node, TimeSpan patience, string[] command, CancellationToken cancellation)
     {
@@ -112,7 +90,7 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
         RespConnection? connection = null;
         try
         {
-            (connection, var failure) = await ConnectAsync(node).WaitAsync(either.Token);
+            (connection, var failure) = await _connections.ShareAsync(node).WaitAsync(either.Token);
             if (connection is null)
             {
                 return RespReply.Error($"{UnreachableCode} {failure}");
@@ -130,36 +108,5 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
             var code = connection is null ? UnreachableCode : LostCode;
             return RespReply.Error($"{code} no reply within {patience.TotalSeconds:0} s");
         }
-    }
-
-    /// <summary>The open connection to a node, or a new one; callers that come at once share the attempt.</summary>
-    private Task<(RespConnection? Connection, string? Failure)> ConnectAsync(HostPort node)
-    {
-        lock (_lock)
-        {
-            return _connections.TryGetValue(node, out var known) && (!known.IsCompleted || known.Result.Connection is { IsOpen: true })
-                ? known
-                : _connections[node] = OpenAsync(node);
-        }
-    }
-
-    private async Task<(RespConnection? Connection, string? Failure)> OpenAsync(HostPort node)
-    {
-        var (connection, failure) = await RespConnection.ConnectAsync(node, Patience.Reply, time, _closing.Token);
-        if (connection is null || password.Length == 0)
-        {
-            return (connection, failure);
-        }
-
-        var signingIn = connection.SendAsync("AUTH", password);
-        await ((Task)signingIn).WaitAsync(_closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var reply = signingIn.IsCompleted ? await signingIn : RespReply.Error("no reply to AUTH");
-        if (!reply.IsError)
-        {
-            return (connection, null);
-        }
-
-        await connection.DisposeAsync();
-        return (null, reply.Text);
     }
 }

@@ -1,0 +1,150 @@
+using System.Net.Sockets;
+using Trefoil.Drivers.Peers;
+using Trefoil.Primitives;
+using Trefoil.Wire.Resp;
+
+namespace Trefoil.Client;
+
+/// <summary>Dials and carries every outgoing RESP connection: DNS, timeouts, keepalive and the handshake.</summary>
+/// <remarks>
+/// Operations with a timeout report a failure as false or null and describe it in <see cref="Error"/> and
+/// <see cref="Failure"/>. Cancellation counts as a timeout.
+/// </remarks>
+internal sealed class RespSocket(TimeProvider time) : IDisposable
+{
+    /// <summary>The reason given when the server closes the connection.</summary>
+    public const string Closed = "the node closed the connection";
+
+    private const int ReceiveBytes = 4096;
+    private const int SendBytes = 64 * 1024;
+
+    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private readonly RespReplyReader _replies = new();
+    private byte[]? _buffer;
+
+    /// <summary>How the last socket operation ended.</summary>
+    public SocketError Error { get; private set; }
+
+    /// <summary>The reason for the last failure, or the server's error reply to the handshake.</summary>
+    public string Failure { get; private set; } = "";
+
+    /// <summary>Connects, then sends HELLO or AUTH if needed. Each step may take <paramref name="timeout"/>.</summary>
+    public async Task<bool> DialAsync(
+        HostPort address, TimeSpan timeout, CancellationToken cancellation, string password = "", int protocol = 2)
+    {
+        async Task ConnectAsync(CancellationToken token)
+        {
+            await _socket.ConnectAsync(address.Host, address.Port, token);
+            PeerSockets.KeepAlive(_socket);
+        }
+
+        if (!await AttemptAsync(ConnectAsync, "connection", timeout, cancellation))
+        {
+            return false;
+        }
+
+        if (Handshake(password, protocol) is not { } handshake)
+        {
+            return true;
+        }
+
+        if (!await SendAsync(handshake, timeout, cancellation)
+            || await ReceiveAsync(timeout, cancellation) is not { } reply)
+        {
+            return false;
+        }
+
+        Failure = reply.IsError ? reply.Text! : "";
+        return !reply.IsError;
+    }
+
+    /// <summary>Sends one command without waiting for its reply.</summary>
+    public async Task<bool> SendAsync(RespCommand command, TimeSpan timeout, CancellationToken cancellation)
+    {
+        using var writer = new RespWriter();
+        command.Write(writer);
+        return await SendAsync(writer.WrittenMemory, timeout, cancellation);
+    }
+
+    /// <summary>Sends all bytes. Each 64 KiB must leave within <paramref name="timeout"/>.</summary>
+    public async Task<bool> SendAsync(ReadOnlyMemory<byte> bytes, TimeSpan timeout, CancellationToken cancellation)
+    {
+        async Task SendPartAsync(CancellationToken token) =>
+            bytes = bytes[await WriteAsync(bytes[..Math.Min(SendBytes, bytes.Length)], token)..];
+
+        while (!bytes.IsEmpty && await AttemptAsync(SendPartAsync, "answer", timeout, cancellation))
+        {
+        }
+
+        return bytes.IsEmpty;
+    }
+
+    /// <summary>The next reply; null if the connection ends or no byte arrives within the timeout.</summary>
+    public async Task<RespReply?> ReceiveAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        var (buffer, count) = (_buffer ??= new byte[ReceiveBytes], 0);
+        RespReply? reply;
+        while (!TryReceive(out reply) && _replies.Failure is null)
+        {
+            if (!await AttemptAsync(async token => count = await ReadAsync(buffer, token), "answer", timeout, cancellation))
+            {
+                return null;
+            }
+
+            if (count == 0)
+            {
+                break;
+            }
+
+            _replies.Feed(buffer.AsSpan(0, count));
+        }
+
+        Failure = reply is null ? _replies.Failure ?? Closed : Failure;
+        return reply;
+    }
+
+    /// <summary>A reply that has already arrived.</summary>
+    public bool TryReceive(out RespReply? reply) => _replies.TryRead(out reply);
+
+    /// <summary>Writes without a timeout and throws what the socket throws.</summary>
+    public ValueTask<int> WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation = default) =>
+        _socket.SendAsync(bytes, cancellation);
+
+    /// <summary>Reads unparsed bytes without a timeout and throws what the socket throws.</summary>
+    public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation = default) =>
+        _socket.ReceiveAsync(buffer, cancellation);
+
+    /// <inheritdoc/>
+    public void Dispose() => _socket.Dispose();
+
+    private static RespCommand? Handshake(string password, int protocol) => (protocol, password) switch
+    {
+        (3, { Length: > 0 }) => new RespCommand("HELLO", "3", "AUTH", "default", password),
+        (3, _) => new RespCommand("HELLO", "3"),
+        (_, { Length: > 0 }) => new RespCommand("AUTH", password),
+        _ => null,
+    };
+
+    private async Task<bool> AttemptAsync(
+        Func<CancellationToken, Task> step, string awaited, TimeSpan timeout, CancellationToken cancellation)
+    {
+        using var deadline = new CancellationTokenSource(timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
+        try
+        {
+            await step(either.Token);
+            Error = SocketError.Success;
+            return true;
+        }
+        catch (Exception error) when (error is SocketException or OperationCanceledException or ObjectDisposedException)
+        {
+            (Error, Failure) = error switch
+            {
+                SocketException failed => (failed.SocketErrorCode, failed.Message),
+                ObjectDisposedException => (SocketError.OperationAborted, error.Message),
+                _ => (SocketError.TimedOut, $"no {awaited} within {timeout.TotalSeconds:0.#} s"),
+            };
+            return false;
+        }
+    }
+}
