@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Records;
+using Trefoil.Storage;
 
 namespace Trefoil.Assertions.Store;
 
@@ -39,19 +40,10 @@ public sealed record AssertionPumpOptions
 public sealed class AssertionPump : IDisposable
 {
     private const int RecordOverhead = 200; // what a record takes beside its body, about
-    private readonly Lock _gate = new();
-    private readonly Queue<Post> _waiting = []; // bounded by records and bytes
-    private readonly AutoResetEvent _wanted = new(false);
+    private static readonly PostResult Full = new PostResult.Full(), Closed = new PostResult.Closed();
     private readonly AssertionStore _store;
-    private readonly AssertionPumpOptions _options;
-    private readonly Action<IOException> _fatal;
-    private readonly Thread _thread;
-    private long _waitingBytes;
-    private int _waitingRecords;
-    private long _refused;
-    private long _commits;
-    private bool _closed;
-    private IOException? _failure;
+    private readonly GroupCommitWriter<Post> _writer;
+    private ulong _arrivalBefore; // the newest before the current commit
 
     /// <summary>Starts it. Nobody else may stage or commit.</summary>
     /// <param name="store">Read by others, written by this only. It is not closed by this.</param>
@@ -59,22 +51,24 @@ public sealed class AssertionPump : IDisposable
     /// <param name="fatal">Told of a failing disk; it must end the process.</param>
     public AssertionPump(AssertionStore store, AssertionPumpOptions options, Action<IOException> fatal)
     {
-        (_store, _options, _fatal) = (store, options, fatal);
-        _thread = new Thread(Run) { IsBackground = true, Name = "assertions" };
-        _thread.Start();
+        ArgumentNullException.ThrowIfNull(options);
+        _store = store;
+        var maxQueued = new WriteSize(options.MaxWaitingBytes, options.MaxWaitingRecords);
+        _writer = new(maxQueued, new WriteSize(long.MaxValue, options.CommitRecords), Commit, fatal) { Committed = Notify };
+        _writer.Start("assertions");
     }
 
     /// <summary>Told, on the pump's thread, after each commit that changed something: the newest arrival. Set it before the first post.</summary>
     public Action<ulong>? Committed { get; set; }
 
     /// <summary>Records that wait now.</summary>
-    public int WaitingRecords => Volatile.Read(ref _waitingRecords);
+    public int WaitingRecords => (int)_writer.Queued.Records;
 
     /// <summary>Posts that found the queue full.</summary>
-    public long Refused => Interlocked.Read(ref _refused);
+    public long Refused => _writer.Refused;
 
     /// <summary>Commits so far, each one sync.</summary>
-    public long Commits => Interlocked.Read(ref _commits);
+    public long Commits => _writer.Commits;
 
     /// <summary>Hands records over, checked and not to be changed any more; completes when all of them are durable and visible.</summary>
     /// <exception cref="IOException">The disk failed: whether they are stored is unknown.</exception>
@@ -87,94 +81,15 @@ public sealed class AssertionPump : IDisposable
             bytes += RecordOverhead + (records[i] is Record.Claim claim ? claim.Body.Length : 0);
         }
 
-        lock (_gate)
-        {
-            if (_failure is not null)
-            {
-                return Task.FromException<PostResult>(_failure);
-            }
-
-            if (_closed)
-            {
-                return Task.FromResult<PostResult>(new PostResult.Closed());
-            }
-
-            // A post larger than the queue is taken when it is alone: its sender's limit is another one.
-            if (_waiting.Count > 0
-                && (_waitingRecords + records.Count > _options.MaxWaitingRecords || _waitingBytes + bytes > _options.MaxWaitingBytes))
-            {
-                Interlocked.Increment(ref _refused);
-                return Task.FromResult<PostResult>(new PostResult.Full());
-            }
-
-            var post = new Post(records, bytes);
-            _waiting.Enqueue(post);
-            _waitingRecords += records.Count;
-            _waitingBytes += bytes;
-            _wanted.Set();
-            return post.Done.Task;
-        }
+        return _writer.PostAsync(new Post(records, bytes), Full, Closed);
     }
 
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
-    public void Dispose()
+    public void Dispose() => _writer.Dispose();
+
+    private void Commit(List<Post> group)
     {
-        lock (_gate)
-        {
-            _closed = true;
-        }
-
-        _wanted.Set();
-        _thread.Join();
-        _wanted.Dispose();
-    }
-
-    private void Run()
-    {
-        var group = new List<Post>();
-        try
-        {
-            while (Take(group))
-            {
-                Store(group);
-                group.Clear();
-            }
-        }
-        catch (IOException failure)
-        {
-            Fail(failure, group);
-        }
-    }
-
-    /// <summary>Waits for posts and takes as many as a commit may have; false when it is closed and none is left.</summary>
-    private bool Take(List<Post> group)
-    {
-        while (true)
-        {
-            lock (_gate)
-            {
-                var records = 0;
-                while (_waiting.TryPeek(out var next) && (group.Count == 0 || records + next.Records.Count <= _options.CommitRecords))
-                {
-                    group.Add(_waiting.Dequeue());
-                    records += next.Records.Count;
-                    _waitingRecords -= next.Records.Count;
-                    _waitingBytes -= next.Bytes;
-                }
-
-                if (group.Count > 0 || _closed)
-                {
-                    return group.Count > 0;
-                }
-            }
-
-            _wanted.WaitOne();
-        }
-    }
-
-    private void Store(List<Post> group)
-    {
-        var before = _store.LastArrival;
+        _arrivalBefore = _store.LastArrival;
         foreach (var post in group)
         {
             for (var i = 0; i < post.Records.Count; i++)
@@ -184,44 +99,26 @@ public sealed class AssertionPump : IDisposable
         }
 
         _store.Commit();
-        Interlocked.Increment(ref _commits);
         var last = _store.LastArrival;
         foreach (var post in group)
         {
-            post.Done.SetResult(new PostResult.Stored(post.Outcomes, last));
+            post.Result = new PostResult.Stored(post.Outcomes, last);
         }
+    }
 
-        if (last != before)
+    private void Notify(bool isIdle)
+    {
+        if (_store.LastArrival is var last && last != _arrivalBefore)
         {
             Committed?.Invoke(last);
         }
     }
 
-    private void Fail(IOException failure, List<Post> group)
-    {
-        lock (_gate)
-        {
-            _failure = failure;
-            group.AddRange(_waiting);
-            _waiting.Clear();
-        }
-
-        _fatal(failure);
-        foreach (var post in group)
-        {
-            post.Done.TrySetException(failure);
-        }
-    }
-
     private sealed class Post(IReadOnlyList<Record> records, long bytes)
+        : PendingWrite<PostResult>(new WriteSize(bytes, records.Count))
     {
         public IReadOnlyList<Record> Records { get; } = records;
 
-        public long Bytes { get; } = bytes;
-
         public RecordOutcome[] Outcomes { get; } = new RecordOutcome[records.Count];
-
-        /// <summary>Whoever waits goes on elsewhere: the pump's thread is for the disk.</summary>
-        public TaskCompletionSource<PostResult> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
+using Trefoil.Storage;
 
 namespace Trefoil.Node.Hints;
 
@@ -7,7 +8,7 @@ namespace Trefoil.Node.Hints;
 /// <remarks>What is to be kept while the disk is busy shares the next sync. Each member gets its hints in order, and waits for no other.</remarks>
 internal sealed class HintKeeper : IAsyncDisposable
 {
-    private const long MaxWaitingBytes = 64 << 20;
+    private static readonly WriteSize MaxQueued = new(Bytes: 64 << 20);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
@@ -19,10 +20,7 @@ internal sealed class HintKeeper : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly Action<IOException> _diskFailed;
     private readonly Action<long, long> _lost;
-    private readonly Lock _posting = new();
-    private List<Post> _posts = []; // under _posting
-    private long _waitingBytes; // the same
-    private Task _committing = Task.CompletedTask; // the same
+    private readonly GroupCommitWriter<Post> _writer;
     private readonly Task _running;
     private long _refused; // under _gate; since the last report
     private long _reportedExpired;
@@ -41,6 +39,8 @@ internal sealed class HintKeeper : IAsyncDisposable
     {
         (_store, _deliver, _time, _diskFailed, _lost) = (store, deliver, time, diskFailed, lost);
         _delivery = new HintDelivery(store, routes);
+        _writer = new(MaxQueued, MaxQueued, Commit, diskFailed);
+        _writer.Start("hints");
         _running = Task.Run(RunAsync);
     }
 
@@ -63,83 +63,38 @@ internal sealed class HintKeeper : IAsyncDisposable
 
     /// <summary>Keeps hints for a member; completes with true when they are durable, with false, and no copy of all of them, if there is no room.</summary>
     /// <remarks>A hint that may be the only copy of an acknowledged write must not expire.</remarks>
-    public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires = true)
-    {
-        var post = new Post(target, hints, expires);
-        lock (_posting)
-        {
-            if (_stop.IsCancellationRequested || (_posts.Count > 0 && _waitingBytes + post.Bytes > MaxWaitingBytes))
-            {
-                return Task.FromResult(false);
-            }
-
-            _posts.Add(post);
-            _waitingBytes += post.Bytes;
-            if (_posts.Count == 1 && _committing.IsCompleted)
-            {
-                _committing = Task.Run(Commit);
-            }
-        }
-
-        return post.Done.Task;
-    }
+    public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires = true) =>
+        _writer.PostAsync(new Post(target, hints, expires), whenFull: false, whenClosed: false);
 
     /// <summary>Commits what waits, ends deliveries; what was not delivered is on the disk.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
+        _writer.Dispose();
         await _running;
-        Task committing;
-        lock (_posting)
-        {
-            committing = _committing;
-        }
-
-        await committing;
         _stop.Dispose();
         _store.Dispose();
     }
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private void Commit()
+    /// <summary>After a disk failure, callers see that their hints were not stored, not an exception.</summary>
+    private void Commit(List<Post> posts)
     {
-        while (Take() is { } posts)
+        try
         {
-            try
+            lock (_gate)
             {
-                lock (_gate)
-                {
-                    posts.ForEach(post => post.IsKept =
-                        post.Hints.All(hint => _store.Add(post.Target, hint.Span, NowMs, post.Expires)));
-                    _refused += posts.Where(post => !post.IsKept).Sum(post => post.Hints.Count);
-                    _store.Commit();
-                }
+                posts.ForEach(post => post.Result =
+                    post.Hints.All(hint => _store.Add(post.Target, hint.Span, NowMs, post.Expires)));
+                _refused += posts.Where(post => !post.Result).Sum(post => post.Hints.Count);
+                _store.Commit();
             }
-            catch (IOException error)
-            {
-                _diskFailed(error);
-                posts.ForEach(post => post.IsKept = false);
-            }
-
-            posts.ForEach(post => post.Done.SetResult(post.IsKept));
         }
-    }
-
-    private List<Post>? Take()
-    {
-        lock (_posting)
+        catch (IOException error)
         {
-            if (_posts.Count == 0)
-            {
-                // Whoever comes next begins anew: that this task still runs its last lines is no matter.
-                _committing = Task.CompletedTask;
-                return null;
-            }
-
-            var posts = _posts;
-            (_posts, _waitingBytes) = ([], 0);
-            return posts;
+            _diskFailed(error);
+            posts.ForEach(post => post.Result = false);
         }
     }
 
@@ -199,12 +154,13 @@ internal sealed class HintKeeper : IAsyncDisposable
         }
     }
 
-    private sealed record Post(NodeId Target, IReadOnlyList<ReadOnlyMemory<byte>> Hints, bool Expires)
+    private sealed class Post(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires)
+        : PendingWrite<bool>(new WriteSize(hints.Sum(hint => (long)hint.Length)))
     {
-        public long Bytes { get; } = Hints.Sum(hint => (long)hint.Length);
+        public NodeId Target => target;
 
-        public bool IsKept { get; set; }
+        public IReadOnlyList<ReadOnlyMemory<byte>> Hints { get; } = hints;
 
-        public TaskCompletionSource<bool> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public bool Expires => expires;
     }
 }
