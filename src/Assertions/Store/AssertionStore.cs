@@ -76,10 +76,34 @@ public sealed class AssertionStore : IDisposable
                 + "with 'trefoil assert export', then start this version with an empty data directory and 'trefoil assert import' them.");
         }
 
-        var (wal, report, refusal) = new StoreRecovery(disk, directory, ordered, options, staged).Run();
-        return wal is null
-            ? new StoreOpenResult.Refused(refusal)
-            : new StoreOpenResult.Opened(new AssertionStore(wal, ordered, options, staged, report.ReplayedBytes), report);
+        var flushed = ordered.AppliedLsn;
+        var recovery = new StoreRecovery("ordered store", flushed, TryReplay);
+        var log = recovery.Run(disk, directory, new() { SegmentBytes = options.SegmentBytes, Salt = options.Salt });
+        if (log is not WalOpenResult.Opened(var wal, var found))
+        {
+            return new StoreOpenResult.Refused(((WalOpenResult.Refused)log).Refusal);
+        }
+
+        staged.Apply(wal.NextLsn - 1);
+        return new StoreOpenResult.Opened(
+            new AssertionStore(wal, ordered, options, staged, recovery.ReplayedBytes),
+            new StoreReport(flushed, recovery.Replayed, recovery.ReplayedBytes, found.TornBytes, found.TornAt));
+
+        bool TryReplay(ulong lsn, ReadOnlySpan<byte> bytes)
+        {
+            if (Decode(bytes) is not { } record)
+            {
+                return false;
+            }
+
+            staged.Add(record, lsn);
+            if (staged.Bytes >= options.ReplayBatchBytes)
+            {
+                staged.Apply(lsn);
+            }
+
+            return true;
+        }
     }
 
     /// <summary>Merges a record in and puts it on its way to the log. It must have been checked (<see cref="RecordRules"/>), and must not change any more.</summary>

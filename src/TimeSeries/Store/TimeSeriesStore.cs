@@ -35,7 +35,7 @@ public sealed class TimeSeriesStore : IDisposable
     private bool _isSweepDue;
     private bool _failed;
 
-    private TimeSeriesStore(Wal wal, IOrderedStore ordered, TimeSeriesOptions options, LogRecords records)
+    internal TimeSeriesStore(Wal wal, IOrderedStore ordered, TimeSeriesOptions options, LogRecords records)
     {
         (_wal, _ordered, _options, _records, _catalog) = (wal, ordered, options, records, records.Catalog);
         _planner = new ChangePlanner(_catalog, () => Read(_wal.NextLsn, null));
@@ -81,11 +81,7 @@ public sealed class TimeSeriesStore : IDisposable
     {
         ArgumentNullException.ThrowIfNull(ordered);
         ArgumentNullException.ThrowIfNull(options);
-        var recovery = new StoreRecovery(disk, directory, ordered, options);
-        var (wal, report, refusal) = recovery.Run();
-        return wal is null
-            ? new StoreOpenResult.Refused(refusal)
-            : new StoreOpenResult.Opened(new TimeSeriesStore(wal, ordered, options, recovery.Records), report);
+        return new StoreOpener(ordered, options).Open(disk, directory);
     }
 
     /// <summary>Takes the points of a batch in and puts them on their way to the log.</summary>

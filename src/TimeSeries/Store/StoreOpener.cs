@@ -1,0 +1,79 @@
+using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>What opening a store found.</summary>
+public abstract record StoreOpenResult
+{
+    private StoreOpenResult()
+    {
+    }
+
+    /// <summary>Ready: every acknowledged point is there, durable and visible.</summary>
+    public sealed record Opened(TimeSeriesStore Store, StoreReport Report) : StoreOpenResult;
+
+    /// <summary>What is on disk may not be used; the text says where and what to do.</summary>
+    public sealed record Refused(string Refusal) : StoreOpenResult;
+}
+
+/// <summary>What recovery did.</summary>
+/// <param name="SealedLsn">What the ordered store came back with.</param>
+/// <param name="Replayed">Records of the log that it did not have.</param>
+/// <param name="ReplayedBytes">Bytes of these.</param>
+/// <param name="TornBytes">Bytes of an unfinished last write that were cut off; nothing of it was acknowledged.</param>
+/// <param name="TornAt">File and offset of the cut; empty if there was none.</param>
+public sealed record StoreReport(ulong SealedLsn, long Replayed, long ReplayedBytes, long TornBytes, string TornAt);
+
+/// <summary>Opens a time-series store: loads the catalog, replays the WAL and checks the placement.</summary>
+internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions options)
+{
+    private readonly LogRecords _records = new(new Catalog(), options);
+
+    public StoreOpenResult Open(IDisk disk, string directory)
+    {
+        var (catalog, sealedLsn) = (_records.Catalog, ordered.AppliedLsn);
+        if (CatalogTables.Load(catalog, ordered) is var format and not CatalogTables.Format)
+        {
+            return new StoreOpenResult.Refused($"The store of time series is in format {format}, and this version reads format "
+                + $"{CatalogTables.Format} only: start the version that wrote it. Upgrade Trefoil on this node.");
+        }
+
+        var recovery = new StoreRecovery("store of time series", sealedLsn, TryReplay) { AllowsReset = true };
+        var log = recovery.Run(disk, directory, new() { SegmentBytes = options.SegmentBytes, Salt = options.Salt });
+        if (log is not WalOpenResult.Opened(var wal, var found))
+        {
+            return new StoreOpenResult.Refused(((WalOpenResult.Refused)log).Refusal);
+        }
+
+        var placement = options.KeepsPlacement ? catalog.Placement : options.Placement;
+        if (catalog.Misplaced(placement) is { } refusal)
+        {
+            wal.Dispose();
+            return new StoreOpenResult.Refused(refusal);
+        }
+
+        if (catalog.Placement != placement)
+        {
+            var place = new CatalogRecord.Place(placement);
+            catalog.Apply(place, _records.Append(wal, [place], default), _records.Heads);
+            wal.Commit(sync: true);
+        }
+
+        return new StoreOpenResult.Opened(
+            new TimeSeriesStore(wal, ordered, options, _records),
+            new StoreReport(sealedLsn, recovery.Replayed, recovery.ReplayedBytes, found.TornBytes, found.TornAt));
+    }
+
+    private bool TryReplay(ulong lsn, ReadOnlySpan<byte> record)
+    {
+        var isKnown = _records.TryReplay(lsn, record);
+        if (isKnown && _records.Heads.Bytes >= options.SealBytes)
+        {
+            new SealTask(ordered, _records.Catalog, _records.Heads, lsn, options.SealBatchBytes).Run();
+            _records.Heads = new Heads();
+        }
+
+        return isKnown;
+    }
+}
