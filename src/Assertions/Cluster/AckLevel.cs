@@ -1,3 +1,5 @@
+using Trefoil.Replication.Quorums;
+
 namespace Trefoil.Assertions.Cluster;
 
 /// <summary>How many durable copies a write waits for before its client hears back. Names and meanings are published: they stay.</summary>
@@ -51,7 +53,7 @@ public static class AckLevels
         {
             AckLevel.Local => 1,
             AckLevel.One => 2,
-            AckLevel.Quorum => (owners / 2) + 1,
+            AckLevel.Quorum => Consistencies.CopiesOf(Consistency.Quorum, owners),
             _ => owners,
         };
     }

@@ -1,4 +1,6 @@
 using Trefoil.Primitives;
+using Trefoil.Replication.Quorums;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -12,10 +14,11 @@ namespace Trefoil.Assertions.Cluster;
 public sealed class CopyCount(AckLevel level, IReadOnlyList<NodeId> serving)
 {
     private readonly List<NodeId> _copies = [];
-    private int _ownersWithCopy;
+    private readonly List<(NodeId Node, bool IsPending)> _asked = [];
+    private QuorumCount _count = new(AckLevels.CopiesOf(level, Math.Max(1, serving.Count)), level != AckLevel.All);
 
     /// <summary>Copies that are wanted.</summary>
-    public int Needed { get; } = AckLevels.CopiesOf(level, Math.Max(1, serving.Count));
+    public int Needed => _count.Needed;
 
     /// <summary>Who has a copy that counts, in the order in which they said so.</summary>
     public IReadOnlyList<NodeId> Copies => _copies;
@@ -24,36 +27,52 @@ public sealed class CopyCount(AckLevel level, IReadOnlyList<NodeId> serving)
     public bool IsEnough => Missing == 0;
 
     /// <summary>How many more are needed.</summary>
-    public int Missing => Math.Max(
-        Math.Max(0, MinCopies - _copies.Count), Needed - (level == AckLevel.All ? _ownersWithCopy : _copies.Count));
+    public int Missing => _count.Missing;
 
     /// <summary>The cluster's minimum of copies, which holds at every level.</summary>
-    internal int MinCopies { get; init; } = 1;
+    internal int MinCopies { get => _count.MinCopies; init => _count.MinCopies = value; }
 
     /// <summary>True if a copy for an owner that is away would count.</summary>
-    public bool TakesHints => level != AckLevel.All || serving.Count < MinCopies;
+    public bool TakesHints => _count.HintsCount || serving.Count < MinCopies;
 
     /// <summary>A node has it on its disk; whether as an owner or for one, it knows from the range.</summary>
     public void Add(NodeId node)
     {
-        var owns = IsServing(node);
+        var owns = serving.Contains(node);
         if ((owns || TakesHints) && !_copies.Contains(node))
         {
             _copies.Add(node);
-            _ownersWithCopy += owns ? 1 : 0;
+            _count.Add(owns ? CopyKind.Owner : CopyKind.RemoteHint);
         }
     }
 
-    private bool IsServing(NodeId node)
+    /// <summary>The count for a write to a range. A range without owners is stored on this node alone.</summary>
+    internal static CopyCount For(ClusterMap map, AckLevel level, RangeDescriptor? range)
     {
-        for (var i = 0; i < serving.Count; i++)
-        {
-            if (serving[i] == node)
-            {
-                return true;
-            }
-        }
-
-        return false;
+        IReadOnlyList<NodeId> owners = range is { Owners.Count: > 0 }
+            ? [.. range.Owners.Where(owner => owner.IsServing).Select(owner => owner.Node)]
+            : [map.Self];
+        return new CopyCount(level, owners) { MinCopies = map.MinCopies };
     }
+
+    /// <summary>The write was sent to a peer. <see cref="Answered"/> must follow.</summary>
+    internal void Sent(NodeId peer) => _asked.Add((peer, true));
+
+    internal void Answered(NodeId peer, bool isStored)
+    {
+        _asked[_asked.IndexOf((peer, true))] = (peer, false);
+        if (isStored)
+        {
+            Add(peer);
+        }
+    }
+
+    /// <summary>True if the pending answers cannot complete the count, and a hint on this peer would help.</summary>
+    internal bool NeedsHintOn(ClusterPeer peer) =>
+        peer is { IsAlive: true, KeepsAssertions: true } && TakesHints
+        && Missing > _asked.Count(each => each.IsPending) && !_asked.Exists(each => each.Node == peer.Id);
+
+    /// <summary>The target of the next hint: an owner with neither a copy nor a pending answer.</summary>
+    internal NodeId HintTarget(RangeDescriptor? range) => range?.Owners.Select(owner => owner.Node)
+        .FirstOrDefault(node => !_copies.Contains(node) && !_asked.Contains((node, true))) ?? NodeId.None;
 }

@@ -30,9 +30,6 @@ public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, 
     /// <summary>The count while the write is under way.</summary>
     internal CopyCount? Counted { get; set; }
 
-    /// <summary>Members that were sent it, or are thought dead.</summary>
-    internal List<NodeId> Asked { get; } = [];
-
     internal void Make(Func<HybridTime> clock, List<Record> records)
     {
         First = records.Count;

@@ -64,7 +64,11 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
             return new WriteOutcome(result, at, IsEnough: false);
         }
 
-        Copying.Count(map.Self, writes);
+        foreach (var write in writes)
+        {
+            write.Counted!.Add(map.Self);
+        }
+
         if (copying.IsEnough)
         {
             return new WriteOutcome(result, at, IsEnough: true);
@@ -90,25 +94,13 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
             (_map, _writes, _records, _send) = (map, writes, records, send);
             foreach (var write in writes)
             {
-                write.Counted = new CopyCount(
-                    level, write.Range is { Owners.Count: > 0 } range ? [.. range.Owners.Where(owner => owner.IsServing).Select(owner => owner.Node)] : [map.Self])
-                {
-                    MinCopies = map.MinCopies,
-                };
+                write.Counted = CopyCount.For(map, level, write.Range);
             }
 
             // Whoever is thought dead is not asked: what it misses it gets when it is back.
             foreach (var peer in map.Peers.Where(peer => peer.IsAlive))
             {
                 Send(peer, NodeId.None, [.. writes.Where(write => write.Range?.IsOwnedBy(peer.Id) == true || (write.IsForAll && peer.KeepsAssertions))]);
-            }
-        }
-
-        public static void Count(NodeId node, IReadOnlyList<RangeWrite> writes)
-        {
-            foreach (var write in writes)
-            {
-                write.Counted!.Add(node);
             }
         }
 
@@ -137,9 +129,10 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
                 var at = _underWay.FindIndex(each => each.Stored.IsCompleted);
                 var (stored, node, writes) = _underWay[at];
                 _underWay.RemoveAt(at);
-                if (await stored)
+                var isStored = await stored;
+                foreach (var write in writes)
                 {
-                    Count(node, writes);
+                    write.Counted!.Answered(node, isStored);
                 }
             }
         }
@@ -147,21 +140,15 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
         /// <summary>Where the owners that can be reached are too few, any other member keeps a copy for those that are away.</summary>
         private void AskHolders()
         {
-            foreach (var peer in _map.Peers.Where(peer => peer is { IsAlive: true, KeepsAssertions: true }))
+            foreach (var peer in _map.Peers)
             {
-                var open = _writes.Where(write => write.Counted!.TakesHints && !write.Asked.Contains(peer.Id) && write.Counted.Missing > Expected(write));
-                foreach (var group in open.GroupBy(Absent).ToList())
+                var open = _writes.Where(write => write.Counted!.NeedsHintOn(peer));
+                foreach (var group in open.GroupBy(write => write.Counted!.HintTarget(write.Range)).ToList())
                 {
                     Send(peer, group.Key, [.. group]);
                 }
             }
         }
-
-        /// <summary>An owner that has no copy and is not about to get one.</summary>
-        private NodeId Absent(RangeWrite write) => write.Range?.Owners.Select(owner => owner.Node)
-            .FirstOrDefault(node => !write.Copies.Contains(node) && !_underWay.Exists(each => each.Node == node && each.Writes.Contains(write))) ?? NodeId.None;
-
-        private int Expected(RangeWrite write) => _underWay.Count(each => each.Writes.Contains(write));
 
         private void Send(ClusterPeer peer, NodeId keptFor, IReadOnlyList<RangeWrite> writes)
         {
@@ -172,7 +159,7 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
 
             foreach (var write in writes)
             {
-                write.Asked.Add(peer.Id);
+                write.Counted!.Sent(peer.Id);
             }
 
             IReadOnlyList<Record> records = writes.Count == _writes.Count ? _records : [.. writes.SelectMany(write => _records.GetRange(write.First, write.Count))];

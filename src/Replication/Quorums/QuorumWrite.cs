@@ -16,12 +16,9 @@ public sealed class QuorumWrite
     private readonly NodeId _self;
     private readonly IReadOnlyList<NodeId> _owners;
     private readonly IReadOnlyList<NodeId> _joining;
-    private readonly Consistency _level;
-    private readonly int _needed;
     private readonly TimeSpan _began;
     private readonly List<WriteAck> _acks;
-    private int _copies;
-    private int _holders; // owners and joining nodes that have it; hints do not count
+    private QuorumCount _count;
     private int _answers;
     private int _underWay; // answers and hints that could still make a copy
     private bool _isDecided;
@@ -36,8 +33,8 @@ public sealed class QuorumWrite
     {
         ArgumentNullException.ThrowIfNull(owners);
         ArgumentNullException.ThrowIfNull(joining);
-        (_self, _owners, _joining, _level, _began, Deadline) = (self, owners, joining, level, now, now + within);
-        _needed = Consistencies.CopiesOf(level, owners.Count);
+        (_self, _owners, _joining, _began, Deadline) = (self, owners, joining, now, now + within);
+        _count = new QuorumCount(Consistencies.CopiesOf(level, owners.Count), hintsCount: level == Consistency.Any);
         _acks = new List<WriteAck>(owners.Count);
     }
 
@@ -45,12 +42,10 @@ public sealed class QuorumWrite
     public TimeSpan Deadline { get; }
 
     /// <summary>Above 1: this many owners or joining nodes must have the write, in addition to its level.</summary>
-    internal int MinCopies { get; init; } = 1;
+    internal int MinCopies { get => _count.MinCopies; init => _count.MinCopies = value; }
 
     /// <summary>Owners whose answers are awaited until the deadline, even if the level is met without them.</summary>
     internal IReadOnlyList<NodeId> Awaited { get; init; } = [];
-
-    private bool IsBelowMinimum => MinCopies > 1 && _holders < MinCopies;
 
     /// <summary>Sends it to everybody.</summary>
     public void Begin(List<WriteEffect> effects)
@@ -79,29 +74,31 @@ public sealed class QuorumWrite
         }
 
         _answers++;
-        _holders += error is null ? 1 : 0;
-        if (!_owners.Contains(node))
+        var isOwner = _owners.Contains(node);
+        if (error is null)
         {
-            DecideIfClear(effects);
-            return;
+            _count.Add(isOwner ? CopyKind.Owner : CopyKind.Joining);
         }
 
-        if (!_isDecided)
+        if (isOwner && !_isDecided)
         {
             _acks.Add(new WriteAck(node, error, now - _began));
+            _underWay -= isHinted && _count.HintsCount ? 0 : 1; // there the hint takes the place of the answer
         }
 
-        _copies += error is null ? 1 : 0;
-        _underWay -= isHinted && _level == Consistency.Any ? 0 : 1; // there the hint takes the place of the answer
         DecideIfClear(effects);
     }
 
     /// <summary>The hint for a node is on this node's disk, or there was no room for it.</summary>
     public void Kept(NodeId node, bool isKept, List<WriteEffect> effects)
     {
-        if (_level == Consistency.Any && _owners.Contains(node))
+        if (_count.HintsCount && _owners.Contains(node))
         {
-            _copies += isKept ? 1 : 0;
+            if (isKept)
+            {
+                _count.Add(CopyKind.LocalHint);
+            }
+
             _underWay--;
             DecideIfClear(effects);
         }
@@ -118,9 +115,9 @@ public sealed class QuorumWrite
 
     private void DecideIfClear(List<WriteEffect> effects)
     {
-        var waits = (IsBelowMinimum && _answers < _owners.Count + _joining.Count)
+        var waits = (_count.IsBelowMinimum && _answers < _owners.Count + _joining.Count)
             || Awaited.Any(node => !_acks.Exists(ack => ack.Node == node));
-        if (!waits && (_copies >= _needed || _underWay == 0))
+        if (!waits && (_count.Copies >= _count.Needed || _underWay == 0))
         {
             Decide(effects);
         }
@@ -131,7 +128,9 @@ public sealed class QuorumWrite
         if (!_isDecided)
         {
             _isDecided = true;
-            var (needed, copies) = IsBelowMinimum ? (Math.Max(_needed, MinCopies), _holders) : (_needed, _copies);
+            var (needed, copies) = _count.IsBelowMinimum
+                ? (Math.Max(_count.Needed, MinCopies), _count.Nodes)
+                : (_count.Needed, _count.Copies);
             effects.Add(new WriteEffect.Decide(new ReplicationResult(needed, _owners.Count, _acks, copies)));
         }
     }

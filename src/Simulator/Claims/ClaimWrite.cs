@@ -15,15 +15,13 @@ internal sealed class ClaimWrite
     private readonly RangeDescriptor _range;
     private readonly Record _record;
     private readonly CopyCount _copies;
-    private readonly List<NodeId> _asked = [];
-    private readonly List<NodeId> _underWay = [];
     private readonly List<SimulatedNode> _holders = [];
     private bool _isTold;
 
     private ClaimWrite(SimulatedNode node, Simulation world, ClusterMap map, AckLevel level, RangeDescriptor range, Record record)
     {
         (_node, _world, _map, _range, _record) = (node, world, map, range, record);
-        _copies = new CopyCount(level, [.. range.Owners.Where(owner => owner.IsServing).Select(owner => owner.Node)]);
+        _copies = CopyCount.For(map, level, range);
     }
 
     /// <summary>Begins, if this node keeps the subject and the level can be reached; the client hears of it once there are enough copies, one of them here.</summary>
@@ -38,7 +36,8 @@ internal sealed class ClaimWrite
         var write = new ClaimWrite(node, world, map, level, range, record);
         node.Claims.Hold([record], _ =>
         {
-            write.Count(map.Self, node, subject);
+            write._copies.Add(map.Self);
+            write.Count(node, subject);
             write.AskHolders(subject);
         });
         foreach (var peer in map.Peers.Where(peer => peer.IsAlive && range.IsOwnedBy(peer.Id)))
@@ -50,40 +49,37 @@ internal sealed class ClaimWrite
     /// <summary>Once it is on this disk: any other member keeps a copy for an owner that has none and is not about to get one.</summary>
     private void AskHolders(byte[] subject)
     {
-        foreach (var peer in _map.Peers.Where(peer => peer is { IsAlive: true, KeepsAssertions: true }))
+        foreach (var peer in _map.Peers.Where(peer => _holders.Contains(_node) && _copies.NeedsHintOn(peer)))
         {
-            if (_holders.Contains(_node) && _copies.TakesHints && !_asked.Contains(peer.Id) && _copies.Missing > _underWay.Count)
-            {
-                Send(peer, _range.Owners.Select(owner => owner.Node).FirstOrDefault(owner => !_copies.Copies.Contains(owner) && !_underWay.Contains(owner)), subject);
-            }
+            Send(peer, _copies.HintTarget(_range), subject);
         }
     }
 
     private void Send(ClusterPeer to, NodeId keptFor, byte[] subject)
     {
-        _asked.Add(to.Id);
+        _copies.Sent(to.Id);
         if (_world.NodeAt(to.Rpc.Host) is not { } peer)
         {
+            _copies.Answered(to.Id, isStored: false);
             return;
         }
 
-        _underWay.Add(to.Id);
         var request = new SyncRequest.StoreRecords(new SetName(_range.Id, _range.Generation), [RecordCodec.Encode(_record)]);
         _node.Claims.Ask(peer, request, answer =>
         {
-            _underWay.Remove(to.Id);
-            if (answer is SyncAnswer.Stored { Errors.Count: 0 })
+            var isStored = answer is SyncAnswer.Stored { Errors.Count: 0 };
+            _copies.Answered(to.Id, isStored);
+            if (isStored)
             {
-                Count(to.Id, peer, subject);
+                Count(peer, subject);
             }
 
             AskHolders(subject);
         }, keptFor);
     }
 
-    private void Count(NodeId id, SimulatedNode holder, byte[] subject)
+    private void Count(SimulatedNode holder, byte[] subject)
     {
-        _copies.Add(id);
         _holders.Add(holder);
         if (!_isTold && _copies.IsEnough && _holders.Contains(_node))
         {
