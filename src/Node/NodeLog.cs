@@ -126,6 +126,9 @@ internal static partial class NodeLog
     [LoggerMessage(58, LogLevel.Information, "time series: shard {Shard} is kept by other nodes, which have all that was here of it: it is gone from this one")]
     public static partial void ShardLetGo(ILogger log, int shard);
 
+    [LoggerMessage(48, LogLevel.Error, "time series: internal error in anti-entropy repair; retrying")]
+    public static partial void PointRepairFaulted(ILogger log, Exception fault);
+
     [LoggerMessage(30, LogLevel.Warning, "seed {Address}: {Problem}")]
     public static partial void SeedFailed(ILogger log, string address, string problem);
 

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
@@ -13,32 +14,20 @@ public sealed class RangeSyncer : IAsyncDisposable
     /// <summary>Comparisons under way at once: one that moves many records does not keep the others waiting, and none of them takes the machine.</summary>
     private const int MaxAtOnce = 2;
 
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan SizingInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>What failed inside rests for so long: it may fail again, and each time is told.</summary>
-    private static readonly TimeSpan FaultPause = TimeSpan.FromSeconds(1);
-
-    /// <summary>A pause that others may have taken for this node's end: they wrote without it since.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
-
-    private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _stop = new();
+    private readonly AntiEntropyDriver _driver;
     private readonly AssertionCluster _cluster;
     private readonly SyncSides _sides;
     private readonly SyncPlan _plan;
     private readonly Watermarks _watermarks = new();
-    private readonly TimeProvider _time;
-    private readonly long _began;
     private readonly Action<SyncPair, SyncReport, TimeSpan> _compared;
-    private readonly Action<Exception> _faulted;
     private readonly RangeTrees _trees;
     private readonly RangeSizing _sizing;
     private readonly StrayRecords _strays;
-    private readonly Task _running;
-    private readonly List<Task> _sessions = []; // of the loop
+    private ClusterMap? _planned; // the map that the plan was last updated from
     private TimeSpan _behindSince;
     private TimeSpan _sized;
     private Task _counting = Task.CompletedTask;
@@ -56,96 +45,53 @@ public sealed class RangeSyncer : IAsyncDisposable
         AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
         ArgumentNullException.ThrowIfNull(cluster);
-        _faulted = faulted;
+        _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted);
         (_trees, _sizing, _strays) = (trees, new RangeSizing(cluster.Map.Self), new StrayRecords(trees, sides));
-        (_cluster, _sides, _time, _compared, _plan, _began) = (cluster, sides, time, compared, new SyncPlan(random), time.GetTimestamp());
+        (_cluster, _sides, _compared, _plan) = (cluster, sides, compared, new SyncPlan(random));
         (cluster.AnswersAlone, cluster.OthersThroughMs) = (false, 0);
         cluster.Missed = node => Hurry(node);
         cluster.Compare = CompareAllAsync;
-        _running = Task.Run(RunAsync);
+        _driver.Start(Update, Next);
     }
 
     /// <summary>True if owners have every record here of ranges that this node does not own.</summary>
     internal bool HasGivenStrays => _strays.GivenBy?.RangesVersion == _cluster.Map.RangesVersion;
 
-    private TimeSpan Now => _time.GetElapsedTime(_began);
+    private TimeSpan Now => _driver.Now;
 
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await _running;
-        _stop.Dispose();
+        await _driver.DisposeAsync();
+        await Task.WhenAll(_counting, _resizing);
     }
 
-    private async Task RunAsync()
+    private void Update(TimeSpan now, bool wasAbsent)
     {
-        var last = Now;
-        while (!_stop.IsCancellationRequested)
+        if (wasAbsent)
         {
-            var now = Now;
-            if (now - last > LongestPause)
-            {
-                _behindSince = now;
-                _cluster.AnswersAlone = false;
-                Hurry(NodeId.None);
-            }
-
-            last = now;
-            await GuardAsync(() =>
-            {
-                Begin(now);
-                return Task.CompletedTask;
-            });
-            await Task.Delay(Tick, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _behindSince = now;
+            _cluster.AnswersAlone = false;
+            Hurry(NodeId.None);
         }
 
-        await Task.WhenAll([.. _sessions, _counting, _resizing]);
-    }
-
-    /// <summary>Does a piece of the work. Nobody looks at the task itself, so what it throws is told here, and ends nothing else.</summary>
-    private async Task GuardAsync(Func<Task> work)
-    {
-        try
-        {
-            await work();
-        }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
-        {
-            // The node is stopping.
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            _faulted(error);
-            await Task.Delay(FaultPause, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private void Begin(TimeSpan now)
-    {
-        _sessions.RemoveAll(session => session.IsCompleted);
-        var map = _cluster.Map;
+        var map = _planned = _cluster.Map;
         _trees.Follow(map.Ranges);
         if (_trees.IsWaiting)
         {
             // A walk over the store: what is compared before it is over is refused, and tried again.
-            _counting = _counting.IsCompleted ? GuardAsync(() => Task.Run(_trees.Build)) : _counting;
+            _counting = _counting.IsCompleted ? _driver.GuardAsync(() => Task.Run(_trees.Build)) : _counting;
         }
 
         if (now - _sized >= SizingInterval && _resizing.IsCompleted)
         {
-            (_sized, _resizing) = (now, GuardAsync(() => ResizeAsync(map, now)));
+            (_sized, _resizing) = (now, _driver.GuardAsync(() => ResizeAsync(map, now)));
         }
 
-        lock (_gate)
+        lock (_driver.Gate)
         {
             _plan.Update(RangeTargets.Of(map), now);
             _cluster.OthersThroughMs = _watermarks.Lowest(map);
-            while (_sessions.Count < MaxAtOnce && _plan.Begin(now) is { } pair)
-            {
-                _sessions.Add(CompareAsync(map, pair));
-            }
-
             if (_cluster.AnswersAlone || !_plan.IsCaughtUp(_behindSince))
             {
                 return;
@@ -155,13 +101,15 @@ public sealed class RangeSyncer : IAsyncDisposable
         _cluster.AnswersAlone = true;
     }
 
+    private Func<Task>? Next(TimeSpan now) =>
+        _planned is { } map && _plan.Begin(now) is { } pair ? () => CompareAsync(map, pair) : null;
+
     /// <summary>Compares, and has it done again later whatever became of it.</summary>
     private async Task CompareAsync(ClusterMap map, SyncPair pair)
     {
-        await Task.Yield();
         var isComplete = false;
-        await GuardAsync(async () => isComplete = await MakeEqualAsync(map, pair));
-        lock (_gate)
+        await _driver.GuardAsync(async () => isComplete = await MakeEqualAsync(map, pair));
+        lock (_driver.Gate)
         {
             _plan.End(pair, isComplete, Now);
         }
@@ -171,13 +119,13 @@ public sealed class RangeSyncer : IAsyncDisposable
     private async Task<bool> MakeEqualAsync(ClusterMap map, SyncPair pair)
     {
         var (range, peer, began) = (map.Ranges.Find(pair.Set), map.Find(pair.Node)!, Now);
-        var accepted = await _cluster.Records.AcceptedThroughAsync(peer.Rpc, AskTimeout, _stop.Token);
-        var report = await _sides.CompareAsync(range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation), peer, _stop.Token);
+        var accepted = await _cluster.Records.AcceptedThroughAsync(peer.Rpc, AskTimeout, _driver.Stopping);
+        var report = await _sides.CompareAsync(range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation), peer, _driver.Stopping);
         var took = Now - began;
         var isComplete = report.Failure is null && (report.IsEqual || report.Passes > 1);
         if (isComplete)
         {
-            lock (_gate)
+            lock (_driver.Gate)
             {
                 _watermarks.Raise(pair, accepted);
             }
@@ -199,11 +147,11 @@ public sealed class RangeSyncer : IAsyncDisposable
     /// <summary>Gives away what others keep. Splits what has grown and merges what has become small, of the ranges for which this node has the word.</summary>
     private async Task ResizeAsync(ClusterMap map, TimeSpan now)
     {
-        await _strays.GiveAsync(map, _stop.Token);
+        await _strays.GiveAsync(map, _driver.Stopping);
         var changes = _sizing.Decide(
             now, map.Topology, node => node == map.Self || map.Find(node) is { IsAlive: true },
             range => _trees.SizeOf(range.Id)?.Bytes ?? -1, range => _trees.SizeOf(range.Id)?.Middle ?? default);
-        for (var i = 0; i < changes.Count && !_stop.IsCancellationRequested; i++)
+        for (var i = 0; i < changes.Count && !_driver.Stopping.IsCancellationRequested; i++)
         {
             await _cluster.ProposeAsync(changes[i], ProposalTimeout, CancellationToken.None);
         }
@@ -215,7 +163,7 @@ public sealed class RangeSyncer : IAsyncDisposable
 
     private void Hurry(NodeId node)
     {
-        lock (_gate)
+        lock (_driver.Gate)
         {
             _plan.Hurry(node, Now);
         }
@@ -225,9 +173,9 @@ public sealed class RangeSyncer : IAsyncDisposable
     {
         var since = Now;
         Hurry(NodeId.None);
-        while (!_stop.IsCancellationRequested)
+        while (!_driver.Stopping.IsCancellationRequested)
         {
-            lock (_gate)
+            lock (_driver.Gate)
             {
                 if (_plan.IsCaughtUp(since))
                 {
@@ -235,7 +183,7 @@ public sealed class RangeSyncer : IAsyncDisposable
                 }
             }
 
-            await Task.Delay(Tick / 4, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _driver.DelayAsync(AntiEntropyDriver.Tick / 4);
         }
 
         return false;

@@ -29,7 +29,7 @@ internal sealed class ShardSyncing(ILogger log, TimeSeriesService service)
     {
         var answers = new SchemaAnswers(service, observe, Tell);
         place.Calls.Add(new SchemaCalls(answers).Handlers);
-        var syncer = new SchemaSyncer(map, answers, peers, Tell, new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8))), time);
+        var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), time, Tell);
         stops.Push(syncer.DisposeAsync);
         return syncer;
     }
@@ -53,7 +53,7 @@ internal sealed class ShardSyncing(ILogger log, TimeSeriesService service)
         var client = new ShardClient(calls, place.Cluster.Self, placement);
         var syncer = new ShardSyncer(
             new SyncSurroundings(map, clock, answers.AnswerAsync, AskAsync, (outcome, ended) => ActAsync(place, outcome, ended), Tell, () => service.Store.Rules),
-            new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8))), time, after);
+            NewPrng(), time, after, Tell);
         stops.Push(syncer.DisposeAsync);
         place.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, placement).Handlers);
         place.Cluster.OnPeerLost(syncer.Repair);
@@ -75,6 +75,10 @@ internal sealed class ShardSyncing(ILogger log, TimeSeriesService service)
             await confirm(caughtUp.Shard, ended);
         }
     }
+
+    private static Prng NewPrng() => new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
+
+    private void Tell(Exception fault) => NodeLog.PointRepairFaulted(log, fault);
 
     private void Tell(ReplacedType replaced)
     {

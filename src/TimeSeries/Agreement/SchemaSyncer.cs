@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.TimeSeries.Agreement;
@@ -7,20 +8,13 @@ namespace Trefoil.TimeSeries.Agreement;
 /// <summary>Keeps what this node knows of databases, policies, types and deletions equal to what the others know: runs what <see cref="SchemaComparisons"/> decides.</summary>
 public sealed class SchemaSyncer : IAsyncDisposable
 {
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
-
-    private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _stop = new();
-    private readonly Func<ShardRouter> _router;
+    private readonly AntiEntropyDriver _driver;
     private readonly SchemaAnswers _here;
     private readonly SchemaPeers _peers;
-    private readonly SchemaComparisons _comparisons; // under _gate
+    private readonly SchemaComparisons _comparisons; // under _driver.Gate
     private readonly Action<SchemaComparison> _compared;
     private readonly TimeProvider _time;
-    private readonly long _began;
     private readonly TaskCompletionSource _looked = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly List<Task> _sessions = []; // of the loop
-    private readonly Task _running;
 
     /// <summary>Starts it.</summary>
     /// <param name="router">Who there is.</param>
@@ -30,64 +24,53 @@ public sealed class SchemaSyncer : IAsyncDisposable
     /// <param name="random">Spreads comparisons.</param>
     /// <param name="time">The clock.</param>
     public SchemaSyncer(Func<ShardRouter> router, SchemaAnswers here, SchemaPeers peers, Action<SchemaComparison> compared, Prng random, TimeProvider time)
+        : this(router, here, peers, compared, random, time, _ => { })
+    {
+    }
+
+    /// <summary>Also reports unexpected exceptions; the work that threw is retried either way.</summary>
+    internal SchemaSyncer(
+        Func<ShardRouter> router, SchemaAnswers here, SchemaPeers peers, Action<SchemaComparison> compared, Prng random,
+        TimeProvider time, Action<Exception> faulted)
     {
         ArgumentNullException.ThrowIfNull(time);
-        (_router, _here, _peers, _compared, _comparisons, _time, _began) = (router, here, peers, compared, new SchemaComparisons(random), time, time.GetTimestamp());
-        _running = Task.Run(RunAsync);
+        (_here, _peers, _compared, _comparisons, _time) = (here, peers, compared, new SchemaComparisons(random), time);
+        _driver = new AntiEntropyDriver(maxSessions: int.MaxValue, time, faulted); // The plan allows one per peer.
+        _driver.Start(Update, now => _comparisons.Begin(now) is { } due ? () => CompareAsync(due) : null);
+
+        void Update(TimeSpan now, bool wasAbsent)
+        {
+            lock (_driver.Gate)
+            {
+                _comparisons.Follow(router(), now);
+            }
+        }
     }
 
     /// <summary>Completes when this node knows what was said while it was away, as far as the others that are there know it; at the latest after <see cref="SchemaPeers.Patience"/>.</summary>
     public Task Looked => Task.WhenAny(_looked.Task, Task.Delay(SchemaPeers.Patience, _time));
 
-    private TimeSpan Now => _time.GetElapsedTime(_began);
-
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _running;
-        _stop.Dispose();
-    }
-
-    private async Task RunAsync()
-    {
-        while (!_stop.IsCancellationRequested)
-        {
-            _sessions.RemoveAll(session => session.IsCompleted);
-            lock (_gate)
-            {
-                _comparisons.Follow(_router(), Now);
-                while (_comparisons.Begin(Now) is { } comparison)
-                {
-                    _sessions.Add(CompareAsync(comparison));
-                }
-            }
-
-            await Task.Delay(Tick, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await Task.WhenAll(_sessions);
-    }
+    public ValueTask DisposeAsync() => _driver.DisposeAsync();
 
     private async Task CompareAsync(SchemaComparison comparison)
     {
-        await Task.Yield();
         var session = comparison.Session;
-        try
+        await _driver.GuardAsync(async () =>
         {
-            while (!_stop.IsCancellationRequested && session.Next() is { } step)
+            while (!_driver.Stopping.IsCancellationRequested && session.Next() is { } step)
             {
-                session.Handle(step.Side == SyncSide.Local ? await _here.AnswerAsync(step.Request) : await _peers.AskAsync(comparison.Peer, step.Request, _stop.Token));
+                session.Handle(step.Side == SyncSide.Local ? await _here.AnswerAsync(step.Request) : await _peers.AskAsync(comparison.Peer, step.Request, _driver.Stopping));
             }
-        }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        });
+        if (_driver.Stopping.IsCancellationRequested)
         {
             return;
         }
 
-        lock (_gate)
+        lock (_driver.Gate)
         {
-            _comparisons.End(comparison, Now);
+            _comparisons.End(comparison, _driver.Now);
             if (_comparisons.HasLooked)
             {
                 _looked.TrySetResult();

@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.TimeSeries.Sync;
@@ -28,19 +29,10 @@ public sealed class ShardSyncer : IAsyncDisposable
     /// <summary>Comparisons under way at once: one that moves much does not keep the others waiting, and none of them takes the machine.</summary>
     private const int MaxAtOnce = 2;
 
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>A pause that others may have taken for this node's end: they wrote without it since.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
-
-    private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _stop = new();
+    private readonly AntiEntropyDriver _driver;
     private readonly SyncSurroundings _surroundings;
     private readonly ShardComparisons _comparisons;
-    private readonly TimeProvider _time;
-    private readonly long _began;
-    private readonly List<Task> _sessions = []; // of the loop
-    private readonly Task _running;
+    private long _rules;
     private volatile bool _hasCaughtUp;
 
     /// <summary>Starts it.</summary>
@@ -49,21 +41,29 @@ public sealed class ShardSyncer : IAsyncDisposable
     /// <param name="time">The clock.</param>
     /// <param name="after">Nothing is compared before it completes.</param>
     public ShardSyncer(SyncSurroundings surroundings, Prng random, TimeProvider time, Task after)
+        : this(surroundings, random, time, after, _ => { })
+    {
+    }
+
+    /// <summary>Also reports unexpected exceptions; the work that threw is retried either way.</summary>
+    internal ShardSyncer(SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted)
     {
         ArgumentNullException.ThrowIfNull(time);
-        (_surroundings, _comparisons, _time, _began) = (surroundings, new ShardComparisons(random), time, time.GetTimestamp());
-        _running = Task.Run(() => RunAsync(after));
+        (_surroundings, _comparisons) = (surroundings, new ShardComparisons(random));
+        _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted);
+        _driver.Start(
+            Update, now => _comparisons.Begin(now, surroundings.Clock()) is { } due ? () => CompareAsync(due) : null, after);
     }
 
     /// <summary>This node has what was written while it was away; false for seconds after a start or a pause: other owners know more until then.</summary>
     public bool HasCaughtUp => _hasCaughtUp;
 
-    private TimeSpan Now => _time.GetElapsedTime(_began);
+    private TimeSpan Now => _driver.Now;
 
     /// <summary>Another node asks for what is here: see <see cref="SyncPlan.YieldTo"/>.</summary>
     public void Asked(NodeId node)
     {
-        lock (_gate)
+        lock (_driver.Gate)
         {
             _comparisons.Asked(node, Now);
         }
@@ -72,85 +72,58 @@ public sealed class ShardSyncer : IAsyncDisposable
     /// <summary>Starts anti-entropy repair with every peer now.</summary>
     internal void Repair()
     {
-        lock (_gate)
+        lock (_driver.Gate)
         {
             _comparisons.CompareAll(Now);
         }
     }
 
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _running;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _driver.DisposeAsync();
 
-    private async Task RunAsync(Task after)
+    private void Update(TimeSpan now, bool wasAbsent)
     {
-        await after.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var rules = _surroundings.Rules();
-        for (var last = Now - LongestPause - Tick; !_stop.IsCancellationRequested;)
+        lock (_driver.Gate)
         {
-            var now = Now;
-            _sessions.RemoveAll(session => session.IsCompleted);
-            lock (_gate)
+            if (wasAbsent)
             {
-                if (now - last > LongestPause)
-                {
-                    _comparisons.Return(now);
-                }
-
-                last = now;
-                if (rules != _surroundings.Rules())
-                {
-                    rules = _surroundings.Rules();
-                    _comparisons.Forget();
-                }
-
-                _comparisons.Follow(_surroundings.Map(), now);
-                while (_sessions.Count < MaxAtOnce && _comparisons.Begin(now, _surroundings.Clock()) is { } comparison)
-                {
-                    _sessions.Add(CompareAsync(comparison));
-                }
-
-                _hasCaughtUp = _comparisons.HasCaughtUp;
+                _comparisons.Return(now);
             }
 
-            await Task.Delay(Tick, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+            if (_surroundings.Rules() is var rules && rules != _rules)
+            {
+                _rules = rules;
+                _comparisons.Forget();
+            }
 
-        await Task.WhenAll(_sessions);
+            _comparisons.Follow(_surroundings.Map(), now);
+            _hasCaughtUp = _comparisons.HasCaughtUp;
+        }
     }
 
     private async Task CompareAsync(ShardComparison comparison)
     {
-        await Task.Yield();
         var session = comparison.Session;
-        try
+        await _driver.GuardAsync(async () =>
         {
-            while (!_stop.IsCancellationRequested && session.Next() is { } step)
+            while (!_driver.Stopping.IsCancellationRequested && session.Next() is { } step)
             {
                 session.Handle(step.Side == SyncSide.Local
-                    ? await _surroundings.Here(step.Request, _stop.Token)
-                    : await _surroundings.There(comparison.Peer.Rpc, step.Request, _stop.Token));
+                    ? await _surroundings.Here(step.Request, _driver.Stopping)
+                    : await _surroundings.There(comparison.Peer.Rpc, step.Request, _driver.Stopping));
             }
-        }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
-        {
-            // Somebody was asked, and this node stops.
-        }
+        });
 
         IReadOnlyList<ShardOutcome> outcomes;
-        lock (_gate)
+        lock (_driver.Gate)
         {
             outcomes = _comparisons.End(comparison, Now);
         }
 
         _surroundings.Compared(comparison, Now - comparison.Began);
-        for (var i = 0; i < outcomes.Count && !_stop.IsCancellationRequested; i++)
+        for (var i = 0; i < outcomes.Count && !_driver.Stopping.IsCancellationRequested; i++)
         {
-            await _surroundings.Act(outcomes[i], _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _surroundings.Act(outcomes[i], _driver.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

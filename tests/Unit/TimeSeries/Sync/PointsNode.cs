@@ -86,9 +86,14 @@ internal sealed class PointsNode : IAsyncDisposable
     }
 
     /// <summary>Compares with others from now on, by itself.</summary>
-    public void Compare(ShardRouter map) => _syncer = new ShardSyncer(
+    public void Compare(ShardRouter map, Action? beforeCall = null) => _syncer = new ShardSyncer(
         new SyncSurroundings(
-            () => map, () => new HybridTime(1_000_000, 0, Member(Number)), _answers.AnswerAsync, _client.AskAsync,
+            () => map, () => new HybridTime(1_000_000, 0, Member(Number)), _answers.AnswerAsync,
+            (peer, request, ended) =>
+            {
+                beforeCall?.Invoke();
+                return _client.AskAsync(peer, request, ended);
+            },
             (outcome, _) => outcome is ShardOutcome.LetGo(var shard, var digest) ? Service.Pump.LetGoAsync(shard, digest) : Task.CompletedTask, (_, _) => { },
             () => Service.Store.Rules),
         new Prng((ulong)Number), TimeProvider.System, Task.CompletedTask);

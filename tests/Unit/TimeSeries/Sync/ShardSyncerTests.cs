@@ -94,6 +94,20 @@ public sealed class ShardSyncerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_session_that_throws_is_retried()
+    {
+        await _nodes[1].MergeAsync(1, "m v=1 1");
+        var (self, peer, calls) = (_nodes[0].Record, _nodes[1].Record, 0);
+        var shards = Enumerable.Range(0, 2).Select(shard => new Shard(shard, self.Id, default, [peer.Id], ShardState.Active));
+
+        _nodes[0].Compare(
+            new ShardRouter(self.Id, PointsNode.Placement, ReplicationMode.Quorum, [self, peer], shards),
+            () => ObjectDisposedException.ThrowIf(Interlocked.Increment(ref calls) == 1, this));
+
+        await Eventually.True("the point is repaired", () => _nodes[0].Show() == "m v: 1=1", Within);
+    }
+
+    [Fact]
     public async Task Points_that_came_since_they_were_compared_do_not_go_with_the_others()
     {
         var store = _nodes[0].Service;
