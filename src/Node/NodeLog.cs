@@ -92,9 +92,9 @@ internal static partial class NodeLog
     public static partial void ComparingFaulted(ILogger log, Exception fault);
 
     [LoggerMessage(49, LogLevel.Warning,
-        "hints of {Model}: {Expired} dropped at max_hint_age, {Refused} not kept at max_hint_size. "
+        "hints of {Model}: {Expired} dropped at max_hint_age, {Refused} not kept at max_hint_size, {Unreadable} unreadable. "
         + "Anti-entropy repairs the absent nodes instead")]
-    public static partial void HintsLost(ILogger log, string model, long expired, long refused);
+    public static partial void HintsLost(ILogger log, string model, long expired, long refused, long unreadable);
 
     [LoggerMessage(50, LogLevel.Warning, "time series are off: {Reason} (timeseries = false says the same in silence, timeseries = true refuses to start)")]
     public static partial void TimeSeriesOff(ILogger log, string reason);

@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 
@@ -9,6 +10,8 @@ internal sealed class ClaimHintRoutes(Func<ClusterMap> map) : IHintRoutes
     public bool IsMember(NodeId node) => map().Find(node) is not null;
 
     public bool IsUp(NodeId node) => map().Find(node) is { IsAlive: true };
+
+    public bool IsReadable(ReadOnlyMemory<byte> hint) => RecordCodec.TryRead(hint) is not null;
 
     public IReadOnlyList<HintParcel> ToOwners(HintBatch batch)
     {

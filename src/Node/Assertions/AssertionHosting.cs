@@ -155,7 +155,7 @@ internal sealed class AssertionHosting : IAsyncDisposable
 
         _hints = new HintKeeper(
             hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, diskFailed,
-            (expired, refused) => NodeLog.HintsLost(_log, "claims", expired, refused));
+            lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable));
         Status.HandOver.Add(() => _hints.Bytes > 0 ? "hints of claims" : null);
         _api.Open(_service, _cluster);
         ServePeers(calls, source, time, random.Fork(), stops);

@@ -10,7 +10,6 @@ internal sealed class HintKeeper : IAsyncDisposable
 {
     private static readonly WriteSize MaxQueued = new(Bytes: 64 << 20);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
@@ -19,12 +18,9 @@ internal sealed class HintKeeper : IAsyncDisposable
     private readonly Func<HintParcel, CancellationToken, Task<bool>> _deliver;
     private readonly TimeProvider _time;
     private readonly Action<IOException> _diskFailed;
-    private readonly Action<long, long> _lost;
+    private readonly Action<HintLosses> _lost;
     private readonly GroupCommitWriter<Post> _writer;
     private readonly Task _running;
-    private long _refused; // under _gate; since the last report
-    private long _reportedExpired;
-    private long? _reportedAt;
 
     /// <summary>Starts to deliver.</summary>
     /// <param name="store">Opened; this closes it.</param>
@@ -32,10 +28,10 @@ internal sealed class HintKeeper : IAsyncDisposable
     /// <param name="deliver">Sends hints to a node; true once they are durable there.</param>
     /// <param name="time">The wall clock.</param>
     /// <param name="diskFailed">Must end the process.</param>
-    /// <param name="lost">Told, at most once a minute, how many hints expired and how many found no room.</param>
+    /// <param name="lost">Told, at most once a minute, how many hints were lost.</param>
     public HintKeeper(
         HintStore store, IHintRoutes routes, Func<HintParcel, CancellationToken, Task<bool>> deliver, TimeProvider time,
-        Action<IOException> diskFailed, Action<long, long> lost)
+        Action<IOException> diskFailed, Action<HintLosses> lost)
     {
         (_store, _deliver, _time, _diskFailed, _lost) = (store, deliver, time, diskFailed, lost);
         _delivery = new HintDelivery(store, routes);
@@ -85,9 +81,7 @@ internal sealed class HintKeeper : IAsyncDisposable
         {
             lock (_gate)
             {
-                posts.ForEach(post => post.Result =
-                    post.Hints.All(hint => _store.Add(post.Target, hint.Span, NowMs, post.Expires)));
-                _refused += posts.Where(post => !post.Result).Sum(post => post.Hints.Count);
+                posts.ForEach(post => post.Result = _delivery.Add(post.Target, post.Hints, NowMs, post.Expires));
                 _store.Commit();
             }
         }
@@ -130,18 +124,12 @@ internal sealed class HintKeeper : IAsyncDisposable
     {
         lock (_gate)
         {
-            Report();
-            return _delivery.Tick(NowMs);
-        }
-    }
+            if (_delivery.Report(NowMs) is { } losses)
+            {
+                _lost(losses);
+            }
 
-    private void Report()
-    {
-        var expired = _store.Expired - _reportedExpired;
-        if (expired + _refused > 0 && (_reportedAt is not { } last || _time.GetElapsedTime(last) >= ReportInterval))
-        {
-            _lost(expired, _refused);
-            (_reportedExpired, _refused, _reportedAt) = (_store.Expired, 0, _time.GetTimestamp());
+            return _delivery.Tick(NowMs);
         }
     }
 

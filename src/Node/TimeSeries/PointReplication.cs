@@ -46,7 +46,7 @@ internal sealed class PointReplication : IAsyncDisposable
         };
         var hints = new HintKeeper(
             store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed,
-            (expired, refused) => NodeLog.HintsLost(log, "points", expired, refused));
+            lost => NodeLog.HintsLost(log, "points", lost.Expired, lost.Refused, lost.Unreadable));
         var coordinator = new WriteCoordinator(
             service, router, clock, peers, (node, points) => hints.KeepAsync(node, [points]), time)
         {

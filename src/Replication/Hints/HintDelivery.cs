@@ -8,6 +8,9 @@ internal sealed record HintParcel(NodeId To, IReadOnlyList<ReadOnlyMemory<byte>>
 /// <summary>A parcel to send, and the batch that it is part of.</summary>
 internal sealed record HintSend(HintBatch Batch, HintParcel Parcel);
 
+/// <summary>Hints that will never be delivered: too old, refused for lack of space, or undecodable.</summary>
+internal readonly record struct HintLosses(long Expired, long Refused, long Unreadable);
+
 /// <summary>What hinted handoff needs to know about a data model's placement.</summary>
 internal interface IHintRoutes
 {
@@ -16,6 +19,9 @@ internal interface IHintRoutes
 
     /// <summary>Whether a node seems reachable. One that returns is tried at once.</summary>
     bool IsUp(NodeId node);
+
+    /// <summary>Whether a hint can be decoded. One that cannot is dropped and counted as lost.</summary>
+    bool IsReadable(ReadOnlyMemory<byte> hint);
 
     /// <summary>Divides hints among the nodes that own their data now; null while some of it has no owner.</summary>
     IReadOnlyList<HintParcel>? ToOwners(HintBatch batch);
@@ -28,8 +34,35 @@ internal interface IHintRoutes
 /// </remarks>
 internal sealed class HintDelivery(HintStore store, IHintRoutes routes)
 {
+    private const long ReportIntervalMs = 60_000;
+
     private readonly SortedSet<NodeId> _away = [];
-    private readonly SortedDictionary<NodeId, (int Unanswered, bool IsStored)> _open = [];
+    private readonly SortedDictionary<NodeId, (int Unanswered, bool IsStored, int Unreadable)> _open = [];
+    private long _refused; // since the last report
+    private long _unreadable; // since the last report
+    private long _reportedExpired;
+    private long? _reportedMs;
+
+    /// <summary>Adds the hints of one write, durable after the store's next commit. False if some found no space.</summary>
+    public bool Add(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, long nowMs, bool expires = true)
+    {
+        var isStored = hints.All(hint => store.Add(target, hint.Span, nowMs, expires));
+        _refused += isStored ? 0 : hints.Count;
+        return isStored;
+    }
+
+    /// <summary>The losses since the last report, at most once a minute; otherwise null.</summary>
+    public HintLosses? Report(long nowMs)
+    {
+        var losses = new HintLosses(store.Expired - _reportedExpired, _refused, _unreadable);
+        if (losses == default || (_reportedMs is { } last && Math.Abs(nowMs - last) < ReportIntervalMs))
+        {
+            return null;
+        }
+
+        (_reportedExpired, _refused, _unreadable, _reportedMs) = (store.Expired, 0, 0, nowMs);
+        return losses;
+    }
 
     /// <summary>The parcels that are due. Each needs one call of <see cref="Answered"/>.</summary>
     public List<HintSend> Tick(long nowMs)
@@ -49,16 +82,21 @@ internal sealed class HintDelivery(HintStore store, IHintRoutes routes)
         var sends = new List<HintSend>();
         while (store.Next(nowMs) is { } batch)
         {
-            switch (routes.IsMember(batch.Target) ? [new HintParcel(batch.Target, batch.Hints)] : routes.ToOwners(batch))
+            var readable = batch with { Hints = [.. batch.Hints.Where(routes.IsReadable)] };
+            var unreadable = batch.Hints.Count - readable.Hints.Count;
+            switch (readable.Hints.Count == 0 ? []
+                : routes.IsMember(batch.Target) ? [new HintParcel(batch.Target, readable.Hints)]
+                : routes.ToOwners(readable))
             {
                 case null:
                     store.Failed(batch, nowMs);
                     break;
                 case []:
+                    _unreadable += unreadable;
                     store.Delivered(batch);
                     break;
                 case var parcels:
-                    _open.Add(batch.Target, (parcels.Count, true));
+                    _open.Add(batch.Target, (parcels.Count, true, unreadable));
                     sends.AddRange(parcels.Select(parcel => new HintSend(batch, parcel)));
                     break;
             }
@@ -74,12 +112,13 @@ internal sealed class HintDelivery(HintStore store, IHintRoutes routes)
         isStored &= open.IsStored;
         if (open.Unanswered > 1)
         {
-            _open.Add(send.Batch.Target, (open.Unanswered - 1, isStored));
+            _open.Add(send.Batch.Target, (open.Unanswered - 1, isStored, open.Unreadable));
             return false;
         }
 
         if (isStored)
         {
+            _unreadable += open.Unreadable; // Counted on deletion, so that retries do not count them again.
             store.Delivered(send.Batch);
         }
         else

@@ -66,7 +66,7 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
     {
         var posts = _waiting;
         _waiting = [];
-        var kept = posts.ConvertAll(post => post.Hints.All(hint => Store.Add(post.Target, hint, node.Clock.WallMs)));
+        var kept = posts.ConvertAll(post => _delivery!.Add(post.Target, [.. post.Hints], node.Clock.WallMs));
         Store.Commit();
         for (var i = 0; i < posts.Count; i++)
         {

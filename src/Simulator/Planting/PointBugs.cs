@@ -57,6 +57,8 @@ internal static class PointBugs
 
             public bool IsUp(NodeId node) => routes.IsUp(node);
 
+            public bool IsReadable(ReadOnlyMemory<byte> hint) => routes.IsReadable(hint);
+
             public IReadOnlyList<HintParcel>? ToOwners(HintBatch batch) => routes.ToOwners(batch) is null ? null : [];
         }
     }

@@ -68,20 +68,17 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
 
     private void Commit()
     {
-        var done = _posts.ConvertAll(post => (post.Kept, IsKept: _store!.Add(post.For, post.Points, node.Points.Clock.WallMs)));
+        var done = _posts.ConvertAll(post => (post.Kept, IsKept: _delivery!.Add(post.For, [post.Points], node.Points.Clock.WallMs)));
         _posts.Clear();
         _store!.Commit();
         done.ForEach(post => post.Kept(post.IsKept));
     }
 
-    private static IEnumerable<PointWrite> Read(IEnumerable<ReadOnlyMemory<byte>> hints) =>
-        hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span));
-
     private void Deliver(HintSend send)
     {
         var (map, (to, hints)) = (node.Points.Map, send.Parcel);
         var request = new StorePointsRequest { Placement = PlacementCodec.Describe(map.Placement) };
-        request.Writes.Add(Read(hints));
+        request.Writes.Add(PointHintRoutes.ToSend(hints, node.Points.Store));
         if (to == map.Self)
         {
             node.Points.Take(request, answer => End(send, map, answer));
@@ -107,7 +104,8 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
         {
             if (isGivenUp)
             {
-                world.Points.Oracle.GivenUp(node, send.Batch.Target, sentBy, Read(send.Batch.Hints));
+                var writes = send.Batch.Hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span));
+                world.Points.Oracle.GivenUp(node, send.Batch.Target, sentBy, writes);
             }
         }
     }

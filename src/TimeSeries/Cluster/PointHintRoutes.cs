@@ -11,6 +11,13 @@ namespace Trefoil.TimeSeries.Cluster;
 /// <summary>Where hints of points go. Orphaned ones are divided by shard again, and keep their versions.</summary>
 internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, bool> isUp) : IHintRoutes
 {
+    private readonly PointBatch _scratch = new();
+
+    /// <summary>The writes to send to a peer. Those of dropped databases are left out: it would refuse them forever.</summary>
+    public static PointWrite[] ToSend(IReadOnlyList<ReadOnlyMemory<byte>> hints, TimeSeriesStore store) =>
+        [.. hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span))
+            .Where(write => store.Find(write.Database, write.RetentionPolicy, out _) is not null)];
+
     /// <summary>Stores hints whose owner is now this node; true once they are durable, or their database was dropped.</summary>
     public static async Task<bool> StoreHereAsync(TimeSeriesPump pump, IReadOnlyList<ReadOnlyMemory<byte>> hints)
     {
@@ -22,6 +29,9 @@ internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, boo
     public bool IsMember(NodeId node) => router().Find(node) is not null;
 
     public bool IsUp(NodeId node) => isUp(node);
+
+    public bool IsReadable(ReadOnlyMemory<byte> hint) =>
+        TryParse(hint.Span) is { } write && _scratch.TryLoad(write.Points.Span);
 
     public IReadOnlyList<HintParcel>? ToOwners(HintBatch batch)
     {

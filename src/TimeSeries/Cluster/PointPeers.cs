@@ -36,9 +36,7 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
     public async Task<bool> DeliverAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, CancellationToken ended)
     {
         ArgumentNullException.ThrowIfNull(hints);
-
-        // What was dropped since is not sent: a node that has never heard of it would refuse it for ever.
-        PointWrite[] writes = [.. hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span)).Where(write => store.Find(write.Database, write.RetentionPolicy, out _) is not null)];
+        var writes = PointHintRoutes.ToSend(hints, store);
         if (writes.Length == 0)
         {
             return true;

@@ -76,7 +76,7 @@ internal static class StoredPointTargets
         using var world = new SeriesWorld();
         var router = ShardRouter.Alone(new NodeId(0, 1), new NodeEndpoints("a"));
         var routes = new PointHintRoutes(() => router, _ => true);
-        return new(input => routes.ToOwners(new HintBatch(default, [input], 0)))
+        return new(input => _ = (routes.IsReadable(input), routes.ToOwners(new HintBatch(default, [input], 0))))
         {
             Examples = [PointMessages.Write("db", "autogen", 5, world.Batch(Points)).ToByteArray()],
         };

@@ -64,7 +64,7 @@ public sealed class HintKeeperTests
     {
         var opened = (HintOpenResult.Opened)HintStore.Open(new MemoryDisk(), "hints", limits, new Prng(1));
         return new HintKeeper(
-            opened.Store, new Routes(isThere), DeliverAsync, TimeProvider.System, error => throw error, (_, _) => { });
+            opened.Store, new Routes(isThere), DeliverAsync, TimeProvider.System, error => throw error, _ => { });
 
         async Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended)
         {
@@ -88,6 +88,8 @@ public sealed class HintKeeperTests
         public bool IsMember(NodeId node) => true;
 
         public bool IsUp(NodeId node) => isThere(node);
+
+        public bool IsReadable(ReadOnlyMemory<byte> hint) => true;
 
         public IReadOnlyList<HintParcel>? ToOwners(HintBatch batch) => null;
     }

@@ -1,6 +1,9 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Trefoil.Node.Configuration;
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
+using Trefoil.Storage;
 using Trefoil.Unit.Compatibility;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -151,6 +154,34 @@ public sealed class LimitSettingsTests : IDisposable
 
         await Eventually.True("both writes are complete", async () =>
             (await SendAsync(node.LineProtocolPort, "/query?db=d&q=SELECT count(v) FROM m")).Body.Contains(",200]"),
+            EmbeddedNodes.Deadline);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_unreadable_hint_is_logged_as_lost_and_blocks_no_other(bool targetIsMember)
+    {
+        var (node, absent) = TwoNodes(copies: 1);
+        await using (await _nodes.StartAsync(node))
+        {
+            await CreateDatabaseAsync(node);
+            Assert.Equal((204, ""), await WriteAsync(node, "any", time: 1));
+        }
+
+        var opened = HintStore.Open(new FileDisk(node.DataDir), "wal/hints-ts", new HintLimits(), new Prng(1));
+        using (var hints = Assert.IsType<HintOpenResult.Opened>(opened).Store)
+        {
+            hints.Add(targetIsMember ? hints.Targets.Single() : new NodeId(0, 9), new byte[3], _clock.GetUtcNow().ToUnixTimeMilliseconds());
+            hints.Commit();
+        }
+
+        await using var returned = await _nodes.StartAsync(absent);
+        await using var host = await _nodes.StartAsync(node);
+
+        await LoggedAsync(" 1 unreadable");
+        await Eventually.True("the write is complete", async () =>
+            (await SendAsync(node.LineProtocolPort, "/query?db=d&q=SELECT count(v) FROM m")).Body.Contains(",100]"),
             EmbeddedNodes.Deadline);
     }
 

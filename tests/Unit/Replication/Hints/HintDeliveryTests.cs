@@ -8,6 +8,7 @@ namespace Trefoil.Unit.Replication.Hints;
 public sealed class HintDeliveryTests : IDisposable
 {
     private const long AfterAnyPause = 60_000;
+    private const byte Unreadable = 0xff;
     private static readonly NodeId Target = new(0, 1), First = new(0, 2), Second = new(0, 3);
 
     private readonly Routes _routes = new();
@@ -68,6 +69,34 @@ public sealed class HintDeliveryTests : IDisposable
         Assert.Equal([Target], _store.Targets);
     }
 
+    [Fact]
+    public void An_unreadable_hint_is_not_sent_and_counts_as_lost_once()
+    {
+        _delivery.Add(Target, [new[] { Unreadable }], 0);
+        _store.Commit();
+        _delivery.Answered(Assert.Single(_delivery.Tick(0)), isStored: false, 0);
+
+        var retry = Assert.Single(_delivery.Tick(AfterAnyPause));
+        _delivery.Answered(retry, isStored: true, AfterAnyPause);
+
+        Assert.Equal([7], Assert.Single(retry.Parcel.Hints).ToArray());
+        Assert.Equal(new HintLosses(0, 0, Unreadable: 1), _delivery.Report(AfterAnyPause));
+        Assert.Empty(_store.Targets);
+    }
+
+    [Fact]
+    public void Losses_are_reported_at_most_once_a_minute()
+    {
+        Assert.Null(_delivery.Report(0));
+        Assert.Equal([1, null, null, 3], new[] { 0, 1, 59_999, 60_000 }.Select(nowMs =>
+        {
+            _delivery.Add(First, [new[] { Unreadable }], nowMs);
+            _store.Commit();
+            _delivery.Tick(nowMs);
+            return _delivery.Report(nowMs)?.Unreadable;
+        }));
+    }
+
     public void Dispose() => _store.Dispose();
 
     private sealed class Routes : IHintRoutes
@@ -79,6 +108,8 @@ public sealed class HintDeliveryTests : IDisposable
         public bool IsMember(NodeId node) => !IsRemoved;
 
         public bool IsUp(NodeId node) => false;
+
+        public bool IsReadable(ReadOnlyMemory<byte> hint) => hint.Span[0] != Unreadable;
 
         public IReadOnlyList<HintParcel>? ToOwners(HintBatch batch) =>
             Owners?.Select(owner => new HintParcel(owner, batch.Hints)).ToList();
