@@ -1,0 +1,25 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging.Abstractions;
+using Trefoil.Client;
+using Trefoil.Node;
+using Trefoil.Node.Configuration;
+using Trefoil.Primitives;
+
+var port = int.Parse(args[1], CultureInfo.InvariantCulture);
+var config = new NodeConfig
+{
+    DataDir = args[0],
+    Placement = "auto",
+    RespPort = port,
+    ApiPort = port + 1,
+    LineProtocolPort = port + 2,
+    RpcPort = port + 3,
+    SwimPort = port + 4,
+};
+var time = TimeProvider.System;
+var (host, failure) = await NodeHost.StartAsync(config, NullLoggerFactory.Instance, time, CancellationToken.None);
+await using var node = host ?? throw new InvalidOperationException(failure!.Message);
+
+await using var client = new ClusterClient([new HostPort("127.0.0.1", port)], new ClusterClientOptions(), time);
+await client.SendAsync("SET", "greeting", "hello");
+Console.WriteLine((await client.SendAsync("GET", "greeting")).Text); // hello
