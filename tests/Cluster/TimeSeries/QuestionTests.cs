@@ -6,7 +6,7 @@ using Xunit;
 namespace Trefoil.Cluster.TimeSeries;
 
 /// <summary>Random points and questions to a real influxd and to a node: the answers are equal, see <see cref="Answer"/>.</summary>
-/// <remarks>A failure prints the seed; TREFOIL_DIFFERENTIAL_SEED repeats it. What differs on purpose is in docs/decisions/0034, and is not asked.</remarks>
+/// <remarks>A failure prints the seed; TREFOIL_DIFFERENTIAL_SEED repeats it. What differs on purpose is in docs/guides/time-series.md, and is not asked.</remarks>
 [Interop]
 public sealed class QuestionTests(PointNode node) : IClassFixture<PointNode>
 {
