@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using System.Text;
 using Microsoft.Extensions.Logging;
 using Trefoil.Gateway.Http;
 using Trefoil.Gateway.Keys;
@@ -47,9 +46,10 @@ public sealed class GatewayHost : IAsyncDisposable
             {
                 IsStopping = () => host._isStopping,
                 ServesKeys = () => host._topology.IsAnswered,
+                MoreMetrics = metrics => GatewayMetrics.Register(metrics, keys),
             };
             host._http = await HttpGateway.StartAsync(
-                http, () => host._topology.Seen, options, host.KeyMetrics, log, time, random);
+                http, () => host._topology.Seen, options, () => "", log, time, random);
             host._linger = () => Task.Delay(config.ShutdownDelay, time);
             GatewayLog.Ready(log, typeof(GatewayHost).Assembly.GetName().Version!.ToString(3), $"{resp}", $"{http}", string.Join(", ", config.Seeds));
             if (clients < config.MaxClients)
@@ -79,14 +79,5 @@ public sealed class GatewayHost : IAsyncDisposable
 
         await _keys.DisposeAsync();
         await _topology.DisposeAsync();
-    }
-
-    private string KeyMetrics()
-    {
-        var text = new StringBuilder();
-        GatewayMetrics.Single(text, "trefoil_gateway_redis_clients", "gauge", "Redis clients now.", _keys.Clients);
-        GatewayMetrics.Single(text, "trefoil_gateway_redis_connections_total", "counter", "Redis clients so far.", _keys.Connections);
-        GatewayMetrics.Single(text, "trefoil_gateway_redis_redirects_total", "counter", "Redirects that Redis clients did not see.", _keys.Redirects);
-        return text.ToString();
     }
 }

@@ -13,6 +13,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     private readonly Func<ClusterView> _cluster;
     private readonly Action<string, Exception> _failed;
     private readonly ApiMetrics _metrics = new();
+    private readonly RequestMetrics _requests;
     private readonly BodyBudget _bodies;
     private readonly ApiLimits _limits;
     private readonly CancellationTokenSource _stopping = new();
@@ -31,12 +32,15 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     internal AssertionApi(Func<ClusterView> cluster, ApiLimits limits, Action<string, Exception> failed)
     {
         (_cluster, _limits, _bodies, _failed) = (cluster, limits, new BodyBudget(limits.BodyMemory), failed);
+        _requests = _metrics.Register(Metrics);
         _routes = RouteTable.Of(this, service: null, cluster: null, _metrics, _stopping.Token);
     }
 
     /// <summary>Method and path of every route.</summary>
     public static IReadOnlyList<(string Method, string Pattern)> Routes { get; } =
         [.. RouteTable.Of(api: null, service: null, cluster: null, new ApiMetrics(), default).Select(route => (route.Method, route.Pattern))];
+
+    internal MetricRegistry Metrics { get; } = new();
 
     /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
@@ -48,14 +52,18 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     {
         _routes = RouteTable.Of(this, service, cluster, _metrics, _stopping.Token);
         _routing = new RequestRouting(cluster, service);
-        _service = service;
+        (_metrics.Service, _metrics.Cluster, _service) = (service, cluster, service);
     }
 
     /// <summary>Ends what would never end by itself, and is not ready from now on. Requests are answered until the port is closed.</summary>
     public void Stop() => _stopping.Cancel();
 
     /// <inheritdoc/>
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose()
+    {
+        Metrics.Dispose();
+        _stopping.Dispose();
+    }
 
     /// <summary>Why the node is not ready; empty if it is.</summary>
     internal IReadOnlyList<string> NotReady() =>
@@ -107,8 +115,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     void IHttpApi.Faulted(string requestId, Exception fault) => _failed(requestId, fault);
 
-    void IHttpApi.Completed(HttpContext context, TimeSpan took) => _metrics.Requests.Observe(
-        context.Request.Method, context.GetEndpoint()?.DisplayName ?? "none", context.Response.StatusCode, took);
+    void IHttpApi.Completed(HttpContext context, TimeSpan took) => _requests.Record(context, took);
 
     /// <summary>The problem for a failure that the pipeline reports.</summary>
     internal static Invalid ProblemOf(int status, string detail) => status switch

@@ -1,9 +1,7 @@
-using Trefoil.Assertions.Cluster;
-
 namespace Trefoil.Assertions.Http;
 
 /// <summary>How the server is: for load balancers, for Prometheus, for whoever writes a client.</summary>
-internal sealed class OperationRoutes(AssertionApi api, AssertionService? service, AssertionCluster? cluster, ApiMetrics metrics)
+internal sealed class OperationRoutes(AssertionApi api)
 {
     public static Task HealthAsync(Exchange exchange)
     {
@@ -36,7 +34,7 @@ internal sealed class OperationRoutes(AssertionApi api, AssertionService? servic
 
     public Task MetricsAsync(Exchange exchange)
     {
-        exchange.Context.Response.Headers.CacheControl = "no-store";
-        return exchange.AnswerAsync(200, "text/plain; version=0.0.4; charset=utf-8", System.Text.Encoding.UTF8.GetBytes(metrics.Write(service, cluster)));
+        exchange.WriteToken();
+        return api.Metrics.AnswerAsync(exchange.Context);
     }
 }

@@ -13,7 +13,7 @@ internal static class RouteTable
         var provenance = new ProvenanceRoutes(service!);
         var clusters = new ClusterRoutes(api!, service!, cluster!);
         var query = new QueryRoutes(service!);
-        var operation = new OperationRoutes(api!, service, cluster, metrics);
+        var operation = new OperationRoutes(api!);
         return
         [
             new("POST", "/v1/assertions", About.Content, write.PostAsync, "ack"),

@@ -34,7 +34,8 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private readonly Forwarder _timeSeries;
     private readonly ReadinessCheck _readiness;
     private readonly Func<bool> _isStopping;
-    private readonly GatewayMetrics _metrics = new();
+    private readonly MetricRegistry _metrics = new();
+    private readonly RequestMetrics _requests;
     private readonly long _start;
     private HttpHost? _host;
 
@@ -47,6 +48,8 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         _assertions = new Forwarder(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time);
         _timeSeries = new Forwarder(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time);
         (_readiness, _isStopping) = (new(_assertions, _timeSeries, options.ServesKeys), options.IsStopping);
+        _requests = GatewayMetrics.Register(_metrics, [_assertions.Calls, _timeSeries.Calls], cluster);
+        options.MoreMetrics?.Invoke(_metrics);
         _start = time.GetTimestamp();
     }
 
@@ -91,6 +94,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     public async ValueTask DisposeAsync()
     {
         await (_host?.DisposeAsync() ?? ValueTask.CompletedTask);
+        _metrics.Dispose();
         _assertions.Dispose();
         _timeSeries.Dispose();
         _deadlines.Dispose();
@@ -110,7 +114,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     void IHttpApi.Completed(HttpContext context, TimeSpan took)
     {
         var status = context.Response.StatusCode;
-        _metrics.Observe(context.Request.Method, status, took);
+        _requests.Record(context, took);
         if (status >= 500)
         {
             GatewayLog.RequestFailed(
@@ -144,7 +148,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
                 await TextAsync(context, 200, "ready\n");
                 return;
             case "/metrics":
-                await TextAsync(context, 200, _metrics.Write([_assertions.Calls, _timeSeries.Calls], _cluster()) + _moreMetrics());
+                await _metrics.AnswerAsync(context, _moreMetrics());
                 return;
         }
 

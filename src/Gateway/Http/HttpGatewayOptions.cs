@@ -16,6 +16,9 @@ public sealed record HttpGatewayOptions
 
     internal HttpLimits Limits { get; init; } = new();
 
+    /// <summary>Registers the metrics of its host.</summary>
+    internal Action<MetricRegistry>? MoreMetrics { get; init; }
+
     /// <summary>True once its host has begun to stop.</summary>
     internal Func<bool> IsStopping { get; init; } = static () => false;
 

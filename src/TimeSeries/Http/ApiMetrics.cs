@@ -1,19 +1,20 @@
-using System.Globalization;
-using System.Text;
+using Trefoil.Http;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;
 
-/// <summary>What Prometheus reads: text exposition 0.0.4. Names once published stay.</summary>
+/// <summary>The metrics of the time-series port. Those of the store are absent until it is open.</summary>
 internal sealed class ApiMetrics
 {
-    private const string Requests = "trefoil_timeseries_http_requests_total";
-    private const string Seconds = "trefoil_timeseries_http_request_seconds";
-    private readonly Lock _gate = new();
-    private readonly SortedDictionary<(string Route, int Status), (long Count, double Seconds)> _requests = [];
+    private const string Prefix = "trefoil_timeseries_";
+
     private long _written;
     private long _dropped;
+
+    public TimeSeriesService? Service { get; set; }
+
+    public WriteCoordinator? Coordinator { get; set; }
 
     /// <summary>Counts what came of the points of a write.</summary>
     public void Count(WriteResult result, int dropped)
@@ -22,63 +23,29 @@ internal sealed class ApiMetrics
         Interlocked.Add(ref _dropped, dropped);
     }
 
-    /// <summary>Counts a request. Routes are those there are, so their number is bounded.</summary>
-    public void Count(string route, int status, TimeSpan took)
+    public RequestMetrics Register(MetricRegistry metrics)
     {
-        lock (_gate)
-        {
-            var (count, seconds) = _requests.GetValueOrDefault((route, status));
-            _requests[(route, status)] = (count + 1, seconds + took.TotalSeconds);
-        }
+        metrics.Counter(Prefix + "points_written_total", "Points stored.", () => Interlocked.Read(ref _written));
+        metrics.Counter(Prefix + "points_dropped_total", "Points rejected.", () => Interlocked.Read(ref _dropped));
+        metrics.Gauge(
+            Prefix + "unsealed_bytes", "Memory used by points that are not compressed yet.",
+            () => Service?.Store.UnsealedBytes);
+        metrics.Gauge(Prefix + "waiting_bytes", "Bytes queued for the WAL.", () => Service?.Pump.WaitingBytes);
+        metrics.Counter(Prefix + "commits_total", "Group commits, each one WAL sync.", () => Service?.Pump.Commits);
+        metrics.Counter(
+            Prefix + "refused_writes_total", "Writes refused because the WAL queue was full.",
+            () => Service?.Pump.Refused);
+        metrics.Gauge(Prefix + "queries", "Running queries.", () => Service?.Queries.Running.Count);
+        metrics.Counter(
+            Prefix + "replaced_types_total", "Fields whose type was replaced by the one that the cluster agreed on.",
+            () => Coordinator is null ? null : Service!.Store.ReplacedTypes);
+        metrics.Counter(
+            Prefix + "too_few_copies_total", "Writes that did not reach their consistency level in time.",
+            () => Coordinator?.TooFew);
+        metrics.Gauge(Prefix + "hint_bytes", "Bytes of hints for unreachable nodes.", () => Coordinator?.HintBytes());
+        string[] labels = ["route", "status"];
+        return new(
+            metrics.Counter(Prefix + "http_requests_total", RequestMetrics.CountHelp, labels),
+            metrics.Durations(Prefix + "http_request_seconds", RequestMetrics.DurationHelp, labels, isSummary: true));
     }
-
-    /// <summary>All metrics; those of the store are absent until it is open.</summary>
-    public string Write(TimeSeriesService? service, WriteCoordinator? coordinator)
-    {
-        var text = new StringBuilder();
-        Single(text, "trefoil_timeseries_points_written_total", "counter", "Points stored.", Interlocked.Read(ref _written));
-        Single(text, "trefoil_timeseries_points_dropped_total", "counter", "Points that could not be read or taken.", Interlocked.Read(ref _dropped));
-        if (service is not null)
-        {
-            Single(text, "trefoil_timeseries_unsealed_bytes", "gauge", "Memory of points that are not compressed yet.", service.Store.UnsealedBytes);
-            Single(text, "trefoil_timeseries_waiting_bytes", "gauge", "Writes that wait for the disk.", service.Pump.WaitingBytes);
-            Single(text, "trefoil_timeseries_commits_total", "counter", "Commits, each one sync of the log.", service.Pump.Commits);
-            Single(text, "trefoil_timeseries_refused_writes_total", "counter", "Writes refused because too much was waiting.", service.Pump.Refused);
-            Single(text, "trefoil_timeseries_queries", "gauge", "Queries that run now.", service.Queries.Running.Count);
-        }
-
-        if (coordinator is not null)
-        {
-            Single(text, "trefoil_timeseries_replaced_types_total", "counter", "Fields that got another type here because all nodes agree on it.", service!.Store.ReplacedTypes);
-            Single(text, "trefoil_timeseries_too_few_copies_total", "counter", "Writes that fewer nodes had in time than were asked for.", coordinator.TooFew);
-            Single(text, "trefoil_timeseries_hint_bytes", "gauge", "Points kept here for nodes that are away.", coordinator.HintBytes());
-        }
-
-        lock (_gate)
-        {
-            Head(text, Requests, "counter", "HTTP requests answered.");
-            foreach (var ((route, status), (count, _)) in _requests)
-            {
-                text.Append(CultureInfo.InvariantCulture, $"{Requests}{{route=\"{route}\",status=\"{status}\"}} {count}\n");
-            }
-
-            Head(text, Seconds, "summary", "From the request's head to the end of the answer.");
-            foreach (var ((route, status), (count, seconds)) in _requests)
-            {
-                text.Append(CultureInfo.InvariantCulture, $"{Seconds}_sum{{route=\"{route}\",status=\"{status}\"}} {seconds:R}\n");
-                text.Append(CultureInfo.InvariantCulture, $"{Seconds}_count{{route=\"{route}\",status=\"{status}\"}} {count}\n");
-            }
-        }
-
-        return text.ToString();
-    }
-
-    private static void Single(StringBuilder text, string name, string type, string help, long value)
-    {
-        Head(text, name, type, help);
-        text.Append(CultureInfo.InvariantCulture, $"{name} {value}\n");
-    }
-
-    private static void Head(StringBuilder text, string name, string type, string help) =>
-        text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {help}\n# TYPE {name} {type}\n");
 }

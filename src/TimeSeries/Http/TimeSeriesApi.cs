@@ -22,6 +22,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10); // of a request that is held
     private readonly Action<string, Exception> _failed;
     private readonly ApiMetrics _metrics = new();
+    private readonly RequestMetrics _requests;
     private readonly CancellationTokenSource _stopping = new();
     private volatile Opened? _opened;
     private volatile string? _closed; // why
@@ -29,9 +30,15 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     /// <summary>Makes the API of a node.</summary>
     /// <param name="failed">Told of an exception that a request ended in.</param>
-    public TimeSeriesApi(Action<Exception> failed) => _failed = (_, fault) => failed(fault);
+    public TimeSeriesApi(Action<Exception> failed)
+        : this((_, fault) => failed(fault))
+    {
+    }
 
-    internal TimeSeriesApi(Action<string, Exception> failed) => _failed = failed;
+    internal TimeSeriesApi(Action<string, Exception> failed) =>
+        (_failed, _requests) = (failed, _metrics.Register(Metrics));
+
+    internal MetricRegistry Metrics { get; } = new();
 
     /// <summary>Why this node serves no points, as before joining a cluster or after leaving it; null if it does.</summary>
     internal Func<string?> NotJoined { get; set; } = static () => null;
@@ -59,8 +66,9 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <param name="coordinator">Sends points to who keeps them; null: that is this node alone.</param>
     public void Open(TimeSeriesService service, WriteCoordinator? coordinator = null)
     {
+        (_metrics.Service, _metrics.Coordinator) = (service, coordinator);
         _opened = new Opened(
-            service, coordinator, new WriteRoute(service, coordinator, _metrics, Limits),
+            new WriteRoute(service, coordinator, _metrics, Limits),
             _opened?.Query ?? new QueryRoute(service, Limits.MaxQueries, _stopping.Token));
         _held?.TrySetResult();
     }
@@ -81,6 +89,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <inheritdoc/>
     public void Dispose()
     {
+        Metrics.Dispose();
         _opened?.Query.Dispose();
         _stopping.Dispose();
     }
@@ -105,8 +114,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     void IHttpApi.Faulted(string requestId, Exception fault) => _failed(requestId, fault);
 
-    void IHttpApi.Completed(HttpContext context, TimeSpan took) =>
-        _metrics.Count(context.GetEndpoint()?.DisplayName ?? "none", context.Response.StatusCode, took);
+    void IHttpApi.Completed(HttpContext context, TimeSpan took) => _requests.Record(context, took);
 
     private static KeyValuePair<string, (string[], Endpoint)> Route(string path, params string[] methods) =>
         new(path, (methods, new(null, null, path)));
@@ -131,8 +139,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
                 await HealthAsync(context);
                 return null;
             case "/metrics":
-                context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-                await context.Response.WriteAsync(_metrics.Write(_opened?.Service, _opened?.Coordinator));
+                await Metrics.AnswerAsync(context);
                 return null;
         }
 
@@ -240,5 +247,5 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         await context.Response.Body.WriteAsync(body.GetBuffer().AsMemory(0, (int)body.Length));
     }
 
-    private sealed record Opened(TimeSeriesService Service, WriteCoordinator? Coordinator, WriteRoute Write, QueryRoute Query);
+    private sealed record Opened(WriteRoute Write, QueryRoute Query);
 }
