@@ -1,8 +1,5 @@
 using System.Globalization;
-using System.Net;
-using Microsoft.Extensions.Logging;
 using Trefoil.Http;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
@@ -10,26 +7,34 @@ using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Transport;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
-using Trefoil.Primitives;
+using Trefoil.Node.Migrations;
+using Trefoil.Node.Recovery;
+using Trefoil.Node.Replicas;
 using Trefoil.Storage;
 
 namespace Trefoil.Node;
 
 /// <summary>The key-value leaf of a node: what was acknowledged is back before its port opens.</summary>
-internal static class KeyHosting
+internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IDataModel
 {
-    /// <summary>Recovers the keys, then opens their port. <c>replicate</c> starts this node's part in its shard, if it has one.</summary>
-    public static async Task<StartFailure?> ServeAsync(
-        NodeConfig config, IPAddress bind, ILogger log, IDisk disk, Keyspace keys, IClusterSource source, ServingGate gate, TimeProvider time, Prng random,
-        Stack<Func<ValueTask>> stops, Action stopRequested, Func<KeyValueServer, IDisposable?> replicate, CancellationToken cancellation)
+    public async Task<StartFailure?> StartAsync(CancellationToken cancellation) =>
+        ModelStore.Keys.Blame(await ServeAsync(cancellation));
+
+    public string? Unready() => node.Cluster.AcceptsWrites ? null : node.Cluster.RefusalReason ?? "writes are refused";
+
+    /// <summary>The control plane moves a leaving node's slots and replicas.</summary>
+    public string? Drain() => null;
+
+    private async Task<StartFailure?> ServeAsync(CancellationToken cancellation)
     {
+        var (config, log, time, stops, source, disk, random) = node;
+        var keys = node.Control?.Keys ?? new Keyspace();
         if (SavePoint.Parse(config.Save) is not { } savePoints)
         {
             return StartFailure.Configuration($"save must be pairs of seconds and changes such as '3600 1 60 10000', not '{config.Save}'");
         }
 
-        if (KeyRecovery.Open(
-            config, log, disk, keys, source, time, random, error => NodeHost.StopAtOnce(log, error), out var failure)
+        if (KeyRecovery.Open(config, log, disk, keys, source, time, random, node.DiskFailed, out var failure)
             is not { } storage)
         {
             return failure;
@@ -44,8 +49,8 @@ internal static class KeyHosting
 
         var server = new KeyValueServer(keys, source, time, settings, random.Fork(), storage)
         {
-            DiskFailed = error => NodeHost.StopAtOnce(log, error),
-            Gate = gate,
+            DiskFailed = node.DiskFailed,
+            Gate = node.Control?.Gate ?? ServingGate.AlwaysOpen(),
             MaxMemoryChanged = new HeapLimit(log).Apply,
             StopRequested = stopRequested,
             Warn = warning => KeyNotices.Warning(log, warning),
@@ -63,21 +68,39 @@ internal static class KeyHosting
                 log, HeapLimit.Given >> 20, settings.MaxMemory >> 20, settings.Limits.MaxBulk >> 20);
         }
 
-        if (replicate(server) is { } replication)
+        if (node.Control is { } control)
         {
-            stops.Push(NodeHost.Stop(replication.Dispose));
+            StartShard(server, control);
         }
 
         try
         {
-            var listener = await RespListener.StartAsync(server, new IPEndPoint(bind, config.RespPort), cancellation);
+            var listener = await RespListener.StartAsync(server, node.Endpoint(config.RespPort), cancellation);
             stops.Push(listener.DisposeAsync);
             return null;
         }
         catch (IOException error)
         {
-            return StartFailure.Failed(
-                $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {error.Message}");
+            return node.PortFailure("resp_port", config.RespPort, error);
+        }
+    }
+
+    /// <summary>Starts replication and slot migration for this node's shard.</summary>
+    private void StartShard(KeyValueServer server, ControlHosting hosting)
+    {
+        var (source, control, transport, self) = (hosting.Source, hosting.Control, hosting.Transport, hosting.Address);
+        var (name, log) = (node.Config.ClusterName, node.Log);
+        var migrations = SlotMigrations.Start(server, source, control, transport, name, self, log, Fatal);
+        node.Stops.Push(NodeHost.Stop(migrations.Dispose));
+        var replication = ShardReplication.Start(
+            server, source, control, transport, name, self, hosting.AtStart, log, migrations, Fatal);
+        node.Stops.Push(NodeHost.Stop(replication.Dispose));
+        hosting.Departure.HandOverShard = replication.HandOverToAsync;
+
+        void Fatal(string reason)
+        {
+            NodeLog.CannotFollow(log, reason);
+            Environment.FailFast($"trefoil: replication: {reason}");
         }
     }
 

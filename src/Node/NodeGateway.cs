@@ -1,12 +1,6 @@
-using System.Net;
-using System.Security.Cryptography;
-using Microsoft.Extensions.Logging;
 using Trefoil.Gateway;
 using Trefoil.Gateway.Http;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.Node.Cluster;
-using Trefoil.Node.Configuration;
-using Trefoil.Primitives;
 
 namespace Trefoil.Node;
 
@@ -14,9 +8,9 @@ namespace Trefoil.Node;
 internal static class NodeGateway
 {
     /// <summary>Opens <c>gateway_port</c> if the configuration wants it.</summary>
-    public static async Task<StartFailure?> StartAsync(
-        NodeConfig config, ClusterPlace place, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
+    public static async Task<StartFailure?> StartAsync(NodeContext node)
     {
+        var config = node.Config;
         if (!config.Gateway)
         {
             return null;
@@ -24,17 +18,16 @@ internal static class NodeGateway
 
         try
         {
-            var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
             var gateway = await HttpGateway.StartAsync(
-                new IPEndPoint(IPAddress.Parse(config.Bind), config.GatewayPort), new Sight(place.Cluster).Look,
-                config.HttpGateway with { Limits = config.Limits.Http, IsStopping = () => place.Status.IsStopping },
-                () => "", log, time, random);
-            stops.Push(gateway.DisposeAsync);
+                node.Endpoint(config.GatewayPort), new Sight(node.Cluster).Look,
+                config.HttpGateway with { Limits = config.Limits.Http, IsStopping = () => node.Status.IsStopping },
+                () => "", node.Log, node.Time, node.Random.Fork());
+            node.Stops.Push(gateway.DisposeAsync);
             return null;
         }
         catch (IOException error)
         {
-            return StartFailure.Failed($"port {config.GatewayPort} (gateway_port) on {config.Bind} cannot be used: {error.Message}; choose another, or start with gateway = false");
+            return node.PortFailure("gateway_port", config.GatewayPort, error, "gateway");
         }
     }
 

@@ -1,20 +1,13 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Server;
 using Trefoil.Membership;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Migrations;
 using Trefoil.Node.Recovery;
-using Trefoil.Node.Replicas;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
-using Trefoil.Sharding.Ranges;
-using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Node;
 
@@ -130,8 +123,9 @@ public sealed class NodeHost : IAsyncDisposable
         var failure = config.ClusterFile.Length > 0 ? StartFailure.Failed(StoreRepair.Advice(store))
             : await AttemptAsync(config, stops, async () =>
             {
-                var (hosting, refused) = await OpenAsync(config, log, time, stops, cancellation);
-                return refused ?? await new StoreRepair(store, config.DataDir, log, time).RunAsync(hosting!, cancellation);
+                var (node, refused) = await OpenAsync(config, log, time, stops, cancellation);
+                return refused
+                    ?? await new StoreRepair(store, config.DataDir, log, time).RunAsync(node!.Control!, cancellation);
             });
         await UnwindAsync(stops);
         return failure;
@@ -142,133 +136,108 @@ public sealed class NodeHost : IAsyncDisposable
     {
         var stops = new Stack<Func<ValueTask>>();
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        ClusterPlace? place = null;
-        if (await AttemptAsync(config, stops, StartModelsAsync) is { } refused)
+        NodeContext? started = null;
+        if (await AttemptAsync(config, stops, StartAllAsync) is { } refused)
         {
             return (null, refused);
         }
 
-        place!.Status.HandOver.Start(time);
-        stops.Push(place.Status.HandOver.DisposeAsync);
+        var node = started!;
+        node.Status.HandOver.Start(time);
+        stops.Push(node.Status.HandOver.DisposeAsync);
         stops.Push(async () =>
         {
-            place.Status.Stop();
+            node.Status.Stop();
             await Task.Delay(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time, CancellationToken.None);
-            await (place.Departure?.RunAsync() ?? Task.CompletedTask);
+            await (node.Control?.Departure.RunAsync() ?? Task.CompletedTask);
         });
-        if (place.Cluster is ConsensusClusterSource member)
+        if (node.Cluster is ConsensusClusterSource member)
         {
-            StartupNotices.Watch(config, member, place.Status, log, Ready);
+            StartupNotices.Watch(config, member, node.Status, log, Ready);
         }
         else
         {
             Ready();
         }
 
-        return (new NodeHost(log, stops, place.Cluster) { StopRequested = stopRequested.Task }, null);
+        return (new NodeHost(log, stops, node.Cluster) { StopRequested = stopRequested.Task }, null);
 
-        async Task<StartFailure?> StartModelsAsync()
+        async Task<StartFailure?> StartAllAsync()
         {
-            var (map, failure) = ((ClusterFile?)null, (StartFailure?)null);
-            if (config.ClusterFile.Length > 0)
-            {
-                (map, config, failure) = await StaticNode.ReadAsync(config, log, cancellation);
-            }
-
-            if (failure is null)
-            {
-                (place, failure) = map is not null
-                    ? await StaticNode.StartAsync(map, config, log, time, stops, RequestStop, cancellation)
-                    : await StartMemberAsync(config, log, time, stops, RequestStop, cancellation);
-            }
-
-            return failure
-                ?? await NodeGateway.StartAsync(config, place!, log, time, stops)
-                ?? await TimeSeriesHosting.StartAsync(
-                    config, place!, log, time, error => StopAtOnce(log, error), stops, cancellation);
+            (started, var failure) = config.ClusterFile.Length > 0
+                ? await StaticNode.OpenAsync(config, log, time, stops, cancellation)
+                : await OpenAsync(config, log, time, stops, cancellation);
+            return failure ?? await ServeAsync(started!, () => stopRequested.TrySetResult(), cancellation);
         }
 
-        void RequestStop() => stopRequested.TrySetResult();
-
-        void Ready() =>
-            NodeLog.Ready(log, At(config, config.RespPort), At(config, config.RpcPort), At(config, config.SwimPort));
+        void Ready() => NodeLog.Ready(
+            log, At(config, node.Config.RespPort), At(config, node.Config.RpcPort), At(config, config.SwimPort));
     }
 
-    private static async Task<(ControlHosting?, StartFailure?)> OpenAsync(
+    /// <summary>Opens the data directory of a node whose cluster agrees by consensus. No socket is bound.</summary>
+    private static async Task<(NodeContext?, StartFailure?)> OpenAsync(
         NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
     {
-        var (hosting, failure) = ControlHosting.Open(config, log, time, stops);
-        return (hosting,
-            failure ?? await IdentityCheck.RunAsync(config, hosting!.AtStart.First, hosting.Source.Self, time, cancellation));
+        var (control, failure) = ControlHosting.Open(config, log, time, stops);
+        failure ??= await IdentityCheck.RunAsync(config, control!.AtStart.First, control.Source.Self, time, cancellation);
+        return failure is not null ? (null, failure)
+            : (new(config, log, time, stops, control!.Source, control.Disk, control.Random) { Control = control }, null);
     }
 
-    /// <summary>A node of a cluster that agrees by consensus: its control plane, keys and claims.</summary>
-    private static async Task<(ClusterPlace?, StartFailure?)> StartMemberAsync(
-        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, Action stopRequested,
-        CancellationToken cancellation)
+    /// <summary>Starts the API port, the cluster core, the data models and the gateway, in this order.</summary>
+    private static async Task<StartFailure?> ServeAsync(
+        NodeContext node, Action stopRequested, CancellationToken cancellation)
     {
-        var (hosting, failure) = await OpenAsync(config, log, time, stops, cancellation);
-        if (failure is not null)
+        var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
+        if ((failure ??= await StartCoreAsync(node, cancellation)) is not null)
         {
-            return (null, failure);
+            return failure;
         }
 
-        var (source, random, bind) = (hosting!.Source, hosting.Random, IPAddress.Parse(config.Bind));
-        var status = new NodeStatus(source, config);
-        source.Report = status.Fields;
-        (var assertions, failure) = await AssertionHosting.ListenAsync(config, bind, log, source, status, stops, cancellation);
-        if ((failure ??= hosting.Start()) is not null)
+        IDataModel[] models =
+            [new KeyHosting(node, stopRequested), new AssertionHosting(node, api!), new TimeSeriesHosting(node)];
+        foreach (var model in models)
         {
-            return (null, failure);
+            if (await model.StartAsync(cancellation) is { } refused)
+            {
+                return refused;
+            }
+
+            node.Status.HandOver.Add(model.Drain);
         }
 
-        var (control, departure) = (hosting.Control, new Departure(source, hosting.Control, time));
-        await source.ShowsAsync(config.IsManaged && !config.MustJoin ? 1UL : 0, cancellation); // founded, with slots
-        failure = ModelStore.Keys.Blame(await KeyHosting.ServeAsync(
-            config, bind, log, hosting.Disk, hosting.Keys, source, hosting.Gate, time, random, stops, stopRequested,
-            server => StartShard(server, hosting, departure, config.ClusterName, log, stops), cancellation));
-        if (failure is not null)
+        if ((failure = await NodeGateway.StartAsync(node)) is null && node.Control is { } control
+            && node.Config.HasOtherSeeds)
         {
-            return (null, failure);
+            var meeting = new SeedMeeting(node.Config, control.Source, control.Control, node.Disk, node.Log, node.Time);
+            node.Stops.Push(meeting.DisposeAsync);
+            meeting.Start(node.Random.Fork());
         }
 
-        var calls = await PeerCalls.ServeAsync(config, hosting.Transport, log, time, stops, cancellation);
-        calls.Refusal = () => Readiness.Removal(source.Topology, source.Self);
-        failure = assertions?.Recover(calls, hosting.Disk, source, time, random.Fork(), error => StopAtOnce(log, error), stops);
-        if (failure is not null)
-        {
-            return (null, failure);
-        }
-
-        // Only who can serve its assertions is given ranges.
-        control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, assertions is not null));
-        if (config.HasOtherSeeds)
-        {
-            var meeting = new SeedMeeting(config, source, control, hosting.Disk, log, time);
-            stops.Push(meeting.DisposeAsync);
-            meeting.Start(random.Fork());
-        }
-
-        return (new ClusterPlace(source, calls, status) { KeepTimeSeries = KeepTimeSeries, Departure = departure }, null);
-
-        void KeepTimeSeries(bool keeps, ShardPlacement? placement) =>
-            control.Post(new ControlInput.KeepsRanges(RangeKind.TimeSeries, keeps) { Placement = placement });
+        node.Status.Models = failure is null ? models : null;
+        return failure;
     }
 
-    /// <summary>What this node does for its shard's slots: their copies, and their moves to other shards and from them.</summary>
-    private static ShardReplication StartShard(
-        KeyValueServer server, ControlHosting hosting, Departure departure, string clusterName, ILogger log,
-        Stack<Func<ValueTask>> stops)
+    /// <summary>Opens <c>rpc_port</c> and, unless the cluster is static, starts the control plane.</summary>
+    private static async Task<StartFailure?> StartCoreAsync(NodeContext node, CancellationToken cancellation)
     {
-        var (source, control, transport, self) = (hosting.Source, hosting.Control, hosting.Transport, hosting.Address);
-        var migrations = SlotMigrations.Start(server, source, control, transport, clusterName, self, log, Fatal);
-        stops.Push(Stop(migrations.Dispose));
-        var replication = ShardReplication.Start(
-            server, source, control, transport, clusterName, self, hosting.AtStart, log, migrations, Fatal);
-        departure.HandOverShard = replication.HandOverToAsync;
-        return replication;
+        var (config, control) = (node.Config, node.Control);
+        control?.Source.Report = node.Status.Fields;
+        var (transport, failure) = control is null ? StaticNode.Listen(node) : (null, control.Start());
+        if (failure is not null)
+        {
+            return failure;
+        }
 
-        void Fatal(string reason) => StopFollowing(log, reason);
+        node.Calls = await PeerCalls.ServeAsync(
+            config, transport ?? control!.Transport, node.Log, node.Time, node.Stops, cancellation);
+        if (control?.Source is { } source)
+        {
+            node.Calls.Refusal = () => Readiness.Removal(source.Topology, source.Self);
+            await source.ShowsAsync(config.IsManaged && !config.MustJoin ? 1UL : 0, cancellation); // founded, with slots
+        }
+
+        return null;
     }
 
     internal static string BindIs(string bind) => $"bind must be an IP address of this machine, not '{bind}'";
@@ -292,12 +261,6 @@ public sealed class NodeHost : IAsyncDisposable
 
         NodeLog.DiskFailed(log, error.Message);
         Environment.FailFast($"trefoil: disk failure: {error.Message}");
-    }
-
-    private static void StopFollowing(ILogger log, string reason)
-    {
-        NodeLog.CannotFollow(log, reason);
-        Environment.FailFast($"trefoil: replication: {reason}");
     }
 
     internal static Func<ValueTask> Stop(Action action) => () =>

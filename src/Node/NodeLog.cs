@@ -70,6 +70,9 @@ internal static partial class NodeLog
     [LoggerMessage(40, LogLevel.Warning, "assertions are off: {Reason} (assertions = false says the same in silence, assertions = true refuses to start)")]
     public static partial void AssertionsOff(ILogger log, string reason);
 
+    [LoggerMessage(91, LogLevel.Warning, "running without health and metrics routes: {Reason}")]
+    public static partial void NoApiPort(ILogger log, string reason);
+
     [LoggerMessage(41, LogLevel.Information, "assertions: HTTP {Api}, {Claims} claims and {Records} records back in {Milliseconds} ms, {Replayed} of them from the log, torn bytes dropped {TornBytes}")]
     public static partial void AssertionsReady(ILogger log, string api, long claims, long records, long milliseconds, long replayed, long tornBytes);
 

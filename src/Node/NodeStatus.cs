@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
-using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
@@ -18,8 +17,8 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
 
     public HandOverWatch HandOver { get; } = new(cluster);
 
-    /// <summary>Set on a node of a static cluster that takes points: its shards are not in the topology.</summary>
-    public StaticPeers? StaticPeers { get; init; }
+    /// <summary>Null until all have started.</summary>
+    public IReadOnlyList<IDataModel>? Models { get; set; }
 
     /// <summary>Why requests for claims and points are refused; null if they are served.</summary>
     public string? Refusal
@@ -60,26 +59,27 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
 
     public void Stop() => _isStopping = true;
 
-    /// <summary>Why a load balancer should send no requests for these data models; empty if it should.</summary>
-    public IReadOnlyList<string> Unready(params RangeKind[] kinds)
+    /// <summary>Why a load balancer should send no requests for one data model, or for any; empty if it should.</summary>
+    public IReadOnlyList<string> Unready(IDataModel? only = null)
     {
-        if ((_isStopping ? "stopping" : Refusal) is { } refusal)
+        var models = only is null ? Models : [only];
+        if ((_isStopping ? "stopping" : Refusal ?? (models is null ? "starting" : null)) is { } refusal)
         {
             return [refusal];
         }
 
-        var topology = cluster.Topology;
         string?[] reasons =
         [
             .. Damage.Reasons,
-            .. kinds.Select(kind => Readiness.Unwritable(topology, kind, IsUp)),
-            StaticPeers is { } peers ? Readiness.Unwritable(peers.Router, peers.IsUp) : null,
-            topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
+            .. models!.Select(model => model.Unready()),
+            cluster.Topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
         ];
         return [.. reasons.OfType<string>()];
     }
 
-    private bool IsUp(NodeId node) => cluster.HealthOf(node).State is NodeLiveness.Alive or NodeLiveness.Suspect;
+    /// <summary>Why too few nodes are up to write to any range of a kind; null if there are enough.</summary>
+    public string? Unwritable(RangeKind kind) => Readiness.Unwritable(
+        cluster.Topology, kind, node => cluster.HealthOf(node).State is NodeLiveness.Alive or NodeLiveness.Suspect);
 
     private sealed record Checked(Topology Topology, string? Refusal);
 }

@@ -4,23 +4,55 @@ using Microsoft.Extensions.Logging;
 using Trefoil.Drivers.Peers;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Replication;
-using Trefoil.KeyValue.Store;
-using Trefoil.Node.Assertions;
-using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Recovery;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Node;
 
 /// <summary>A node of a cluster that a file describes: nothing to agree on, so neither SWIM nor Raft.</summary>
 internal static class StaticNode
 {
+    /// <summary>Reads the file and opens the data directory. No socket is bound.</summary>
+    public static async Task<(NodeContext?, StartFailure?)> OpenAsync(
+        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
+    {
+        (var map, config, var failure) = await ReadAsync(config, log, cancellation);
+        if (map is null || !IPAddress.TryParse(config.Bind, out _))
+        {
+            return (null, failure ?? StartFailure.Configuration(NodeHost.BindIs(config.Bind)));
+        }
+
+        if (DataDirectory.Open(config.DataDir, out failure) is not { } directory)
+        {
+            return (null, failure);
+        }
+
+        stops.Push(NodeHost.Stop(directory.Dispose));
+        NodeLog.Starting(log, NodeHost.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
+        var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
+        var source = new StaticClusterSource(map.Self.Record.Id, map.Topology);
+        return (new(config, log, time, stops, source, directory.Disk, random) { StaticCluster = map }, null);
+    }
+
+    /// <summary>Opens <c>rpc_port</c>, which carries only gRPC here.</summary>
+    public static (PeerTransport?, StartFailure?) Listen(NodeContext node)
+    {
+        var config = node.Config;
+        var transport = PeerTransport.Listen(
+            config.ClusterName, config.Secret, node.Endpoint(config.RpcPort), (_, _) => { }, out var problem);
+        if (transport is null)
+        {
+            return (null, StartFailure.Failed(problem!));
+        }
+
+        node.Stops.Push(NodeHost.Stop(transport.Dispose));
+        transport.DescriptorCeiling = Descriptors.PeerCeiling;
+        return (transport, null);
+    }
+
     /// <summary>Reads the file; with it the configuration as the file completes it.</summary>
-    public static async Task<(ClusterFile? Map, NodeConfig Config, StartFailure? Failure)> ReadAsync(NodeConfig config, ILogger log, CancellationToken cancellation)
+    private static async Task<(ClusterFile? Map, NodeConfig Config, StartFailure? Failure)> ReadAsync(NodeConfig config, ILogger log, CancellationToken cancellation)
     {
         string text;
         try
@@ -44,49 +76,6 @@ internal static class StaticNode
         }
 
         return (map, Complete(config, map), null);
-    }
-
-    /// <summary>Starts all but gateway and time series.</summary>
-    public static async Task<(ClusterPlace?, StartFailure?)> StartAsync(
-        ClusterFile map, NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, Action stopRequested, CancellationToken cancellation)
-    {
-        if (!IPAddress.TryParse(config.Bind, out var bind))
-        {
-            return (null, StartFailure.Configuration(NodeHost.BindIs(config.Bind)));
-        }
-
-        if (DataDirectory.Open(config.DataDir, out var failure) is not { } directory)
-        {
-            return (null, failure);
-        }
-
-        stops.Push(NodeHost.Stop(directory.Dispose));
-        NodeLog.Starting(log, NodeHost.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
-        var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        var source = new StaticClusterSource(map.Self.Record.Id, map.Topology);
-        var peers = new StaticPeers(ShardRouter.Of(map), time);
-        stops.Push(peers.DisposeAsync);
-        var status = new NodeStatus(source, config) { StaticPeers = config.TimeSeries == false ? null : peers };
-        (var assertions, failure) = await AssertionHosting.ListenAsync(config, bind, log, source, status, stops, cancellation);
-        if (failure is not null)
-        {
-            return (null, failure);
-        }
-
-        // Nobody sends frames here: the port is for calls.
-        var transport = PeerTransport.Listen(config.ClusterName, config.Secret, new IPEndPoint(bind, config.RpcPort), (_, _) => { }, out var problem);
-        if (transport is null)
-        {
-            return (null, StartFailure.Failed(problem!));
-        }
-
-        stops.Push(NodeHost.Stop(transport.Dispose));
-        transport.DescriptorCeiling = Descriptors.PeerCeiling;
-        var calls = await PeerCalls.ServeAsync(config, transport, log, time, stops, cancellation);
-        failure = ModelStore.Keys.Blame(await KeyHosting.ServeAsync(
-            config, bind, log, directory.Disk, new Keyspace(), source, ServingGate.AlwaysOpen(), time, random, stops, stopRequested, _ => null, cancellation));
-        failure ??= assertions?.Recover(calls, directory.Disk, source, time, random.Fork(), error => NodeHost.StopAtOnce(log, error), stops);
-        return (new ClusterPlace(source, calls, status, () => peers.Router), failure);
     }
 
     /// <summary>One file may serve all nodes, so ports that this one is not told of otherwise are those that the file tells the others.</summary>

@@ -45,6 +45,9 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
+    /// <summary>The node runs without assertions: only the operational routes are served.</summary>
+    internal bool IsOff { get; set; }
+
     /// <summary>Recovery is over: serve.</summary>
     /// <param name="service">What is stored here.</param>
     /// <param name="cluster">What is elsewhere.</param>
@@ -67,10 +70,10 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     /// <summary>Why the node is not ready; empty if it is.</summary>
     internal IReadOnlyList<string> NotReady() =>
-        _service is null ? ["recovering: assertions are read back from the disk"]
+        _service is null && !IsOff ? ["recovering: assertions are read back from the disk"]
         : _stopping.IsCancellationRequested ? ["stopping"]
         : Unready() is [_, ..] reasons ? reasons
-        : [.. _cluster().NotReady, .. _routing!.Cluster.NotReady];
+        : [.. _cluster().NotReady, .. _routing?.Cluster.NotReady ?? []];
 
     /// <summary>The cluster now.</summary>
     internal ClusterView Cluster() => _cluster();
@@ -95,7 +98,9 @@ public sealed class AssertionApi : IDisposable, IHttpApi
         context.SetEndpoint(route?.Endpoint);
         if (service is null && route is { IsAlwaysOpen: false })
         {
-            refusal = new(ProblemCodes.Starting, "", "the node is recovering its claims; /readyz shows when it is done");
+            refusal = IsOff
+                ? new(ProblemCodes.AssertionsOff, "", "use another node, or start this one with assertions = true")
+                : new(ProblemCodes.Starting, "", "the node is recovering its claims; /readyz shows when it is done");
         }
 
         try

@@ -11,6 +11,7 @@ public static class ProblemCodes
     public const string BatchTooLong = "batch_too_long";
     public const string Busy = "busy";
     public const string Starting = "starting";
+    internal const string AssertionsOff = "assertions_off";
     public const string Stopping = "stopping";
     public const string BadSessionToken = "bad_session_token";
     public const string NotCaughtUp = "not_caught_up";
@@ -30,24 +31,25 @@ public static class ProblemCodes
     private static readonly (string Code, int Status, string Title)[] Own =
     [
         (UnknownRoute, 404, "No route has this path."),
-        (MethodNotAllowed, 405, "The route exists, not with this method."),
-        (MalformedRequest, 400, "The request is not HTTP as this server reads it."),
+        (MethodNotAllowed, 405, "The route does not support this method."),
+        (MalformedRequest, 400, "The HTTP request is malformed."),
         (TooSlow, 503, "The body came too slowly; nothing was stored."),
-        (BatchTooLong, 413, "The batch has more lines or bytes than one may have."),
-        (Busy, 503, "Too much is being done at once; nothing was stored, send it again."),
+        (BatchTooLong, 413, "The batch has too many lines or bytes."),
+        (Busy, 503, "The server is overloaded; nothing was stored. Retry."),
         (Starting, 503, "The server is still recovering."),
+        (AssertionsOff, 503, "Assertions are off on this node."),
         (Stopping, 503, "The server is shutting down; nothing was stored."),
-        (BadSessionToken, 400, "Not a session token that a server gave."),
-        (NotCaughtUp, 503, "This node does not have yet what the session has seen."),
-        (TooFewCopies, 503, "There are fewer nodes than copies asked for; nothing was stored."),
-        (CopiesMissing, 504, "It is stored, and on fewer nodes than asked for in time."),
-        (OwnersUnreachable, 503, "Nobody who keeps it can be reached; nothing was stored."),
-        (StaleRoute, 421, "The node that was asked does not keep the range."),
+        (BadSessionToken, 400, "The session token is invalid."),
+        (NotCaughtUp, 503, "This node has not caught up with the session."),
+        (TooFewCopies, 503, "Too few nodes are up for the requested copies; nothing was stored."),
+        (CopiesMissing, 504, "The write is stored, but timed out waiting for the requested copies."),
+        (OwnersUnreachable, 503, "No owner of the range is reachable; nothing was stored."),
+        (StaleRoute, 421, "This node does not own the range."),
         (NotAgreed, 409, "The cluster did not agree on the change."),
         (ClockOff, 503, "The node's clock differs from those of the others; nothing was stored."),
-        (TooManyFeeds, 503, "As many feeds are open as may be."),
+        (TooManyFeeds, 503, "Too many feeds are open."),
         (NotOnOneNode, 501, "It needs a cluster that shards assertions."),
-        (Internal, 500, "The server failed; its log says how."),
+        (Internal, 500, "Internal error; see the server's log."),
     ];
 
     /// <summary>Every code with status and title.</summary>

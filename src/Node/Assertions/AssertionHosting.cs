@@ -1,10 +1,10 @@
-using System.Net;
 using Microsoft.Extensions.Logging;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Store;
+using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
@@ -16,16 +16,14 @@ using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
-using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Assertions;
 
-/// <summary>The assertion leaf of a node: its store below <c>db/assertions</c> and <c>wal/assertions</c>, its HTTP port. Disposing it again does nothing.</summary>
-internal sealed class AssertionHosting : IAsyncDisposable
+/// <summary>The assertion model of a node.</summary>
+internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataModel, IAsyncDisposable
 {
     private const string Log = "wal/assertions";
-    private const string Directory = "db/assertions";
     private const string Hints = "wal/hints";
 
     /// <summary>Of one question to a peer, whose answer has 3 MiB at most and may have to wait for its disk.</summary>
@@ -33,100 +31,49 @@ internal sealed class AssertionHosting : IAsyncDisposable
 
     private static readonly TimeSpan ClockTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly NodeConfig _config;
-    private readonly ILogger _log;
-    private readonly IOrderedStore _ordered;
-    private readonly AssertionApi _api;
-    private readonly AssertionListener _listener;
+    private readonly NodeConfig _config = node.Config;
+    private readonly ILogger _log = node.Log;
+    private IOrderedStore _ordered = null!;
     private AssertionService? _service;
     private AssertionCluster? _cluster;
     private RpcClient? _calls;
     private SyncClient? _records;
     private HintKeeper? _hints;
     private ClockFile? _clock;
-    private bool _isDisposed;
+    private RangeSyncer? _syncer;
 
-    private AssertionHosting(NodeConfig config, ILogger log, IOrderedStore ordered, AssertionApi api, AssertionListener listener) =>
-        (_config, _log, _ordered, _api, _listener) = (config, log, ordered, api, listener);
-
-    public required NodeStatus Status { get; init; }
-
-    /// <summary>Binds the port, which answers that the node is starting; neither a leaf nor a failure if it is off.</summary>
-    /// <param name="config">Of the node.</param>
-    /// <param name="bind">Where every listener binds.</param>
-    /// <param name="log">Of the node.</param>
-    /// <param name="cluster">The cluster as this node sees it; not asked before <see cref="Recover"/>.</param>
-    /// <param name="status">Whether the node serves and is ready.</param>
-    /// <param name="stops">What is to be done at the end, last first.</param>
-    /// <param name="cancellation">Of the start.</param>
-    public static async Task<(AssertionHosting? Leaf, StartFailure? Failure)> ListenAsync(
-        NodeConfig config, IPAddress bind, ILogger log, IClusterSource cluster, NodeStatus status,
-        Stack<Func<ValueTask>> stops, CancellationToken cancellation)
+    public Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
-        if (config.Assertions == false)
+        var (ordered, failure) =
+            node.OpenStore(ModelStore.Claims, "assertions", _config.Assertions, NodeLog.AssertionsOff);
+        if (ordered is not null)
         {
-            return (null, null);
+            _ordered = ordered;
+            node.Stops.Push(DisposeAsync);
+            failure = Recover();
         }
 
-        // Before the port: whoever only wants keys, on a machine without RocksDB, gets a node without HTTP.
-        var opened = RocksStore.Open(Path.Combine(config.DataDir, Directory), ResourceLimits.Rocks);
-        if (opened is OrderedOpenResult.LibraryMissing missing)
+        if (failure is null)
         {
-            if (config.Assertions is null)
-            {
-                NodeLog.AssertionsOff(log, missing.Refusal);
-                return (null, null);
-            }
-
-            return (null, StartFailure.Configuration($"assertions = true, but: {missing.Refusal}"));
+            // Only a node that can serve assertions is given ranges.
+            port.Api.IsOff = ordered is null;
+            node.Control?.Control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, ordered is not null));
         }
 
-        if (opened is not OrderedOpenResult.Opened { Store: var ordered })
-        {
-            return (null, ModelStore.Claims.Refused(((OrderedOpenResult.Refused)opened).Refusal));
-        }
-
-        status.Damage.Watch(ModelStore.Claims, ordered);
-        var hasSeeds = config.HasOtherSeeds && cluster is ConsensusClusterSource;
-        var api = new AssertionApi(() => ClusterViews.Of(cluster, hasSeeds), ClaimLimits.Of(config), (request, fault) =>
-        {
-            status.Damage.Notice(ModelStore.Claims, fault);
-            NodeLog.RequestFaulted(log, request, fault);
-        })
-        {
-            Unready = () => status.Unready(RangeKind.Assertions, RangeKind.TimeSeries),
-        };
-        try
-        {
-            var listener = await AssertionListener.StartAsync(
-                api, new IPEndPoint(bind, config.ApiPort), config.Limits.Http, cancellation);
-            var leaf = new AssertionHosting(config, log, ordered, api, listener) { Status = status };
-            stops.Push(leaf.DisposeAsync);
-            return (leaf, null);
-        }
-        catch (IOException error)
-        {
-            api.Dispose();
-            ordered.Dispose();
-            return (null, StartFailure.Failed(
-                $"port {config.ApiPort} (api_port) on {config.Bind} cannot be used: {error.Message}; choose another, or start with assertions = false"));
-        }
+        return Task.FromResult(failure);
     }
 
-    /// <summary>Reads back what was acknowledged, and serves clients and other nodes; the failure if it must not. After the keys, so that a node that says it is ready has both.</summary>
-    /// <param name="calls">Of other nodes.</param>
-    /// <param name="disk">The data directory.</param>
-    /// <param name="source">The cluster, which this node is part of.</param>
-    /// <param name="time">The wall clock.</param>
-    /// <param name="random">For a new log.</param>
-    /// <param name="diskFailed">Must end the process.</param>
-    /// <param name="stops">What is to be done at the end: the leaf is closed before all that was started since it listens.</param>
-    public StartFailure? Recover(
-        RpcServer calls, IDisk disk, IClusterSource source, TimeProvider time, Prng random, Action<IOException> diskFailed, Stack<Func<ValueTask>> stops)
+    public string? Unready() => _service is null ? null : node.Status.Unwritable(RangeKind.Assertions);
+
+    public string? Drain() =>
+        _syncer?.HasGivenStrays == false ? "claims" : _hints?.Bytes > 0 ? "hints of claims" : null;
+
+    /// <summary>Reads back what was acknowledged, then serves clients and other nodes.</summary>
+    private StartFailure? Recover()
     {
-        stops.Push(DisposeAsync);
+        var (_, _, time, stops, source, disk, random) = node;
         var began = time.GetTimestamp();
-        if (ClockFile.Open(disk, source.Self, time, diskFailed, out var refusal) is not { } clock)
+        if (ClockFile.Open(disk, source.Self, time, node.DiskFailed, out var refusal) is not { } clock)
         {
             return StartFailure.Failed(refusal);
         }
@@ -138,13 +85,13 @@ internal sealed class AssertionHosting : IAsyncDisposable
             return failure ?? ModelStore.Claims.Refused(((StoreOpenResult.Refused)store!).Refusal);
         }
 
-        _service = new AssertionService(recovered, source.Self, clock.Read, time, diskFailed);
+        _service = new AssertionService(recovered, source.Self, clock.Read, time, node.DiskFailed);
         _clock = clock;
         _calls = new RpcClient(new CallProof(_config.Secret), time);
         _records = new SyncClient(_calls);
         _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
         {
-            NotJoined = () => Status.Refusal,
+            NotJoined = () => node.Status.Refusal,
         };
         source.TopologyChanged += _cluster.Changed;
         var opened = HintStore.Open(disk, Hints, _config.Hints, random.Fork());
@@ -154,11 +101,10 @@ internal sealed class AssertionHosting : IAsyncDisposable
         }
 
         _hints = new HintKeeper(
-            hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, diskFailed,
+            hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, node.DiskFailed,
             lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable));
-        Status.HandOver.Add(() => _hints.Bytes > 0 ? "hints of claims" : null);
-        _api.Open(_service, _cluster);
-        ServePeers(calls, source, time, random.Fork(), stops);
+        port.Api.Open(_service, _cluster);
+        ServePeers(node.Calls, source, time, random.Fork(), stops);
         NodeLog.AssertionsReady(
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
             (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
@@ -172,18 +118,17 @@ internal sealed class AssertionHosting : IAsyncDisposable
         var turns = new SyncTurns(_service!.Self, time);
         calls.Add(SyncService.Handlers(_service, _cluster, _clock!.Observe, KeepAsync, turns));
         stops.Push(calls.DisposeAsync);
-        var syncer = new RangeSyncer(
+        _syncer = new RangeSyncer(
             _cluster!, _service!.Ranges, new SyncSides(turns, _service.AnswerAsync, AskAsync),
             random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
-        stops.Push(syncer.DisposeAsync);
-        Status.HandOver.Add(() => syncer.HasGivenStrays ? null : "claims");
+        stops.Push(_syncer.DisposeAsync);
         var clocks = new ClockWatch(_cluster!, (peer, ended) => _records!.ReadClockAsync(peer, time, ClockTimeout, ended), time, problem => NodeLog.ClockJudged(_log, problem ?? "its clock agrees with the others' again"));
         stops.Push(clocks.DisposeAsync);
         source.OnPeerLost(() =>
         {
-            foreach (var node in source.Topology.Nodes.Where(node => source.IsUp(node.Id)))
+            foreach (var peer in source.Topology.Nodes.Where(peer => source.IsUp(peer.Id)))
             {
-                _cluster!.Missed!(node.Id);
+                _cluster!.Missed!(peer.Id);
             }
         });
 
@@ -224,15 +169,11 @@ internal sealed class AssertionHosting : IAsyncDisposable
     /// <summary>Closes the port, then commits what waits, then closes the store.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!_isDisposed)
-        {
-            _isDisposed = true;
-            await _listener.DisposeAsync();
-            await (_hints?.DisposeAsync() ?? ValueTask.CompletedTask);
-            _cluster?.Dispose();
-            _calls?.Dispose();
-            _service?.Dispose();
-            _ordered.Dispose();
-        }
+        await port.DisposeAsync();
+        await (_hints?.DisposeAsync() ?? ValueTask.CompletedTask);
+        _cluster?.Dispose();
+        _calls?.Dispose();
+        _service?.Dispose();
+        _ordered.Dispose();
     }
 }

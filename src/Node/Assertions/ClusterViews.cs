@@ -21,8 +21,8 @@ internal static class ClusterViews
     public static ClusterView Of(IClusterSource source, bool hasSeeds)
     {
         var topology = source.Topology;
-        IReadOnlyList<string> notReady = !source.AcceptsWrites ? [source.RefusalReason ?? "writes are not accepted"]
-            : topology.Find(source.Self) is null ? ["this node is no member of a cluster yet"]
+        IReadOnlyList<string> notReady =
+            topology.Find(source.Self) is null ? ["this node is no member of a cluster yet"]
             : hasSeeds && topology.Nodes.Count == 1 && !topology.IsManaged() ? ["no seed has been met yet"]
             : [];
         return new ClusterView(

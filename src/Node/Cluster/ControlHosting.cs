@@ -45,10 +45,12 @@ internal sealed class ControlHosting(
     /// <summary>Where peers reach this node.</summary>
     public HostPort Address => new(Source.Endpoints.Host, Source.Endpoints.RpcPort);
 
-    /// <summary>Set by <see cref="Start"/>, as is <see cref="Transport"/>.</summary>
+    /// <summary>Set by <see cref="Start"/>, as are the next two.</summary>
     public ControlDriver Control { get; private set; } = null!;
 
     public PeerTransport Transport { get; private set; } = null!;
+
+    public Departure Departure { get; private set; } = null!;
 
     /// <summary>Takes the data directory and reads the control plane's state. No socket is opened.</summary>
     public static (ControlHosting? Hosting, StartFailure? Failure) Open(
@@ -148,7 +150,7 @@ internal sealed class ControlHosting(
         gossip.Join([.. core.Topology.Nodes.Where(node => node.Id != identity.Node).Select(node => SwimAddress(node.Endpoints))]);
         control.Start();
         stops.Push(NodeHost.Stop(control.Dispose));
-        (Control, Transport) = (control, transport);
+        (Control, Transport, Departure) = (control, transport, new(Source, control, time));
         return null;
 
         void Receive(PeerIdentity from, ControlMessage message)

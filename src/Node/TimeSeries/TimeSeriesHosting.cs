@@ -1,6 +1,6 @@
-using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Trefoil.ControlPlane;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
@@ -10,7 +10,6 @@ using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
@@ -22,11 +21,10 @@ using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Node.TimeSeries;
 
-/// <summary>The time-series leaf of a node: its store below <c>db/ts</c> and <c>wal/ts</c>, its port.</summary>
-internal sealed class TimeSeriesHosting : IAsyncDisposable
+/// <summary>The time-series model of a node.</summary>
+internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDisposable
 {
     private const string Log = "wal/ts";
-    private const string Directory = "db/ts";
     private const string Clock = "hlc-ts";
 
     /// <summary>How often a node by itself looks whether it has points by now.</summary>
@@ -38,14 +36,15 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
     /// <summary>For queries that are running when the node stops.</summary>
     private static readonly TimeSpan QueryGrace = TimeSpan.FromSeconds(3);
 
-    private readonly NodeConfig _config;
-    private readonly ILogger _log;
-    private readonly IOrderedStore _ordered;
-    private readonly TimeSeriesApi _api;
-    private readonly TimeSeriesListener _listener;
+    private readonly NodeConfig _config = node.Config;
+    private readonly ILogger _log = node.Log;
     private readonly Stack<Func<ValueTask>> _stops = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private IOrderedStore _ordered = null!;
+    private TimeSeriesApi _api = null!;
+    private TimeSeriesListener? _listener;
+    private StaticPeers? _staticPeers;
     private Task _following = Task.CompletedTask;
     private Task _ready = Task.CompletedTask; // who is told that this node is ready finds it serving
     private TimeSeriesService? _service;
@@ -56,31 +55,38 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
     private SchemaPeers? _peers;
     private Task _looked = Task.CompletedTask; // for databases and the like that were made while this node was away
 
-    private TimeSeriesHosting(NodeConfig config, ILogger log, IOrderedStore ordered, TimeSeriesApi api, TimeSeriesListener listener) =>
-        (_config, _log, _ordered, _api, _listener) = (config, log, ordered, api, listener);
-
-    /// <summary>Binds the port, reads back what was acknowledged, and serves; the failure if it must not. After the keys, so that a node that says it is ready has both.</summary>
-    /// <param name="config">Of the node.</param>
-    /// <param name="place">This node in its cluster.</param>
-    /// <param name="log">Of the node.</param>
-    /// <param name="time">The wall clock.</param>
-    /// <param name="diskFailed">Must end the process.</param>
-    /// <param name="stops">What is to be done at the end, last first.</param>
-    /// <param name="cancellation">Of the start.</param>
-    public static async Task<StartFailure?> StartAsync(
-        NodeConfig config, ClusterPlace place, ILogger log, TimeProvider time, Action<IOException> diskFailed, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
+    public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
-        var (leaf, failure) = await ListenAsync(config, log, place.Status, cancellation);
-        if (leaf is null)
+        var (ordered, failure) =
+            node.OpenStore(ModelStore.Points, "timeseries", _config.TimeSeries, NodeLog.TimeSeriesOff);
+        if (ordered is null)
         {
-            place.KeepTimeSeries?.Invoke(false, null);
+            Announce(false, null);
             return failure;
         }
 
-        stops.Push(leaf.DisposeAsync);
-        failure = leaf.Recover(place, new FileDisk(config.DataDir), time, diskFailed); // the lock on the directory is the node's already
-        await leaf._ready;
+        _ordered = ordered;
+        node.Stops.Push(DisposeAsync);
+        failure = await ListenAsync(cancellation) ?? Recover(node.Time);
+        await _ready;
         return failure;
+    }
+
+    public string? Unready() => _service is null ? null
+        : _staticPeers is { } peers ? Readiness.Unwritable(peers.Router, peers.IsUp)
+        : node.Status.Unwritable(RangeKind.TimeSeries);
+
+    /// <summary>Anti-entropy gives a shard to its owners and then drops it here; this hurries it.</summary>
+    public string? Drain()
+    {
+        var store = _service?.Store;
+        if (store?.Shards().Count(shard => store.DigestWindows(shard, ulong.MaxValue).Count > 0) is > 0 and var shards)
+        {
+            _syncer?.Repair();
+            return $"{shards} shards of points";
+        }
+
+        return _replication?.Coordinator.HintBytes() > 0 ? "hints of points" : null;
     }
 
     /// <summary>Ends what works with the store, closes the port, then commits what waits, then closes the store.</summary>
@@ -93,7 +99,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
             await stop();
         }
 
-        await _listener.DisposeAsync();
+        await (_listener?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (_replication?.DisposeAsync() ?? ValueTask.CompletedTask);
         _calls?.Dispose();
         _gatherer?.Dispose();
@@ -106,97 +112,79 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private static async Task<(TimeSeriesHosting? Leaf, StartFailure? Failure)> ListenAsync(
-        NodeConfig config, ILogger log, NodeStatus status, CancellationToken cancellation)
+    /// <summary>Tells the cluster whether to give this node shards, and how its points are placed already.</summary>
+    private void Announce(bool isOn, ShardPlacement? placement) =>
+        node.Control?.Control.Post(new ControlInput.KeepsRanges(RangeKind.TimeSeries, isOn) { Placement = placement });
+
+    private async Task<StartFailure?> ListenAsync(CancellationToken cancellation)
     {
-        if (config.TimeSeries == false)
+        _api = new TimeSeriesApi((request, fault) =>
         {
-            return (null, null);
-        }
-
-        var opened = RocksStore.Open(Path.Combine(config.DataDir, Directory), ResourceLimits.Rocks);
-        if (opened is OrderedOpenResult.LibraryMissing missing)
-        {
-            if (config.TimeSeries is null)
-            {
-                NodeLog.TimeSeriesOff(log, missing.Refusal);
-                return (null, null);
-            }
-
-            return (null, StartFailure.Configuration($"timeseries = true, but: {missing.Refusal}"));
-        }
-
-        if (opened is not OrderedOpenResult.Opened { Store: var ordered })
-        {
-            return (null, ModelStore.Points.Refused(((OrderedOpenResult.Refused)opened).Refusal));
-        }
-
-        status.Damage.Watch(ModelStore.Points, ordered);
-        var api = new TimeSeriesApi((request, fault) =>
-        {
-            status.Damage.Notice(ModelStore.Points, fault);
-            NodeLog.PointRequestFaulted(log, request, fault);
+            node.Status.Damage.Notice(ModelStore.Points, fault);
+            NodeLog.PointRequestFaulted(_log, request, fault);
         })
         {
-            NotJoined = () => status.Refusal,
-            Unready = () => status.Unready(RangeKind.TimeSeries),
+            NotJoined = () => node.Status.Refusal,
+            Unready = () => node.Status.Unready(this),
             Grace = QueryGrace,
-            Limits = PointLimits.OfPort(config),
+            Limits = PointLimits.OfPort(_config),
         };
         try
         {
-            var listener = await TimeSeriesListener.StartAsync(
-                api, new(IPAddress.Parse(config.Bind), config.LineProtocolPort), config.Limits.Http, cancellation);
-            return (new TimeSeriesHosting(config, log, ordered, api, listener), null);
+            _listener = await TimeSeriesListener.StartAsync(
+                _api, node.Endpoint(_config.LineProtocolPort), _config.Limits.Http, cancellation);
+            return null;
         }
         catch (IOException error)
         {
-            api.Dispose();
-            ordered.Dispose();
-            return (null, StartFailure.Failed(
-                $"port {config.LineProtocolPort} (line_protocol_port) on {config.Bind} cannot be used: {error.Message}; choose another, or start with timeseries = false"));
+            _api.Dispose();
+            return node.PortFailure("line_protocol_port", _config.LineProtocolPort, error, "timeseries");
         }
     }
 
-    private StartFailure? Recover(ClusterPlace place, FileDisk disk, TimeProvider time, Action<IOException> diskFailed)
+    private StartFailure? Recover(TimeProvider time)
     {
+        if (node.StaticCluster is { } file)
+        {
+            _stops.Push((_staticPeers = new(ShardRouter.Of(file), time)).DisposeAsync);
+        }
+
         var began = time.GetTimestamp();
-        if (ClockFile.Open(disk, place.Cluster.Self, time, diskFailed, out var refusal, Clock) is not { } clock)
+        if (ClockFile.Open(node.Disk, node.Cluster.Self, time, node.DiskFailed, out var refusal, Clock) is not { } clock)
         {
             return StartFailure.Failed(refusal);
         }
 
         var options = _config.PointLimits.Store with
         {
-            Placement = place.Shards?.Invoke().Placement,
-            KeepsPlacement = place.Shards is null,
+            Placement = _staticPeers?.Router.Placement,
+            KeepsPlacement = _staticPeers is null,
             Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         };
-        var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(disk, Log, _ordered, options), out var failure);
+        var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(node.Disk, Log, _ordered, options), out var failure);
         if (opened is not StoreOpenResult.Opened { Store: var store, Report: var report })
         {
             return failure ?? ModelStore.Points.Refused(((StoreOpenResult.Refused)opened!).Refusal);
         }
 
-        place.Status.HandOver.Add(HandOver);
-        var agreed = place.KeepTimeSeries is { } announce
-            ? new AgreedShards(place.Cluster, announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0, Announcement.Of(_config))
-            : null;
-        var shards = place.Shards ?? (() => agreed!.Current);
+        var agreed = _staticPeers is not null ? null : new AgreedShards(
+            node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
+            Announcement.Of(_config));
+        Func<ShardRouter> shards = () => agreed?.Current ?? _staticPeers!.Router;
         var limits = _config.PointLimits.Queries;
         _calls = new RpcClient(new CallProof(_config.Secret), time);
         _gatherer = new Gatherer(store, limits, shards, () => _syncer?.HasCaughtUp == true, _calls, time)
         {
-            StreamsPoints = () => FeatureLevel.Of(place.Cluster.Topology) >= FeatureLevel.PointsByTime,
+            StreamsPoints = () => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.PointsByTime,
         };
         _peers = new SchemaPeers(_calls, shards, clock.Observe, time);
         _service = new TimeSeriesService(
-            store, clock.Read, time, limits, diskFailed, _gatherer, _peers,
+            store, clock.Read, time, limits, node.DiskFailed, _gatherer, _peers,
             new() { MaxWaitingBytes = _api.Limits.QueueBytes });
-        var member = place with { Shards = shards, ConfirmShard = agreed is null ? null : agreed.ConfirmAsync };
+        var member = new ClusterPlace(node.Cluster, node.Calls, shards) { ConfirmShard = agreed is null ? null : agreed.ConfirmAsync };
         if (agreed is null)
         {
-            if (Share(member, disk, clock, time, diskFailed, out refusal) is not { } coordinator)
+            if (Share(member, clock, time, out refusal) is not { } coordinator)
             {
                 return StartFailure.Failed(refusal);
             }
@@ -206,7 +194,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         }
         else
         {
-            _following = FollowAsync(agreed, () => (Share(member, disk, clock, time, diskFailed, out var reason), reason), time, diskFailed);
+            _following = FollowAsync(agreed, () => (Share(member, clock, time, out var reason), reason), time);
             _ready = agreed.Needed.IsCompleted && !agreed.Placed.IsCompleted ? Task.CompletedTask : Task.WhenAny(_served.Task, Task.Delay(Patience, time));
         }
 
@@ -216,7 +204,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
     }
 
     /// <summary>Serves as a node by itself until there are others, then as one of the cluster. Requests wait in between.</summary>
-    private async Task FollowAsync(AgreedShards shards, Func<(WriteCoordinator?, string)> share, TimeProvider time, Action<IOException> diskFailed)
+    private async Task FollowAsync(AgreedShards shards, Func<(WriteCoordinator?, string)> share, TimeProvider time)
     {
         var stopped = Task.Delay(Timeout.Infinite, _stopping.Token);
         try
@@ -238,7 +226,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         }
         catch (IOException error)
         {
-            diskFailed(error);
+            node.DiskFailed(error);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -285,7 +273,7 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         for (var began = time.GetTimestamp(); ;)
         {
             var now = map();
-            var owners = now.Nodes.Where(node => now.ShardsOf(node.Id).Any()).ToList(); // by id
+            var owners = now.Nodes.Where(each => now.ShardsOf(each.Id).Any()).ToList(); // by id
             var before = owners.TakeWhile(owner => owner.Id != now.Self).Reverse().ToList();
             var isOwner = before.Count < owners.Count;
             if (before.Count == 0 || (isOwner && time.GetElapsedTime(began) > Patience))
@@ -325,20 +313,6 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
         }
     }
 
-    /// <summary>Anti-entropy gives a shard to its owners and then drops it here; this hurries it.</summary>
-    private string? HandOver()
-    {
-        var store = _service!.Store;
-        var shards = store.Shards().Count(shard => store.DigestWindows(shard, ulong.MaxValue).Count > 0);
-        if (shards > 0)
-        {
-            _syncer?.Repair();
-            return $"{shards} shards of points";
-        }
-
-        return _replication?.Coordinator.HintBytes() > 0 ? "hints of points" : null;
-    }
-
     /// <summary>The node goes on without its time series, which stay where they are.</summary>
     private void Close(AgreedShards shards, string reason)
     {
@@ -348,12 +322,12 @@ internal sealed class TimeSeriesHosting : IAsyncDisposable
     }
 
     /// <summary>Other nodes keep points too: answers them and speaks to them. Returns what takes writes of clients; null, and why, if that cannot be.</summary>
-    private WriteCoordinator? Share(ClusterPlace place, FileDisk disk, ClockFile clock, TimeProvider time, Action<IOException> diskFailed, out string refusal)
+    private WriteCoordinator? Share(ClusterPlace place, ClockFile clock, TimeProvider time, out string refusal)
     {
-        var (service, shards, placement) = (_service!, place.Shards!, place.Shards!().Placement);
+        var (service, shards, placement) = (_service!, place.Shards, place.Shards().Placement);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         _replication = PointReplication.Start(
-            service, shards, clock.Read, _config, _log, disk, random, time, diskFailed, out refusal);
+            service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed, out refusal);
         if (_replication is null)
         {
             return null;

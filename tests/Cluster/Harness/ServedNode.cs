@@ -12,19 +12,20 @@ internal sealed class ServedNode : IDisposable
     private Process? _process;
     private Task<string> _rest = Task.FromResult("");
 
-    private ServedNode(string directory, int port, string[] options) => (Directory, _port, _options) = (directory, port, options);
+    private ServedNode(string directory, int port, string[] options) =>
+        (Directory, _port, _options) = (directory, port, WithApiPort(options));
 
     private ServedNode(string directory, string[] options)
         : this(directory, Ports.Take(), options)
     {
         // The tests are of keys unless they say otherwise, and the ports of the others would be the same for all.
         string[] others = [.. options.Contains("--assertions") ? [] : new[] { "--assertions", "false" }, .. options.Contains("--timeseries") ? [] : new[] { "--timeseries", "false" }];
-        _options =
+        _options = WithApiPort(
         [
             "serve", "--cluster-file", Path.Combine(directory, "cluster.toml"), "--data-dir", DataDirectory, "--resp-port", $"{_port}",
             "--rpc-port", $"{Ports.Take()}",
             .. options, .. others,
-        ];
+        ]);
         File.WriteAllText(Path.Combine(directory, "cluster.toml"), """
             node_id = "one"
 
@@ -164,4 +165,10 @@ internal sealed class ServedNode : IDisposable
         _process?.Dispose();
         System.IO.Directory.Delete(Directory, recursive: true);
     }
+
+    /// <summary>A node without assertions opens its API port too, and must leave the default one to others.</summary>
+    private static string[] WithApiPort(string[] options) =>
+        options.Contains("--api-port") || !options.Zip(options.Skip(1)).Contains(("--assertions", "false"))
+            ? options
+            : [.. options, "--api-port", $"{Ports.Take()}"];
 }

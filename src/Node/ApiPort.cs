@@ -1,0 +1,50 @@
+using Trefoil.Assertions.Http;
+using Trefoil.Node.Assertions;
+using Trefoil.Node.Cluster;
+using Trefoil.Node.Configuration;
+using Trefoil.Node.Recovery;
+
+namespace Trefoil.Node;
+
+/// <summary>A node's <c>api_port</c>. It opens first and serves health and metrics, with or without assertions.</summary>
+internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : IAsyncDisposable
+{
+    public AssertionApi Api => api;
+
+    public static async Task<(ApiPort?, StartFailure?)> ListenAsync(NodeContext node, CancellationToken cancellation)
+    {
+        var (config, status) = (node.Config, node.Status);
+        var hasSeeds = config.HasOtherSeeds && node.Cluster is ConsensusClusterSource;
+        var api = new AssertionApi(
+            () => ClusterViews.Of(node.Cluster, hasSeeds), ClaimLimits.Of(config), (request, fault) =>
+            {
+                status.Damage.Notice(ModelStore.Claims, fault);
+                NodeLog.RequestFaulted(node.Log, request, fault);
+            })
+        {
+            Unready = () => status.Unready(),
+        };
+        try
+        {
+            var port = new ApiPort(api, await AssertionListener.StartAsync(
+                api, node.Endpoint(config.ApiPort), config.Limits.Http, cancellation));
+            node.Stops.Push(port.DisposeAsync);
+            return (port, null);
+        }
+        catch (IOException error)
+        {
+            api.Dispose();
+            if (config.Assertions != false)
+            {
+                return (null, node.PortFailure("api_port", config.ApiPort, error, "assertions"));
+            }
+
+            // Release 0.1.0 did not open the port on such nodes, so several may share a machine without setting it.
+            NodeLog.NoApiPort(node.Log, node.PortFailure("api_port", config.ApiPort, error).Message);
+            return (new ApiPort(api, null), null);
+        }
+    }
+
+    /// <summary>May be called twice.</summary>
+    public ValueTask DisposeAsync() => listener?.DisposeAsync() ?? ValueTask.CompletedTask;
+}
