@@ -181,10 +181,13 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         _service = new TimeSeriesService(
             store, clock.Read, time, limits, node.DiskFailed, _gatherer, _peers,
             new() { MaxWaitingBytes = _api.Limits.QueueBytes });
-        var member = new ClusterPlace(node.Cluster, node.Calls, shards) { ConfirmShard = agreed is null ? null : agreed.ConfirmAsync };
+        var syncing = new ShardSyncing(node, _service, shards, clock, _stops)
+        {
+            ConfirmShard = agreed is null ? null : agreed.ConfirmAsync,
+        };
         if (agreed is null)
         {
-            if (Share(member, clock, time, out refusal) is not { } coordinator)
+            if (Share(syncing, shards, clock, out refusal) is not { } coordinator)
             {
                 return StartFailure.Failed(refusal);
             }
@@ -194,7 +197,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
         else
         {
-            _following = FollowAsync(agreed, () => (Share(member, clock, time, out var reason), reason), time);
+            _following = FollowAsync(agreed, () => (Share(syncing, shards, clock, out var reason), reason), time);
             _ready = agreed.Needed.IsCompleted && !agreed.Placed.IsCompleted ? Task.CompletedTask : Task.WhenAny(_served.Task, Task.Delay(Patience, time));
         }
 
@@ -322,9 +325,9 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     }
 
     /// <summary>Other nodes keep points too: answers them and speaks to them. Returns what takes writes of clients; null, and why, if that cannot be.</summary>
-    private WriteCoordinator? Share(ClusterPlace place, ClockFile clock, TimeProvider time, out string refusal)
+    private WriteCoordinator? Share(ShardSyncing syncing, Func<ShardRouter> shards, ClockFile clock, out string refusal)
     {
-        var (service, shards, placement) = (_service!, place.Shards, place.Shards().Placement);
+        var (service, time, placement) = (_service!, node.Time, shards().Placement);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         _replication = PointReplication.Start(
             service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed, out refusal);
@@ -334,12 +337,11 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
 
         // Calls end before the store that they read is closed.
-        place.Calls.Add([.. PointService.Handlers(service, placement, clock.Observe), .. _gatherer!.Handlers]);
-        _stops.Push(place.Calls.DisposeAsync);
-        var syncing = new ShardSyncing(_log, service);
-        _looked = syncing.StartSchema(_peers!, place, shards, clock.Observe, time, _stops).Looked;
-        _syncer = syncing.Start(_config, place, shards, clock.Read, clock.Observe, time, _looked, _stops);
-        _replication.Coordinator.IsUp = place.Cluster.IsUp;
+        node.Calls.Add([.. PointService.Handlers(service, placement, clock.Observe), .. _gatherer!.Handlers]);
+        _stops.Push(node.Calls.DisposeAsync);
+        _looked = syncing.StartSchema(_peers!).Looked;
+        _syncer = syncing.Start(_looked);
+        _replication.Coordinator.IsUp = node.Cluster.IsUp;
         return _replication.Coordinator;
     }
 }
