@@ -35,7 +35,7 @@ public sealed class ScenarioReader
     }
 
     /// <summary>Reads a file's text.</summary>
-    /// <param name="text">TOML; docs/testing.md has the format.</param>
+    /// <param name="text">TOML; src/Simulator/README.md has the format.</param>
     /// <param name="name">What the scenario is called, in errors too.</param>
     public static ScenarioResult Read(string text, string name)
     {
