@@ -26,19 +26,16 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
     };
 
     private readonly List<(NodeId Target, byte[] Hint)> _said = []; // kept, by what others were told, and not delivered
-    private List<(NodeId Target, IReadOnlyList<byte[]> Hints, Action<bool> Kept)> _waiting = [];
-    private HintStore? _store;
-    private HintDelivery? _delivery;
+    private SimulatedHintKeeper? _keeper;
 
-    private HintStore Store => _store ?? throw new InvalidOperationException("The node was never started.");
-
-    public bool IsEmpty => _waiting.Count == 0 && !Store.Targets.Any();
+    public bool IsEmpty => _keeper!.IsEmpty;
 
     /// <summary>A process starts on what the disk holds.</summary>
     public void Start(MemoryDisk machine, IDisk disk)
     {
-        (_waiting, _store) = ([], Open(disk));
-        _delivery = new HintDelivery(_store, new ClaimHintRoutes(() => node.Claims.Map));
+        _keeper = new SimulatedHintKeeper(
+            Open(disk), new ClaimHintRoutes(() => node.Claims.Map), () => node.Clock.WallMs,
+            commit => node.Claims.After(node.SyncTime(), commit));
         CheckKept(machine);
         node.Claims.After(Tick * random.Fraction(), Turn);
     }
@@ -55,37 +52,24 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
             return;
         }
 
-        _waiting.Add((target, hints, kept));
-        if (_waiting.Count == 1)
+        _keeper!.Add(target, [.. hints], isStored =>
         {
-            node.Claims.After(node.SyncTime(), Commit);
-        }
-    }
-
-    private void Commit()
-    {
-        var posts = _waiting;
-        _waiting = [];
-        var kept = posts.ConvertAll(post => _delivery!.Add(post.Target, [.. post.Hints], node.Clock.WallMs));
-        Store.Commit();
-        for (var i = 0; i < posts.Count; i++)
-        {
-            if (kept[i])
+            if (isStored)
             {
-                world.Counts.Add(SimulationCounts.Progress.HintsKept, posts[i].Hints.Count);
-                _said.AddRange(posts[i].Hints.Select(hint => (posts[i].Target, hint)));
+                world.Counts.Add(SimulationCounts.Progress.HintsKept, hints.Count);
+                _said.AddRange(hints.Select(hint => (target, hint)));
             }
 
-            posts[i].Kept(kept[i]);
-        }
+            kept(isStored);
+        });
     }
 
     private void Turn()
     {
         node.Claims.After(Tick, Turn);
-        if (Store.DueMs is not null)
+        if (_keeper!.HasUnsent)
         {
-            _delivery!.Tick(node.Clock.WallMs).ForEach(Deliver);
+            _keeper.Due().ForEach(Deliver);
         }
     }
 
@@ -107,21 +91,8 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
         }
     }
 
-    private void End(HintSend send, bool isStored, SimulatedNode? to)
-    {
-        var isDelivered = true; // Only deleting a delivered batch writes to the disk, which may fail.
-        try
-        {
-            isDelivered = _delivery!.Answered(send, isStored, node.Clock.WallMs);
-        }
-        finally
-        {
-            if (isDelivered)
-            {
-                GiveUp(send.Batch, to);
-            }
-        }
-    }
+    private void End(HintSend send, bool isStored, SimulatedNode? to) =>
+        _keeper!.Answered(send, isStored, () => GiveUp(send.Batch, to));
 
     private void GiveUp(HintBatch batch, SimulatedNode? to)
     {
