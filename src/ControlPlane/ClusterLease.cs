@@ -17,6 +17,9 @@ internal static class ClusterLease
     public static int? MsIn(Topology topology) =>
         int.TryParse(topology.SettingOf(Key), CultureInfo.InvariantCulture, out var ms) ? ms : null;
 
+    public static TimeSpan LengthIn(Topology topology, ControlConfig config) =>
+        MsIn(topology) is { } ms ? TimeSpan.FromMilliseconds(ms) : config.Lease;
+
     public static TopologyCommand[] AtFounding(int ms) =>
         ms == DefaultMs ? [] : [new TopologyCommand.SetSetting(default, Key, ms.ToString(CultureInfo.InvariantCulture))];
 }

@@ -1,6 +1,7 @@
 using Trefoil.Consensus;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Storage;
 
 namespace Trefoil.ControlPlane;
@@ -8,199 +9,175 @@ namespace Trefoil.ControlPlane;
 /// <summary>What a control node finds on disk when it starts.</summary>
 /// <param name="Identity">The identity file, its boot epoch already raised for this start.</param>
 /// <param name="Log">The log of the identity's cluster; null when this node never kept one.</param>
-/// <param name="SavedTopology">The last topology this node kept a copy of; may be older than the log, or absent.</param>
+/// <param name="SavedTopology">The last saved copy of the topology; may be older than the log, or absent.</param>
 public sealed record ControlRestore(Identity Identity, RaftRecovery? Log, byte[]? SavedTopology);
 
-/// <summary>One node's part in the control plane: Raft and the topology machine, joining and leaving, deltas and pulls.</summary>
+/// <summary>One node's part in the control plane. Routes inputs and time to the classes that own the state.</summary>
 /// <remarks>
-/// <para>A pure, synchronous core with one owner. <see cref="Handle"/> takes inputs, <see cref="Tick"/> lets time pass and
-/// settles what the inputs have caused; both append effects that must be performed in list order, because a
+/// <para>A pure, synchronous core with one owner. <see cref="Handle"/> takes inputs, <see cref="Tick"/> lets time pass
+/// and settles what the inputs have caused; both append effects that must be performed in list order, because a
 /// <see cref="ControlEffect.Persist"/> stands before whatever may only happen once it is durable. Call Tick after each
 /// batch of inputs: the batch becomes one group commit.</para>
-/// <para>The flow of a topology change, top to bottom: <c>Propose</c> (here or from a peer) → leader's log → Ready: send,
-/// persist, send → committed → <c>ApplyEntry</c> → deltas to non-voters → <c>Publish</c> → <c>Answer</c>. A proposer is
-/// answered when <i>its own</i> machine has applied its request, so OK means that this node shows it
-/// (correctness.md, 5). Entries reach a machine through Raft or as deltas; both are the same committed sequence, so the
-/// version decides and the later copy is ignored.</para>
+/// <para>A topology change is proposed, appended by the leader, committed, applied, sent to non-voters as a delta,
+/// published and then answered. A proposer is answered when <i>its own</i> machine has applied the request, so OK means
+/// that this node shows it. Raft and deltas carry the same committed sequence, so the later copy is ignored.</para>
 /// </remarks>
-public sealed partial class ControlNode
+public sealed class ControlNode
 {
-    private readonly ControlConfig _config;
-    private readonly Prng _random;
-    private readonly NodeEndpoints _endpoints;
-    private readonly string _zone;
-    private readonly SortedDictionary<NodeId, HealthRecord> _health = [];
-    private readonly MemberAddresses _addresses = new();
-    private readonly DeltaWindow _window;
-    private Identity _identity;
-    private TopologyMachine _machine = new();
-    private RaftNode? _raft;
-    private TimeSpan _now;
+    // Each depends only on those above it.
+    private readonly LocalMember _local;
+    private readonly MemberDirectory _members;
+    private readonly RaftGroup _group;
+    private readonly VoterChanges _voters;
+    private readonly LeaseGranter _leases;
+    private readonly Proposals _proposals;
+    private readonly ShardElections _elections;
+    private readonly ShardMember _shard;
+    private readonly JoinOffer _offer;
+    private readonly JoinHost _host;
+    private readonly ClusterLifecycle _lifecycle;
+    private readonly LogApplier _log;
+    private readonly DeltaSync _deltas;
+    private readonly Meetings _meetings;
+    private readonly KeyPlacement _keys;
+    private readonly RangePlacement[] _ranges;
+    private readonly ConfigAnnouncer _announcer;
+    private readonly TopologyPublisher _publisher;
+
     private TimeSpan _nextHousekeeping;
-    private Topology? _published;
-    private ulong _gossiped;
-    private TimeSpan _nextSave;
-    private ulong _savedVersion;
-    private uint _sequence;
-    private bool _wasLeader;
     private bool _started;
-    private bool _owesJoin;
-    private long _elections;
+    private bool _wasLeader;
+    private long _termsLed;
 
     /// <summary>Restores a node. Nothing is sent before the first <see cref="Tick"/>.</summary>
     public ControlNode(
         ControlConfig config, ControlRestore restore, NodeEndpoints endpoints, string zone, Prng random, TimeSpan now)
     {
         ArgumentNullException.ThrowIfNull(restore);
-        _config = config;
-        _identity = restore.Identity;
-        _endpoints = endpoints;
-        _zone = zone;
-        _random = random;
-        _now = now;
-        _window = new DeltaWindow(config.KeepEntries);
-        RestoreOffer();
-        RestoreTopology(restore);
-        _owesJoin = HasLostTopology;
-        if (restore.Log is { } log && !_identity.Cluster.IsNone)
+        _local = new(config, restore.Identity, endpoints, zone, random, now);
+        _local.RestoreTopology(restore);
+        _members = new(_local);
+        _group = new(_local, _members);
+        _voters = new(_local, _members, _group);
+        _leases = new(_local, _group);
+        _proposals = new(_local, _members, _group, _voters, _leases);
+        _elections = new(_local, _members, _group, _leases, _proposals);
+        _shard = new(_local, _group, _elections);
+        _offer = new(_local);
+        _host = new(_local, _proposals, _offer);
+        _lifecycle = new(_local, _members, _group, _proposals, _offer, ForgetCluster);
+        _log = new(_local, _members, _group, _voters, _leases, _proposals, _lifecycle);
+        _deltas = new(_local, _members, _group, _proposals, _log);
+        _meetings = new(_local, _members, _proposals, _offer, _lifecycle, _deltas);
+        _keys = new(_local, _members, _group, _voters, _proposals);
+        _ranges = Array.ConvertAll(
+            Enum.GetValues<RangeKind>(), k => new RangePlacement(k, _local, _members, _group, _voters, _proposals));
+        _announcer = new(_local, _group, _proposals, endpoints, zone);
+        _publisher = new(_local);
+        if (restore.Log is { } log && !_local.Cluster.IsNone)
         {
-            _raft = new RaftNode(RaftConfigOf(_identity.MemberId), ToRaftRestore(log), _random.Fork(), now);
+            _group.Start(RaftStorageFormat.ToRestore(log));
         }
     }
 
     /// <summary>The topology this node shows.</summary>
-    public Topology Topology => _machine.Topology;
+    public Topology Topology => _local.Topology;
 
     /// <summary>Who this node is.</summary>
-    public Identity Identity => _identity;
+    public Identity Identity => _local.Identity;
 
     /// <summary>True while this node is offered to another cluster and must refuse every write.</summary>
-    public bool IsOffered => _offer is not null;
+    public bool IsOffered => _offer.IsOpen;
 
     /// <summary>Where Raft stands here, for oracles; null for a member that keeps no log.</summary>
-    public RaftNode? Raft => _raft;
+    public RaftNode? Raft => _group.Node;
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
     public TimeSpan Deadline =>
-        _raft is { } raft && !_dormant && raft.Deadline < _nextHousekeeping ? raft.Deadline : _nextHousekeeping;
-
-    private bool IsLeader => _raft is { Role: Role.Leader };
-
-    /// <summary>Alone in its cluster, or in none yet.</summary>
-    private bool IsLone => _machine.Topology.Nodes.Count <= 1 && !HasLostTopology;
-
-    /// <summary>It shows less than an earlier process knew: its copy was damaged, and it has not caught up yet.</summary>
-    private bool HasLostTopology => _machine.Topology.Version < _identity.Contacts.Version;
+        _group.Active is { } raft && raft.Deadline < _nextHousekeeping ? raft.Deadline : _nextHousekeeping;
 
     /// <summary>Takes one input.</summary>
     public void Handle(TimeSpan now, ControlInput input, List<ControlEffect> effects)
     {
-        _now = now;
+        _local.Begin(now, effects);
         switch (input)
         {
-            case ControlInput.Peer peer:
-                HandlePeer(peer.From, peer.Message, effects);
+            case ControlInput.Peer peer: HandlePeer(peer.From, peer.Message); break;
+            case ControlInput.Propose propose when IsOffered:
+                _local.Refuse(propose.Token, "ERR This node is joining another cluster, try again");
                 break;
-            case ControlInput.Propose propose:
-                ProposeLocally(propose, effects);
-                break;
-            case ControlInput.Meet meet:
-                StartMeeting(meet, effects);
-                break;
-            case ControlInput.Found elected when _offer is null && IsLone:
-                FoundFirst(elected.Seeds, effects);
-                break;
-            case ControlInput.Reset reset:
-                StartReset(reset, effects);
-                break;
-            case ControlInput.Fenced fenced:
-                ContinueOffer(fenced.Keys, effects);
-                break;
-            case ControlInput.Health health:
-                _health[health.Node] = new HealthRecord(health.State, now);
-                break;
-            case ControlInput.VersionSeen seen:
-                PullIfBehind(seen.Node, seen.Version, effects);
-                break;
-            case ControlInput.LogFenced fenced:
-                TakeFence(fenced, effects);
-                break;
-            case ControlInput.EpochDeclined declined when declined.Cluster == _identity.Cluster && declined.Epoch == _toldFor:
-                _toldFor = 0; // The next question for a lease says so.
-                break;
-            case ControlInput.KeepsRanges told:
-                _rangeDuties[(int)told.Kind].Tell(told);
-                break;
-            case ControlInput.StepDown:
-                TransferLeadership();
-                break;
-            case ControlInput.Unreachable gone:
-                ReportUnreachable(gone.Address);
-                break;
+            case ControlInput.Propose propose: _proposals.Propose(propose); break;
+            case ControlInput.Meet meet: _meetings.Start(meet); break;
+            case ControlInput.Found found when !IsOffered && _local.IsLone: _lifecycle.FoundFirst(found.Seeds); break;
+            case ControlInput.Reset reset: _lifecycle.StartReset(reset); break;
+            case ControlInput.Fenced fenced: _meetings.TakeKeyCount(fenced.Keys); break;
+            case ControlInput.Health health: _members.SetHealth(health.Node, health.State); break;
+            case ControlInput.VersionSeen seen: _deltas.PullIfBehind(seen.Node, seen.Version); break;
+            case ControlInput.LogFenced fenced: _shard.TakeFence(fenced); break;
+            case ControlInput.EpochDeclined declined: _shard.DeclineEpoch(declined); break;
+            case ControlInput.KeepsRanges told: _ranges[(int)told.Kind].Configure(told); break;
+            case ControlInput.StepDown: _group.TransferLeadership(); break;
+            case ControlInput.Unreachable gone: _group.ReportUnreachable(gone.Address); break;
         }
     }
 
-    /// <summary>Lets time pass to <paramref name="now"/> and settles everything that the inputs since the last call caused.</summary>
+    /// <summary>Lets time pass to <paramref name="now"/> and settles the inputs since the last call.</summary>
     public void Tick(TimeSpan now, List<ControlEffect> effects)
     {
-        _now = now;
-        if (_identity.Cluster.IsNone && _offer is null && _config.Bootstrap)
+        _local.Begin(now, effects);
+        if (_local.Cluster.IsNone && !IsOffered && _local.Config.Bootstrap)
         {
-            FoundFirst(seeds: 1, effects);
+            _lifecycle.FoundFirst(seeds: 1);
         }
 
         if (!_started)
         {
             _started = true;
-            Settle(effects); // What was committed before the restart comes first: a sole voter is due at once.
-            BanRemoved(effects);
+            Settle(); // What was committed before the restart comes first: a sole voter is due at once.
+            _members.BanRemoved();
         }
 
-        if (!_dormant)
-        {
-            _raft?.Tick(now);
-        }
-
-        Settle(effects);
+        _group.Active?.Tick(now);
+        Settle();
         if (now >= _nextHousekeeping)
         {
-            _nextHousekeeping = now + _config.Housekeeping;
-            Housekeep(effects);
-            Settle(effects);
+            _nextHousekeeping = now + _local.Config.Housekeeping;
+            Housekeep();
+            Settle();
         }
     }
 
     /// <summary>Where this node stands.</summary>
     public ControlStatus Status() => new(
-        RoleName(), _raft?.Term ?? _beaconTerm, LeaderNode(), VoterNodes(), _raft?.CommitIndex ?? _machine.Topology.Version,
-        _machine.Topology.Version, _elections);
+        _group.RoleName, _group.Term, _group.Leader(), _group.Voters(), Raft?.CommitIndex ?? Topology.Version,
+        Topology.Version, _termsLed);
 
-    private void HandlePeer(PeerIdentity from, ControlMessage message, List<ControlEffect> effects)
+    private void HandlePeer(PeerIdentity from, ControlMessage message)
     {
-        if (HandleJoining(from, message, effects))
+        // Only these messages cross clusters.
+        var isOurs = from.Cluster == _local.Cluster && !_local.Cluster.IsNone;
+        switch (message)
         {
-            return;
+            case ControlMessage.Offer offer: _host.TakeOffer(from, offer); break;
+            case ControlMessage.Withdraw withdraw: _host.TakeWithdrawal(from, withdraw); break;
+            case ControlMessage.Invite invite: _meetings.TakeInvitation(from, invite); break;
+            case ControlMessage.InviteRefused refused: _meetings.TakeInviteRefused(refused); break;
+            case ControlMessage.Accepted accepted: _meetings.TakeAccepted(from, accepted); break;
+            case ControlMessage.Declined declined: _meetings.TakeDeclined(from, declined); break;
+            case ControlMessage.Crossed crossed: _offer.SettleCrossing(crossed); break;
+            case ControlMessage.Pull pull when !isOurs: _lifecycle.AnswerFormerMember(from, pull); break;
+            case var _ when isOurs: HandleMember(from, message); break;
         }
+    }
 
-        if (from.Cluster != _identity.Cluster || _identity.Cluster.IsNone)
-        {
-            // Another cluster's packet, or ours from before a join: only joining crosses clusters. But whoever was left behind
-            // in the cluster that this node was in before may know nobody else to ask what became of it.
-            if (message is ControlMessage.Pull pull && _former is { } former
-                && former.Topology.ClusterId == from.Cluster && former.Topology.Version > pull.Version)
-            {
-                effects.Add(new ControlEffect.Send(from.Address, from.Cluster, new ControlMessage.Full(former.Snapshot())));
-            }
-
-            return;
-        }
-
-        _addresses.Heard(_machine.Topology, from.Node, from.Address);
-        if (message is ControlMessage.Raft or ControlMessage.Propose && _machine.Topology.Find(from.Node) is null)
+    private void HandleMember(PeerIdentity from, ControlMessage message)
+    {
+        _members.Heard(from.Node, from.Address);
+        if (message is ControlMessage.Raft or ControlMessage.Propose && Topology.Find(from.Node) is null)
         {
             // Removed while it was away, and SWIM's ban keeps it from hearing so; or we have not heard of its join yet,
             // which the version tells it.
-            Send(from.Address, new ControlMessage.Expelled(from.Node, _machine.Topology.Version), effects);
+            _local.Send(from.Address, new ControlMessage.Expelled(from.Node, Topology.Version));
             if (message is ControlMessage.Propose)
             {
                 return;
@@ -209,122 +186,99 @@ public sealed partial class ControlNode
 
         switch (message)
         {
-            case ControlMessage.Raft raft:
-                StepRaft(from, raft.Message, effects);
+            case ControlMessage.Raft raft: _group.Step(from, raft.Message); break;
+            case ControlMessage.Propose again when _group.IsLeader && _local.Machine.TryGetResult(again.Request, out _):
+                _deltas.AnswerPull(from, again.Version); // Committed already: what it misses is the entry itself.
                 break;
-            case ControlMessage.Propose propose:
-                ProposeForPeer(from, propose, effects);
-                break;
-            case ControlMessage.NotLeader other:
-                FollowHint(other, effects);
-                break;
-            case ControlMessage.Deltas deltas:
-                ApplyDeltas(from, deltas, effects);
-                break;
-            case ControlMessage.Pull pull:
-                AnswerPull(from, pull.Version, effects);
-                break;
-            case ControlMessage.Full full:
-                InstallFull(from, full.Snapshot, effects);
-                break;
-            case ControlMessage.Expelled expelled:
-                AcceptExpulsion(expelled, effects);
-                break;
-            case ControlMessage.LeaseRequest request:
-                TakeLeaseRequest(from, request, effects);
-                break;
-            case ControlMessage.LeaseGrant grant:
-                TakeLease(grant, effects);
-                break;
-            case ControlMessage.ShardPosition told:
-                TakePosition(from.Node, told);
-                break;
+            case ControlMessage.Propose propose: _proposals.ProposeForPeer(from, propose); break;
+            case ControlMessage.NotLeader other: _proposals.FollowHint(other); break;
+            case ControlMessage.Deltas deltas: _deltas.TakeDeltas(from, deltas); break;
+            case ControlMessage.Pull pull: _deltas.AnswerPull(from, pull.Version); break;
+            case ControlMessage.Full full: _deltas.TakeSnapshot(from, full.Snapshot); break;
+            case ControlMessage.Expelled expelled: _lifecycle.AcceptExpulsion(expelled); break;
+            case ControlMessage.LeaseRequest request: _elections.TakeLeaseRequest(from, request); break;
+            case ControlMessage.LeaseGrant grant: _shard.TakeLease(grant); break;
+            case ControlMessage.ShardPosition told: _elections.TakePosition(from.Node, told); break;
         }
     }
 
-    /// <summary>Raft first, since its commits are what the rest reports; then outward: deltas, the new topology, answers.</summary>
-    private void Settle(List<ControlEffect> effects)
+    /// <summary>Raft first, since its commits are what the rest reports; then deltas, the topology, answers.</summary>
+    private void Settle()
     {
-        DrainRaft(effects);
-        DecideElections(effects);
-        AskForLease(effects);
-        StartLeaseRound();
-        DrainRaft(effects);
-        GrantLeases(effects);
-        PushDeltas(effects);
-        if (!ReferenceEquals(_published, _machine.Topology))
+        DrainRaft();
+        _elections.Decide();
+        _shard.RequestLease(IsOffered);
+        _leases.StartRound();
+        DrainRaft();
+        foreach (var (to, grant) in _leases.TakeGrants())
         {
-            RememberVictory(effects);
-            _published = _machine.Topology;
-            effects.Add(new ControlEffect.Publish(_published));
+            if (to.Node == _local.Id)
+            {
+                _shard.TakeLease(grant);
+            }
+            else
+            {
+                _local.Send(to.Address, grant);
+            }
         }
 
-        effects.AddRange(_answers);
-        _answers.Clear();
+        _deltas.Push();
+        if (_publisher.IsBehind)
+        {
+            _shard.RememberVictory();
+            _publisher.Publish();
+        }
+
+        _local.ReleaseAnswers();
     }
 
-    private void Housekeep(List<ControlEffect> effects)
+    private void Housekeep()
     {
-        RetryProposals(effects);
-        RetryJoining(effects);
-        SendBeacons(effects);
-        PullWhenForgotten(effects);
-        JoinWhenCaughtUp(effects);
-        ControlVoters(effects);
-        ReplaceSilentPrimaries(effects);
-        FollowShard(effects);
-        PlaceKeys(effects);
-        MigrateReplicas(effects);
-        ProposeSettings(effects);
-        AnnounceOwnEndpoints(effects);
-        foreach (var duty in _rangeDuties)
-        {
-            AnnounceRanges(duty, effects);
-            ControlRanges(duty, effects);
-        }
-
-        MarkAway(effects);
-        CompactLog(effects);
-        var version = _machine.Topology.Version;
-        if (version != _gossiped)
-        {
-            _gossiped = version;
-            effects.Add(new ControlEffect.GossipVersion(version));
-        }
-
-        if (version != _savedVersion && _now >= _nextSave)
-        {
-            _savedVersion = version;
-            _nextSave = _now + TimeSpan.FromSeconds(1);
-            SaveTopology(effects);
-        }
+        _proposals.Retry();
+        _offer.Retry();
+        _meetings.Retry();
+        _lifecycle.ExpireReset();
+        _deltas.Tick();
+        _voters.Tick();
+        _elections.ReplaceSilentPrimaries();
+        _shard.RepeatReport();
+        _keys.Place(IsOffered);
+        _keys.MigrateReplicas();
+        _announcer.ProposeSettings();
+        _announcer.ProposeEndpoints(IsOffered);
+        Array.ForEach(_ranges, ranges => ranges.Tick(IsOffered));
+        _log.Compact();
+        _publisher.Tick();
     }
 
-    /// <summary>The copy first: contacts that are newer than it would say that it was lost.</summary>
-    private void SaveTopology(List<ControlEffect> effects)
+    private void DrainRaft()
     {
-        var contacts = Contacts.Of(_machine.Topology, _identity.Node);
-        var areOthers = !HasLostTopology && !contacts.Addresses.SequenceEqual(_identity.Contacts.Addresses);
-        effects.Add(new ControlEffect.SaveTopology(_machine.Snapshot(), Durable: areOthers));
-        if (areOthers)
+        if (!_log.Drain() || _group.IsLeader == _wasLeader)
         {
-            _identity = _identity with { Contacts = contacts };
-            effects.Add(new ControlEffect.SaveIdentity(_identity));
+            return;
+        }
+
+        _wasLeader = _group.IsLeader;
+        _proposals.OnLeadershipChanged();
+        _voters.OnLeadershipChanged();
+        _leases.OnLeadershipChanged();
+        _elections.OnLeadershipChanged();
+        _local.Note(_wasLeader ? ControlEvent.BecameLeader : ControlEvent.LostLeadership, $"term {Raft?.Term}");
+        if (_wasLeader)
+        {
+            _termsLed++;
+            _deltas.OnBecameLeader();
+            _proposals.ResendAll();
         }
     }
 
-    private RequestId NextRequest() => new(_identity.Node, ((ulong)_identity.BootEpoch << 32) | ++_sequence);
-
-    private void Send(HostPort to, ControlMessage message, List<ControlEffect> effects) =>
-        effects.Add(new ControlEffect.Send(to, _identity.Cluster, message));
-
-    private static void Note(ControlEvent what, string detail, List<ControlEffect> effects) =>
-        effects.Add(new ControlEffect.Note(what, detail));
-
-    internal static HostPort ControlAddress(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.RpcPort);
-
-    private bool IsAlive(NodeId node) =>
-        node == _identity.Node || !_health.TryGetValue(node, out var health) || health.State is PeerHealth.Alive or PeerHealth.Unknown;
-
-    private readonly record struct HealthRecord(PeerHealth State, TimeSpan Since);
+    private void ForgetCluster()
+    {
+        _members.ForgetAddresses();
+        _group.ForgetCluster();
+        _voters.ForgetCluster();
+        _shard.ForgetCluster();
+        _deltas.ForgetCluster();
+        _publisher.ForgetCluster();
+    }
 }

@@ -1,7 +1,6 @@
 using Trefoil.Consensus;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
 
 namespace Trefoil.ControlPlane;
 
@@ -21,18 +20,11 @@ public static class ControlRecovery
     public static IReadOnlyList<ControlEffect> Lead(Identity identity, TopologyMachine machine)
     {
         var member = Member(identity, machine);
-        var topology = machine.Topology;
+        var snapshot = new Snapshot(machine.Topology.Version, 1, Configuration.Of(member.MemberId), machine.Snapshot());
         return
         [
-            new ControlEffect.StartLog(topology.ClusterId, member.MemberId),
-            new ControlEffect.Persist(new RaftWrite
-            {
-                Ballot = (1, 0),
-                Snapshot = new StoredSnapshot(topology.Version, 1, ConfigurationCodec.Encode(Configuration.Of(member.MemberId)), machine.Snapshot()),
-                SnapshotReplacesLog = true,
-                Commit = topology.Version,
-                MustSync = true,
-            }),
+            new ControlEffect.StartLog(machine.Topology.ClusterId, member.MemberId),
+            new ControlEffect.Persist(RaftStorageFormat.FirstWrite(snapshot)),
             .. Follow(identity, machine),
         ];
     }

@@ -87,7 +87,7 @@ internal sealed class SeedMeeting(
     private async Task LocateAsync(MeetPeer self, List<SeedAnswer> answers)
     {
         foreach (var peer in answers.Select(answer => answer.Peer).Where(peer => peer.Cluster == self.Cluster
-            && source.Topology.Find(peer.Node) is { } node && ControlNode.ControlAddress(node) != peer.ControlAddress))
+            && source.Topology.Find(peer.Node) is { } node && MemberDirectory.ControlAddress(node) != peer.ControlAddress))
         {
             await control.Ask(token => new ControlInput.Meet(token, peer), _stop.Token);
         }

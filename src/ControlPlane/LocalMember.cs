@@ -1,0 +1,113 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.ControlPlane;
+
+/// <summary>This node's identity and copy of the topology, and the time and output of the current call.</summary>
+internal sealed class LocalMember(
+    ControlConfig config, Identity identity, NodeEndpoints endpoints, string zone, Prng random, TimeSpan now)
+{
+    private readonly List<ControlEffect> _answers = [];
+    private List<ControlEffect> _effects = [];
+    private uint _sequence;
+
+    public ControlConfig Config => config;
+
+    public Prng Random => random;
+
+    public TimeSpan Now { get; private set; } = now;
+
+    public Identity Identity { get; set; } = identity;
+
+    public TopologyMachine Machine { get; private set; } = new();
+
+    public DeltaWindow Window { get; } = new(config.KeepEntries);
+
+    public NodeId Id => Identity.Node;
+
+    public ClusterId Cluster => Identity.Cluster;
+
+    public Topology Topology => Machine.Topology;
+
+    /// <summary>Alone in its cluster, or in none yet.</summary>
+    public bool IsLone => Topology.Nodes.Count <= 1 && !HasLostTopology;
+
+    /// <summary>The saved topology was damaged, and this node has not caught up with what it knew before.</summary>
+    public bool HasLostTopology => Topology.Version < Identity.Contacts.Version;
+
+    public static void RequireSupported(string where, ReadOnlySpan<byte> snapshot)
+    {
+        if (Unsupported.InSnapshot(snapshot) is { } what)
+        {
+            throw new UnknownFormat($"{where} has {what}");
+        }
+    }
+
+    /// <summary>Starts a call of <see cref="ControlNode"/>: sets its time and the list for its effects.</summary>
+    public void Begin(TimeSpan now, List<ControlEffect> effects) => (Now, _effects) = (now, effects);
+
+    public void Emit(ControlEffect effect) => _effects.Add(effect);
+
+    public void Send(HostPort to, ControlMessage message) => Emit(new ControlEffect.Send(to, Cluster, message));
+
+    public void Note(ControlEvent what, string detail) => Emit(new ControlEffect.Note(what, detail));
+
+    /// <summary>Holds an answer back until the topology that it refers to is published.</summary>
+    public void Answer(ulong token, CommandResult result) => _answers.Add(new ControlEffect.Answer(token, result));
+
+    public void Refuse(ulong token, string error) => Answer(token, new CommandResult.Refused(error));
+
+    public void ReleaseAnswers()
+    {
+        _effects.AddRange(_answers);
+        _answers.Clear();
+    }
+
+    public RequestId NextRequest() => new(Id, ((ulong)Identity.BootEpoch << 32) | ++_sequence);
+
+    /// <summary>This node's record with the configured addresses, in a shard of its own.</summary>
+    public NodeRecord NewRecord(ulong memberId) =>
+        new() { Id = Id, MemberId = memberId, Endpoints = endpoints, Zone = zone, ShardId = Id };
+
+    public bool IsMember(NodeId node, ClusterId cluster) => cluster == Cluster && Topology.Find(node) is not null;
+
+    public void SaveIdentity(Identity changed) => Emit(new ControlEffect.SaveIdentity(Identity = changed));
+
+    public void SaveTopology(bool durable) => Emit(new ControlEffect.SaveTopology(Machine.Snapshot(), durable));
+
+    public void ReplaceTopology(TopologyMachine machine)
+    {
+        Machine = machine;
+        Window.Clear();
+    }
+
+    /// <summary>Starts from the saved copy or the Raft snapshot, whichever is newer.</summary>
+    public void RestoreTopology(ControlRestore restore)
+    {
+        if (restore.SavedTopology is { } saved)
+        {
+            RequireSupported("The file 'topology'", saved);
+            var copy = new TopologyMachine();
+            if (copy.TryRestore(saved) && copy.Topology.ClusterId == Cluster)
+            {
+                ReplaceTopology(copy);
+            }
+        }
+
+        if (restore.Log?.Snapshot is { } snapshot && snapshot.Index > Topology.Version)
+        {
+            RestoreSnapshot(snapshot.Data.Span);
+        }
+    }
+
+    public void RestoreSnapshot(ReadOnlySpan<byte> data)
+    {
+        RequireSupported("The Raft snapshot", data);
+        var machine = new TopologyMachine();
+
+        // The store has checked the bytes, so a failure means a later format, not damage.
+        ReplaceTopology(machine.TryRestore(data)
+            ? machine
+            : throw new UnknownFormat("The Raft snapshot has a topology of a later version"));
+    }
+}

@@ -1,0 +1,135 @@
+using Trefoil.Sharding;
+
+namespace Trefoil.ControlPlane;
+
+/// <summary>This node's part in its own shard: it reports its log position, and as primary renews its lease.</summary>
+/// <remarks>If this node is the leader, its messages go straight to <paramref name="elections"/>.</remarks>
+internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElections elections)
+{
+    private const int MaxOpenRequests = 16;
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(200);
+
+    // Unanswered lease requests by token, and when each was sent.
+    private readonly SortedDictionary<ulong, TimeSpan> _requests = [];
+    private ulong _leaseToken;
+    private ulong _requestedEpoch;
+    private TimeSpan _nextRequest;
+
+    // What this process last reported of its log, and in which epoch. Only in such an epoch may it begin to serve.
+    private LogPosition? _position;
+    private ulong _reportedEpoch;
+    private TimeSpan _nextReport;
+    private ulong _wonEpoch;
+
+    private ShardRecord? Shard => local.Cluster.IsNone ? null : local.Topology.ShardOf(local.Id);
+
+    private ShardRecord? LedShard => Shard is { IsElecting: false } shard && shard.Primary == local.Id ? shard : null;
+
+    private TimeSpan Lease => ClusterLease.LengthIn(local.Topology, local.Config);
+
+    /// <summary>As a primary, asks at once in a new epoch, then periodically.</summary>
+    public void RequestLease(bool isOffered)
+    {
+        if (isOffered || LedShard is not { } shard)
+        {
+            _requestedEpoch = 0;
+            return;
+        }
+
+        if (shard.Epoch == _requestedEpoch && local.Now < _nextRequest)
+        {
+            return;
+        }
+
+        _requestedEpoch = shard.Epoch;
+        _nextRequest = local.Now + (local.Config.LeaseInterval * Math.Min(1, Lease / local.Config.Lease));
+        if (_requests.Count == MaxOpenRequests)
+        {
+            _requests.Remove(_requests.First().Key);
+        }
+
+        _requests.Add(++_leaseToken, local.Now);
+        var mayBegin = _reportedEpoch == shard.Epoch;
+        var request = new ControlMessage.LeaseRequest(shard.Id, shard.Epoch, mayBegin, _leaseToken);
+        if (group.IsLeader)
+        {
+            elections.TakeLeaseRequest(new PeerIdentity(local.Id, local.Cluster, default), request);
+        }
+        else
+        {
+            group.SendToLeader(request);
+        }
+    }
+
+    public void TakeLease(ControlMessage.LeaseGrant grant)
+    {
+        if (_requests.Remove(grant.Token, out var sent) && LedShard?.Epoch == grant.Epoch)
+        {
+            local.Emit(new ControlEffect.Lease(grant.Epoch, sent + Lease));
+        }
+    }
+
+    public void TakeFence(ControlInput.LogFenced fenced)
+    {
+        if (fenced.Cluster == local.Cluster && Shard is { IsElecting: true } shard && shard.Epoch == fenced.Epoch)
+        {
+            _position = fenced.Position;
+            Report(shard, fenced.Position);
+        }
+    }
+
+    /// <summary>The log will not begin this epoch. The next lease request says so.</summary>
+    public void DeclineEpoch(ControlInput.EpochDeclined declined)
+    {
+        if (declined.Cluster == local.Cluster && declined.Epoch == _reportedEpoch)
+        {
+            _reportedEpoch = 0;
+        }
+    }
+
+    public void RepeatReport()
+    {
+        if (Shard is not { IsElecting: true } shard)
+        {
+            _position = null;
+        }
+        else if (shard.Epoch == _reportedEpoch && local.Now >= _nextReport && _position is { } position)
+        {
+            Report(shard, position);
+        }
+    }
+
+    /// <summary>Saves a victory before it is published, so a later process cannot begin the epoch again.</summary>
+    public void RememberVictory()
+    {
+        if (LedShard is { } shard && shard.Epoch == _reportedEpoch && _wonEpoch != shard.Epoch)
+        {
+            _wonEpoch = shard.Epoch;
+            local.SaveTopology(durable: true);
+        }
+    }
+
+    /// <summary>Epochs are numbers of one cluster: the next may come to the same ones.</summary>
+    public void ForgetCluster() => (_position, _reportedEpoch, _wonEpoch, _requestedEpoch) = (null, 0, 0, 0);
+
+    /// <summary>Saves the topology first, so that this node refuses older epochs even after a restart.</summary>
+    private void Report(ShardRecord shard, LogPosition position)
+    {
+        if (_reportedEpoch != shard.Epoch)
+        {
+            _reportedEpoch = shard.Epoch;
+            local.SaveTopology(durable: true);
+        }
+
+        _nextReport = local.Now + ReportInterval;
+        var message = new ControlMessage.ShardPosition(shard.Id, shard.Epoch, position);
+        if (group.IsLeader)
+        {
+            elections.TakePosition(local.Id, message);
+        }
+        else
+        {
+            group.SendToLeader(message);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using Trefoil.Sharding;
+
+namespace Trefoil.ControlPlane;
+
+/// <summary>Passes a changed topology on: to this node at once, to gossip and to the disk periodically.</summary>
+internal sealed class TopologyPublisher(LocalMember local)
+{
+    private Topology? _published;
+    private ulong _gossiped;
+    private ulong _saved;
+    private TimeSpan _nextSave;
+
+    public bool IsBehind => !ReferenceEquals(_published, local.Topology);
+
+    public void Publish() => local.Emit(new ControlEffect.Publish(_published = local.Topology));
+
+    public void Tick()
+    {
+        var version = local.Topology.Version;
+        if (version != _gossiped)
+        {
+            local.Emit(new ControlEffect.GossipVersion(_gossiped = version));
+        }
+
+        if (version != _saved && local.Now >= _nextSave)
+        {
+            (_saved, _nextSave) = (version, local.Now + TimeSpan.FromSeconds(1));
+
+            // The copy first: contacts that are newer than it would say that it was lost.
+            var contacts = Contacts.Of(local.Topology, local.Id);
+            var areNew = !local.HasLostTopology && !contacts.Addresses.SequenceEqual(local.Identity.Contacts.Addresses);
+            local.SaveTopology(durable: areNew);
+            if (areNew)
+            {
+                local.SaveIdentity(local.Identity with { Contacts = contacts });
+            }
+        }
+    }
+
+    /// <summary>SWIM starts anew too, and the new cluster may happen to be at the same version.</summary>
+    public void ForgetCluster() => _gossiped = 0;
+}
