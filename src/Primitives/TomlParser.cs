@@ -1,277 +1,166 @@
+using Tomlyn.Syntax;
+using Name = (string Text, int Offset);
+
 namespace Trefoil.Primitives;
 
-/// <summary>Parses TOML 1.0: this half knows tables and keys, <see cref="TomlScanner"/> knows values.</summary>
+/// <summary>Builds tables from Tomlyn's syntax tree, and checks that each key and table is defined once.</summary>
 /// <remarks>
-/// Malformed text is a value, never an exception: every method returns false (or null) after the scanner has noted the
-/// first error, and the callers return at once.
+/// The tree of a malformed text has gaps. The walk skips them and goes on after its own errors too, because
+/// <see cref="TomlSyntax"/> keeps only the error that comes first in the text.
 /// </remarks>
-internal sealed class TomlParser
+internal sealed class TomlParser(string text)
 {
     /// <summary>The longest text, in characters; a longer one is refused.</summary>
     public const int MaxLength = 4 << 20;
 
-    private readonly TomlScanner _scanner;
+    private readonly TomlSyntax _syntax = new(text);
     private readonly TomlTable _root = new(new TomlLocation(1, 1));
-    private readonly Dictionary<TomlTable, Origin> _origins = new(ReferenceEqualityComparer.Instance);
-    private readonly HashSet<object> _tableArrays = new(ReferenceEqualityComparer.Instance);
-    private TomlTable _current;
-    private int _section;
-    private int _inlineSection;
+    private readonly Dictionary<TomlTable, Origin> _origins = [];
 
-    public TomlParser(string text)
+    /// <summary>How a table was created decides what may still add to it (TOML 1.0, "Table" and "Keys").</summary>
+    private enum Origin
     {
-        _scanner = new TomlScanner(text, this);
-        _current = _root;
-        _origins[_root] = new Origin(Definition.Header, 0);
-    }
-
-    /// <summary>How a table came to be decides who may still add to it (TOML 1.0, "Table" and "Keys").</summary>
-    private enum Definition
-    {
+        Inline,
         Implicit,
         Header,
         Dotted,
-        Inline,
     }
 
     public TomlResult Run()
     {
-        if (_scanner.Length > MaxLength)
+        if (_syntax.Parse() is { } document)
         {
-            _scanner.Fail($"the text is longer than {MaxLength} characters");
+            Fill(_root, document.KeyValues);
+            foreach (var section in document.Tables)
+            {
+                Fill(Open(section), section.Items);
+            }
         }
 
-        while (_scanner.Error is null && _scanner.SkipToStatement())
-        {
-            _ = _scanner.Peek() == '[' ? Header() : KeyValue(_current, _section) && _scanner.EndLine();
-        }
-
-        return _scanner.Error is { } error ? new TomlResult.Failed(error) : new TomlResult.Parsed(_root);
+        return _syntax.Error is { } error ? new TomlResult.Failed(error) : new TomlResult.Parsed(_root);
     }
 
-    /// <summary>The keys of an inline table, into <paramref name="table"/>; the scanner stands behind the brace.</summary>
-    public bool InlineBody(TomlTable table)
+    private TomlTable? Open(TableSyntaxBase header)
     {
-        _origins[table] = new Origin(Definition.Header, 0);
-        var section = --_inlineSection; // of its own: dotted keys may meet only within these braces
-        _scanner.SkipBlanks();
-        if (!_scanner.Take('}'))
+        if (_syntax.Names(header.Name) is not [.., var last] names
+            || Descend(_root, names, Origin.Implicit) is not { } parent)
         {
-            while (true)
-            {
-                if (!KeyValue(table, section))
-                {
-                    return false;
-                }
+            return null;
+        }
 
-                _scanner.SkipBlanks();
-                if (_scanner.Take('}'))
-                {
+        var (at, existing) = (_syntax.At(header.Span.Offset), parent[last.Text]);
+        if (header is TableArraySyntax)
+        {
+            // Only an array of tables is a list, so only it can grow.
+            existing ??= Add(parent, last, new TomlValue.Array(at, new List<TomlValue>()));
+            if (existing is not TomlValue.Array { Items: List<TomlValue> tables })
+            {
+                return Refuse(last, $"'{last.Text}' is already defined and is no array of tables");
+            }
+
+            var table = new TomlTable(at);
+            tables.Add(new TomlValue.Table(table));
+            return table;
+        }
+
+        if (existing is null)
+        {
+            return Create(parent, last, at, Origin.Header);
+        }
+
+        if (existing is not TomlValue.Table { Value: var known } || OriginOf(known) != Origin.Implicit)
+        {
+            return Refuse(last, $"the table '{last.Text}' is already defined: "
+                + $"write it once, or [[{last.Text}]] for each of several");
+        }
+
+        _origins[known] = Origin.Header;
+        return known;
+    }
+
+    private void Fill(TomlTable? table, IEnumerable<KeyValueSyntax?> pairs)
+    {
+        foreach (var pair in pairs)
+        {
+            if (table is null || pair?.EqualToken is null || _syntax.Names(pair.Key) is not [.., var last] names
+                || Descend(table, names, Origin.Dotted) is not { } parent)
+            {
+                return;
+            }
+
+            if (parent.Find(last.Text) is { } earlier)
+            {
+                Refuse(last, $"the key '{last.Text}' is already defined at {earlier.At}: keep one");
+            }
+            else if (Value(pair.Value) is { } value)
+            {
+                Add(parent, last, value);
+            }
+        }
+    }
+
+    /// <summary>Walks through all but the last name of a header or a dotted key, and creates missing tables.</summary>
+    private TomlTable? Descend(TomlTable table, List<Name> names, Origin way)
+    {
+        foreach (var name in names.SkipLast(1))
+        {
+            switch (table[name.Text])
+            {
+                case null:
+                    table = Create(table, name, _syntax.At(name.Offset), way);
                     break;
-                }
-
-                if (!_scanner.Take(','))
-                {
-                    return _scanner.Fail("expected ',' or '}' in an inline table");
-                }
-
-                _scanner.SkipBlanks();
+                case TomlValue.Table child when way == Origin.Implicit && OriginOf(child.Value) != Origin.Inline:
+                    table = child.Value;
+                    break;
+                case TomlValue.Table child when OriginOf(child.Value) is Origin.Implicit or Origin.Dotted:
+                    _origins[table = child.Value] = Origin.Dotted;
+                    break;
+                case TomlValue.Array { Items: List<TomlValue> tables } when way == Origin.Implicit:
+                    table = ((TomlValue.Table)tables[^1]).Value;
+                    break;
+                default:
+                    return Refuse(name, $"'{name.Text}' is already defined and cannot be extended");
             }
         }
 
-        Freeze(table);
-        return true;
-    }
-
-    private bool Header()
-    {
-        var at = _scanner.Here;
-        _scanner.Take('[');
-        var isArray = _scanner.Take('[');
-        var key = Key();
-        if (key is null)
-        {
-            return false;
-        }
-
-        if (!_scanner.Take(']') || (isArray && !_scanner.Take(']')))
-        {
-            return _scanner.Fail(isArray ? "expected ']]' after the name of an array of tables" : "expected ']' after the table's name");
-        }
-
-        _section++;
-        var parent = _root;
-        for (var i = 0; i < key.Count - 1; i++)
-        {
-            if (Descend(parent, key[i]) is not { } next)
-            {
-                return false;
-            }
-
-            parent = next;
-        }
-
-        return (isArray ? OpenArrayTable(parent, key[^1], at) : OpenTable(parent, key[^1], at)) && _scanner.EndLine();
-    }
-
-    /// <summary>Walks through one name of a header, creating a table on the way if there is none.</summary>
-    private TomlTable? Descend(TomlTable table, (string Name, TomlLocation At) key)
-    {
-        switch (table[key.Name])
-        {
-            case null:
-                return Create(table, key, key.At, new Origin(Definition.Implicit, 0));
-            case TomlValue.Table child when _origins[child.Value].Definition != Definition.Inline:
-                return child.Value;
-            case TomlValue.Array array when _tableArrays.Contains(array.Items):
-                return ((TomlValue.Table)array.Items[^1]).Value;
-            default:
-                _scanner.Fail($"'{key.Name}' is already defined and cannot be extended", key.At);
-                return null;
-        }
-    }
-
-    private bool OpenTable(TomlTable parent, (string Name, TomlLocation At) key, TomlLocation at)
-    {
-        switch (parent[key.Name])
-        {
-            case null:
-                _current = Create(parent, key, at, new Origin(Definition.Header, 0));
-                return true;
-            case TomlValue.Table table when _origins[table.Value].Definition == Definition.Implicit:
-                _origins[table.Value] = new Origin(Definition.Header, 0);
-                _current = table.Value;
-                return true;
-            default:
-                return _scanner.Fail($"the table '{key.Name}' is already defined: write it once, or [[{key.Name}]] for each of several", key.At);
-        }
-    }
-
-    private bool OpenArrayTable(TomlTable parent, (string Name, TomlLocation At) key, TomlLocation at)
-    {
-        var value = parent[key.Name];
-        if (value is null)
-        {
-            var items = new List<TomlValue>();
-            _tableArrays.Add(items);
-            value = new TomlValue.Array(at, items);
-            parent.Add(new TomlEntry(key.Name, key.At, value));
-        }
-
-        if (value is not TomlValue.Array array || !_tableArrays.Contains(array.Items))
-        {
-            return _scanner.Fail($"'{key.Name}' is already defined and is no array of tables", key.At);
-        }
-
-        _current = new TomlTable(at);
-        _origins[_current] = new Origin(Definition.Header, 0);
-        ((List<TomlValue>)array.Items).Add(new TomlValue.Table(_current));
-        return true;
-    }
-
-    private bool KeyValue(TomlTable table, int section)
-    {
-        var key = Key();
-        if (key is null)
-        {
-            return false;
-        }
-
-        if (!_scanner.Take('='))
-        {
-            return _scanner.Fail("expected '=' after the key");
-        }
-
-        foreach (var part in key.Take(key.Count - 1))
-        {
-            if (Dotted(table, part, section) is not { } next)
-            {
-                return false;
-            }
-
-            table = next;
-        }
-
-        var last = key[^1];
-        if (table.Find(last.Name) is { } earlier)
-        {
-            return _scanner.Fail($"the key '{last.Name}' is already defined at {earlier.At}: keep one", last.At);
-        }
-
-        _scanner.SkipBlanks();
-        if (_scanner.Value() is not { } value)
-        {
-            return false;
-        }
-
-        table.Add(new TomlEntry(last.Name, last.At, value));
-        return true;
-    }
-
-    /// <summary>Walks through one name of a dotted key. It may enter only tables that no header defined.</summary>
-    private TomlTable? Dotted(TomlTable table, (string Name, TomlLocation At) key, int section)
-    {
-        var dotted = new Origin(Definition.Dotted, section);
-        switch (table[key.Name])
-        {
-            case null:
-                return Create(table, key, key.At, dotted);
-            case TomlValue.Table child when _origins[child.Value] == dotted:
-                return child.Value;
-            case TomlValue.Table child when _origins[child.Value].Definition == Definition.Implicit:
-                _origins[child.Value] = dotted;
-                return child.Value;
-            default:
-                _scanner.Fail($"'{key.Name}' is already defined and cannot be extended", key.At);
-                return null;
-        }
-    }
-
-    private TomlTable Create(TomlTable parent, (string Name, TomlLocation At) key, TomlLocation at, Origin origin)
-    {
-        var table = new TomlTable(at);
-        _origins[table] = origin;
-        parent.Add(new TomlEntry(key.Name, key.At, new TomlValue.Table(table)));
         return table;
     }
 
-    /// <summary>Nobody may add to an inline table, nor to what its dotted keys made.</summary>
-    private void Freeze(TomlTable table)
+    private TomlValue? Value(ValueSyntax? value)
     {
-        _origins[table] = new Origin(Definition.Inline, 0);
-        foreach (var entry in table.Entries)
+        switch (value)
         {
-            if (entry.Value is TomlValue.Table child && _origins[child.Value].Definition == Definition.Dotted)
-            {
-                Freeze(child.Value);
-            }
+            case ArraySyntax array:
+                var items = array.Items.Select(item => Value(item.Value)).OfType<TomlValue>().ToArray();
+                return new TomlValue.Array(_syntax.At(array.Span.Offset), items);
+            case InlineTableSyntax inline:
+                var table = new TomlTable(_syntax.At(inline.Span.Offset));
+                Fill(table, inline.Items.Select(item => item.KeyValue));
+                return new TomlValue.Table(table);
+            default:
+                return value is null ? null : _syntax.Scalar(value);
         }
     }
 
-    /// <summary>A key of one or more names; leaves the scanner behind it and its blanks.</summary>
-    private List<(string Name, TomlLocation At)>? Key()
-    {
-        var names = new List<(string, TomlLocation)>();
-        do
-        {
-            _scanner.SkipBlanks();
-            var at = _scanner.Here;
-            if (_scanner.KeyName() is not { } name)
-            {
-                return null;
-            }
+    private Origin OriginOf(TomlTable table) => _origins.GetValueOrDefault(table, Origin.Inline);
 
-            names.Add((name, at));
-            _scanner.SkipBlanks();
-            if (names.Count > TomlScanner.MaxDepth)
-            {
-                _scanner.Fail($"a key has more than {TomlScanner.MaxDepth} names");
-                return null;
-            }
-        }
-        while (_scanner.Take('.'));
-        return names;
+    private TomlTable Create(TomlTable parent, Name name, TomlLocation at, Origin origin)
+    {
+        var table = new TomlTable(at);
+        _origins[table] = origin;
+        Add(parent, name, new TomlValue.Table(table));
+        return table;
     }
 
-    private readonly record struct Origin(Definition Definition, int Section);
+    private TomlValue Add(TomlTable table, Name name, TomlValue value)
+    {
+        table.Add(new TomlEntry(name.Text, _syntax.At(name.Offset), value));
+        return value;
+    }
+
+    private TomlTable? Refuse(Name name, string message)
+    {
+        _syntax.Fail(name.Offset, message);
+        return null;
+    }
 }

@@ -16,6 +16,7 @@ public sealed class TomlTable
     internal TomlTable(TomlLocation at) => At = at;
 
     /// <summary>Parses a text of at most <see cref="TomlParser.MaxLength"/> characters as TOML 1.0, without dates and times.</summary>
+    /// <remarks>As in TOML 1.1, an inline table may span lines and end with a comma.</remarks>
     public static TomlResult Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);

@@ -66,11 +66,39 @@ public class TomlTests
     [InlineData("[a]\nb.c = 1\n[a.b]\n", "line 3, column 4: the table 'b' is already defined: write it once, or [[b]] for each of several")]
     [InlineData("a = {}\n[a.b]", "line 2, column 2: 'a' is already defined and cannot be extended")]
     [InlineData("a = []\n[[a]]", "line 2, column 3: 'a' is already defined and is no array of tables")]
+    [InlineData("a = ['x' 'y']", "line 1, column 10: expected ',' or ']' in an array")]
+    [InlineData("a = [", "line 1, column 6: the array is not closed by ']'")]
+    [InlineData("a = \"D:\\export\"", "line 1, column 8: unknown escape in a string; a backslash is written '\\\\'")]
+    [InlineData("a = \"\\u0", "line 1, column 6: unknown escape in a string; a backslash is written '\\\\'")]
+    [InlineData("a = 1\n\0\0\0", "line 2, column 1: expected a key")]
+    [InlineData("a = 1\na = 2\nb", "line 2, column 1: the key 'a' is already defined at line 1, column 1: keep one")]
     public void An_error_says_where_and_what(string text, string expected)
     {
         var failed = Assert.IsType<TomlResult.Failed>(TomlTable.Parse(text));
         Assert.Equal(expected, failed.Error.ToString());
     }
+
+    [Theory]
+    [InlineData("127.0.0.1")]
+    [InlineData("10mb")]
+    [InlineData("9223372036854775808")]
+    [InlineData("18446744073709551615")]
+    [InlineData("-9223372036854775809")]
+    [InlineData("0x8000000000000000")]
+    [InlineData("0x10000000000000001")]
+    public void A_word_that_is_no_64_bit_number_is_refused_as_a_whole(string word) => Assert.StartsWith(
+        $"line 1, column 5: '{word}' is no value: strings need quotes",
+        Assert.IsType<TomlResult.Failed>(TomlTable.Parse($"a = {word}\n")).Error.ToString(),
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("\uFEFFa = 'x'", "x")]
+    [InlineData("# caf\uFFFD\na = '\uFFFD'", "\uFFFD")]
+    [InlineData("a = '''\r\nx\r\ny'''\r\n", "x\ny")]
+    [InlineData("a = \"\"\"x\\ \ny\"\"\"", "xy")]
+    [InlineData("n = 0x00000000000000001\nm = -9223372036854775808\na = 'x'", "x")]
+    [InlineData("t = {\n  b = 1,\n}\na = 'x'", "x")]
+    public void Unusual_spellings_are_read(string text, string value) => Assert.Equal(value, Parse(text).Text("a", []));
 
     [Fact]
     public void A_getter_of_another_type_explains_itself()
