@@ -1,6 +1,5 @@
-using System.Globalization;
 using Trefoil.Http;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -29,11 +28,6 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     {
         var (config, log, time, stops, source, disk, random) = node;
         var keys = node.Control?.Keys ?? new Keyspace();
-        if (SavePoint.Parse(config.Save) is not { } savePoints)
-        {
-            return StartFailure.Configuration($"save must be pairs of seconds and changes such as '3600 1 60 10000', not '{config.Save}'");
-        }
-
         if (KeyRecovery.Open(config, log, disk, keys, source, time, random, node.DiskFailed, out var failure)
             is not { } storage)
         {
@@ -41,7 +35,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         }
 
         stops.Push(NodeHost.Stop(storage.Dispose));
-        var settings = SettingsOf(config, savePoints);
+        var settings = SettingsOf(config);
         if (source is ConsensusClusterSource member)
         {
             member.Password = () => settings.Password;
@@ -104,26 +98,21 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         }
     }
 
-    private static ServerSettings SettingsOf(NodeConfig config, IReadOnlyList<SavePoint> savePoints)
+    private static ServerSettings SettingsOf(NodeConfig config)
     {
         var settings = new ServerSettings
         {
             ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
             MemoryRoom = HeapLimit.KeyRoom,
-            Limits = new() { MaxQueryBuffer = config.Limits.QueryBufferBytes },
             Bind = config.Bind,
             Port = config.RespPort,
             Directory = config.DataDir,
-            SavePoints = savePoints,
+            HostParameters = ConfigKeys.ReadOnlyParameters(config),
         };
         if (settings.MemoryRoom / 16 is > 0 and var share)
         {
             // A value is copied several times on its way to the log and the replicas.
-            settings.Limits = new()
-            {
-                MaxBulk = Math.Min(settings.Limits.MaxBulk, share),
-                MaxQueryBuffer = Math.Min(settings.Limits.MaxQueryBuffer, 4 * share),
-            };
+            settings.Limits = new() { MaxBulk = Math.Min(settings.Limits.MaxBulk, share) };
             settings.ReplicationBacklogBytes = Math.Min(settings.ReplicationBacklogBytes, share);
         }
 
@@ -133,15 +122,19 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     /// <summary>Applies the configuration, then what CONFIG REWRITE stored; null, or what is wrong.</summary>
     private static string? Configure(KeyValueServer server, NodeConfig config, IDisk disk)
     {
-        if (server.Configure("maxclients", config.MaxClients.ToString(CultureInfo.InvariantCulture)) is { } refusal)
+        // These two are applied even at their defaults, because the limits of the process may lower them.
+        foreach (var row in ConfigTable.All.Where(row => row.Apply is not null
+            && (config.Parameters.ContainsKey(row.Name) || row.Name is "maxclients" or "maxmemory")))
         {
-            return $"max_clients {config.MaxClients}: {refusal}";
+            if (server.Configure(row.Name, config[row.Name]) is not null)
+            {
+                return $"{row.Key} must be {row.Type.Expected}, not '{config[row.Name]}'";
+            }
         }
 
-        if ((server.Configure("maxmemory-policy", config.MaxMemoryPolicy)
-            ?? server.Configure("maxmemory", config.MaxMemory)) is { } wrong)
+        if (server.Settings is { MemoryRoom: > 0 and var room, Limits: var limits })
         {
-            return $"maxmemory '{config.MaxMemory}', maxmemory_policy '{config.MaxMemoryPolicy}': {wrong}";
+            server.Settings.Limits = limits with { MaxQueryBuffer = Math.Min(limits.MaxQueryBuffer, room / 16 * 4) };
         }
 
         return RewrittenSettings.Attach(server, disk) is { } problem

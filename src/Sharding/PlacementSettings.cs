@@ -32,7 +32,7 @@ internal static class PlacementSettings
     public const int Copies = 3;
 
     public static RangeSetting ReplaceAfter { get; } = new(
-        "key_replace_after", 1, 1_000_000, 15, "managed clusters: seconds until a spare replaces a dead key replica");
+        "key_replace_after", 1, 1_000_000, 15, "With automatic placement, seconds before a spare replaces a dead key replica.");
 
     public static bool IsManaged(this Topology topology) => topology.SettingOf(Key) is Auto or Forming or Converting;
 

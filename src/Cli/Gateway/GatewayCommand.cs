@@ -13,7 +13,7 @@ internal static class GatewayCommand
     {
         var stopWithStdin = new Option<bool>("--stop-with-stdin") { Description = "Stop when stdin closes.", Hidden = true };
         var command = new Command("gateway", "Run a gateway: one address for Redis clients that know nothing of clusters, and for HTTP. It keeps nothing; run as many as you like.");
-        var flags = new ConfigFlags(command, "The gateway's", ConfigKeys.OfGateway);
+        var flags = new ConfigFlags(command, ConfigKeys.OfGateway);
         command.Options.Add(stopWithStdin);
         command.Does((parsed, cancellation) => flags.Load(parsed, out var failure) is { } config
             ? ServeRun.UntilSignalAsync(
@@ -45,7 +45,7 @@ internal static class GatewayCommand
             Seeds = config.Seeds,
             Password = () => config.Password,
             MaxClients = config.MaxClients,
-            QueryBufferLimit = config.Limits.QueryBufferBytes,
+            QueryBufferLimit = config.QueryBufferBytes,
             ShutdownDelay = TimeSpan.FromMilliseconds(config.ShutdownDelayMs),
         };
         var (host, failure) = await GatewayHost.StartAsync(settings, logs, time);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Local;
 
@@ -36,7 +37,7 @@ internal static class Formation
     {
         foreach (var (key, value) in settings)
         {
-            if (await cluster.TellAsync(cluster.Nodes[0], cancellation, "CONFIG", "SET", ClusterSettings.ParameterOf(key)!, value) is { } refused)
+            if (await cluster.TellAsync(cluster.Nodes[0], cancellation, "CONFIG", "SET", ConfigKeys.Find(key)!.ParameterName, value) is { } refused)
             {
                 return refused;
             }

@@ -65,6 +65,11 @@ internal static class LocalUp
 
         foreach (var text in request.Settings)
         {
+            if (text.Split('=')[0].Trim() == "requirepass")
+            {
+                return (settings, CliFailure.Usage("--set requirepass: local clusters have no password. Use `trefoil start`."));
+            }
+
             if (settings.Add(text) is { } problem)
             {
                 return (settings, CliFailure.Usage($"--set {text}: {problem}"));
@@ -139,22 +144,20 @@ internal static class LocalUp
         /// <summary>What is wrong with the text; null if it was added.</summary>
         public string? Add(string text)
         {
-            var key = text.Split('=', 2)[0].Trim();
-            if (ClusterSettings.ParameterOf(key) is null || text.Length == key.Length)
-            {
-                return AddToNodes(text);
-            }
-
-            var value = text.Split('=', 2)[1].Trim().Trim('"');
-            Cluster.Add((key, value));
-            return ClusterSettings.Problem(key, value) ?? (ConfigKeys.Find(key) is null ? null : AddToNodes(text));
-        }
-
-        private string? AddToNodes(string text)
-        {
             if (TomlLines.ParseSetting(text, out var problem) is not { } setting)
             {
                 return problem;
+            }
+
+            if (setting.Key is "replication_mode" or "replication_ack")
+            {
+                var key = ConfigKeys.Find(setting.Key)!;
+                if (key.Set(new NodeConfig(), setting.Value.Trim('"'), out problem) is not { } config)
+                {
+                    return problem;
+                }
+
+                Cluster.Add((key.Name, key.ValueIn(config)));
             }
 
             Nodes.Add(setting);

@@ -15,7 +15,7 @@ internal static class TomlLines
         problem = name.Length == 0 ? "give key=value, for example log_level=debug." : "";
         if (problem.Length == 0 && ConfigKeys.Find(name) is null)
         {
-            problem = NearestKey.Explain(name, ConfigKeys.All.Select(k => k.Name).Concat(ClusterSettings.Keys));
+            problem = NearestKey.Explain(name, ConfigKeys.All.Select(k => k.Name));
         }
 
         if (problem.Length > 0)
@@ -57,6 +57,6 @@ internal static class TomlLines
 
     // A text needs quotes that a shell has eaten; of the other kinds the node's reader says what does not fit.
     private static bool IsToml(ConfigKey key, string value) =>
-        (key is not (ConfigKey.Text or SizeKey) && (key is not ConfigKey.Automatic || value is "true" or "false"))
+        !key.IsQuoted || (key is ConfigKey.Automatic && value is "true" or "false")
         || value is ['"', .., '"'] or ['\'', .., '\''];
 }

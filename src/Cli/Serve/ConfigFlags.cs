@@ -13,10 +13,17 @@ internal sealed class ConfigFlags
     private readonly Option<string?> _file;
 
     /// <summary>Adds the flags to <paramref name="command"/>.</summary>
-    public ConfigFlags(Command command, string whose, IReadOnlyList<ConfigKey> keys, NodeConfig? defaults = null)
+    public ConfigFlags(Command command, IReadOnlyList<ConfigKey> keys, NodeConfig? defaults = null)
     {
         (_keys, _defaults) = (keys, defaults ?? new NodeConfig());
-        _file = new Option<string?>("--config") { Description = $"{whose} TOML file. TREFOIL_<KEY> in the environment outranks it, flags outrank both.", HelpName = "FILE" };
+        _file = new Option<string?>("--config")
+        {
+            Description = "TOML configuration file. TREFOIL_<KEY> variables override it, and flags override both."
+                + (keys.Any(key => key.IsClusterWide)
+                    ? " Cluster-wide settings are initial values for a new cluster; change them later with CONFIG SET."
+                    : ""),
+            HelpName = "FILE",
+        };
         _flags = [.. keys.Select(FlagOf)];
         command.Options.Add(_file);
         _flags.ForEach(command.Options.Add);
@@ -35,16 +42,12 @@ internal sealed class ConfigFlags
     }
 
     /// <summary>A boolean flag without a value means true.</summary>
-    private Option<string?> FlagOf(ConfigKey key)
+    private Option<string?> FlagOf(ConfigKey key) => new(key.Flag)
     {
-        var byDefault = key is ConfigKey.Text text ? $"\"{text.Get(_defaults)}\"" : key.Default;
-        return new Option<string?>(key.Flag)
-        {
-            Description = $"{key.Summary} [default: {byDefault}]",
-            HelpName = key.Form,
-            Arity = key is ConfigKey.Flagged ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
-        };
-    }
+        Description = $"{key.Summary} [{(key.IsClusterWide ? "cluster-wide, " : "")}default: {key.Show(_defaults)}]",
+        HelpName = key.Form,
+        Arity = key.IsBoolean ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
+    };
 
     private static Dictionary<string, string> Environments() => Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
         .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);

@@ -19,7 +19,7 @@ internal static class ServeCommand
     private static Command Build(Command command, NodeConfig defaults, TimeProvider time)
     {
         var stopWithStdin = new Option<bool>("--stop-with-stdin") { Description = "Stop when stdin closes.", Hidden = true };
-        var flags = new ConfigFlags(command, "The node's", ConfigKeys.All, defaults);
+        var flags = new ConfigFlags(command, ConfigKeys.All, defaults);
         command.Options.Add(stopWithStdin);
         command.Does((parsed, cancellation) => flags.Load(parsed, out var failure) is { } config
             ? ServeRun.UntilSignalAsync(

@@ -271,7 +271,7 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>Sets a parameter as CONFIG SET does, before anybody uses the server; null, or what is wrong with the value.</summary>
     public string? Configure(string name, string value)
     {
-        if (ConfigTable.Find(name) is not { IsImmutable: false, Commit: null } parameter)
+        if (ConfigTable.Find(name) is not { Apply: not null } parameter)
         {
             return "no such parameter";
         }
@@ -281,7 +281,7 @@ public sealed class KeyValueServer : IDisposable
             return problem;
         }
 
-        parameter.Apply(this, value);
+        parameter.Set(this, value);
         return null;
     }
 

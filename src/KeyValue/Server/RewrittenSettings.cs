@@ -89,9 +89,9 @@ public sealed class RewrittenSettings(IDisk disk)
 
     private static string? Apply(KeyValueServer server, string name, TomlValue value)
     {
-        if (ConfigTable.Find(name) is not { IsImmutable: false, Commit: null } parameter)
+        if (ConfigTable.Find(name) is not { Apply: not null } parameter)
         {
-            return NearestKey.Explain(name, ConfigTable.All.Where(known => known is { IsImmutable: false, Commit: null }).Select(known => known.Name));
+            return NearestKey.Explain(name, ConfigTable.All.Where(known => known.Apply is not null).Select(known => known.Name));
         }
 
         if (value is not TomlValue.Text text)
@@ -110,7 +110,7 @@ public sealed class RewrittenSettings(IDisk disk)
             return null;
         }
 
-        parameter.Apply(server, text.Value);
+        parameter.Set(server, text.Value);
         server.Settings.Changed.Add(parameter.Name);
         return null;
     }

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
@@ -97,6 +98,9 @@ public sealed class ServerSettings
 
     /// <summary>Directory shown by CONFIG GET dir.</summary>
     public string Directory { get; init; } = "";
+
+    /// <summary>The settings of the node around this server, which CONFIG GET shows too.</summary>
+    internal IReadOnlyList<ConfigParameter> HostParameters { get; init; } = [];
 
     /// <summary>Names of the parameters that CONFIG SET changed, now or before a CONFIG REWRITE that was read at the start.</summary>
     internal SortedSet<string> Changed { get; } = new(StringComparer.Ordinal);

@@ -8,16 +8,6 @@ namespace Trefoil.Node.Configuration;
 /// <summary>The addresses that a node tells clients and other nodes. Behind NAT they differ from those it binds.</summary>
 internal static class Announcement
 {
-    public static IEnumerable<ConfigKey> Keys =>
-    [
-        Port("resp", ports => ports.RespPort, (ports, port) => ports with { RespPort = port }),
-        Port("api", ports => ports.ApiPort, (ports, port) => ports with { ApiPort = port }),
-        Port("gateway", ports => ports.GatewayPort, (ports, port) => ports with { GatewayPort = port }),
-        Port("rpc", ports => ports.RpcPort, (ports, port) => ports with { RpcPort = port }),
-        Port("swim", ports => ports.SwimPort, (ports, port) => ports with { SwimPort = port }),
-        Port("line_protocol", ports => ports.LineProtocolPort, (ports, port) => ports with { LineProtocolPort = port }),
-    ];
-
     public static NodeEndpoints Of(NodeConfig config)
     {
         var ports = config.AnnouncedPorts;
@@ -74,9 +64,4 @@ internal static class Announcement
         .FirstOrDefault(address =>
             address.AddressFamily == family && !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal)
         ?? (family == AddressFamily.InterNetwork ? IPAddress.Loopback : IPAddress.IPv6Loopback);
-
-    private static ConfigKey.Number Port(
-        string name, Func<NodeEndpoints, int> get, Func<NodeEndpoints, int, NodeEndpoints> with) => new(
-        $"announce_{name}_port", $"the port at which others reach {name}_port, behind NAT; 0: the same", 0, 65535,
-        c => get(c.AnnouncedPorts), (c, v) => c with { AnnouncedPorts = with(c.AnnouncedPorts, v) });
 }

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Configuration;
@@ -21,6 +21,48 @@ public abstract record ConfigKey(string Name, string Summary)
     /// <summary>Sets the key from the text of a flag or variable; null and the problem when it does not fit.</summary>
     public abstract NodeConfig? Set(NodeConfig config, string text, out string problem);
 
+    internal virtual SettingType Type => SettingType.AnyText;
+
+    /// <summary>The engine's CONFIG parameter for this key; null if it has none.</summary>
+    internal ConfigParameter? Parameter => ConfigTable.All.FirstOrDefault(parameter => parameter.Key == Name);
+
+    /// <summary>The name in CONFIG GET and CONFIG SET.</summary>
+    internal string ParameterName => Parameter?.Name ?? Name.Replace('_', '-');
+
+    internal bool IsClusterWide => Parameter?.ClusterKey is not null;
+
+    internal bool IsBoolean => Type.Kind == SettingKind.Boolean;
+
+    /// <summary>True if TOML takes the value as a string.</summary>
+    internal bool IsQuoted => this is not Addresses && Type.Kind is SettingKind.Text or SettingKind.Size;
+
+    internal bool IsSecret => Name is "secret" or "requirepass" or "password";
+
+    /// <summary>The value as CONFIG GET shows it.</summary>
+    internal virtual string ValueIn(NodeConfig config) => Default;
+
+    /// <summary>The value as TOML, for people to read. A secret is redacted.</summary>
+    internal string Show(NodeConfig config) => (ValueIn(config), this) switch
+    {
+        ({ Length: > 0 }, { IsSecret: true }) => "(redacted)",
+        (("yes" or "no") and var value, { IsBoolean: true } or Automatic) => value == "yes" ? "true" : "false",
+        (var value, Addresses) => $"[{string.Join(", ", SplitList(value).Select(TomlText.Quote))}]",
+        (var value, { Type.Kind: SettingKind.Size }) when MemoryText.TryParse(value) is { } bytes =>
+            TomlText.Quote(MemoryText.Show(bytes)),
+        (var value, _) => IsQuoted ? TomlText.Quote(value) : value,
+    };
+
+    internal static string[] SplitList(string text) =>
+        text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>The normalized value; null and the problem if <see cref="Type"/> refuses it.</summary>
+    private protected string? Parse(string text, out string problem)
+    {
+        var value = IsBoolean && text is "true" or "false" ? SettingType.Format(text == "true") : text;
+        problem = Type.Check(value) is null ? "" : $"{Name} must be {Type.Expected}, not '{text}'";
+        return problem.Length == 0 ? Type.Normalize(value) : null;
+    }
+
     /// <summary>A text, possibly restricted to some values.</summary>
     public sealed record Text(
         string Name, string Summary, Func<NodeConfig, string> Get, Func<NodeConfig, string, NodeConfig> With, params string[] Choices)
@@ -31,7 +73,9 @@ public abstract record ConfigKey(string Name, string Summary)
 
         public override string Form => Choices.Length > 0 ? string.Join('|', Choices) : "text";
 
-        public override string Default => $"\"{Get(new NodeConfig())}\"";
+        public override string Default => Show(new NodeConfig());
+
+        internal override string ValueIn(NodeConfig config) => Get(config);
 
         public override NodeConfig? Set(NodeConfig config, string text, out string problem)
         {
@@ -47,22 +91,16 @@ public abstract record ConfigKey(string Name, string Summary)
         string Name, string Summary, int Min, int Max, Func<NodeConfig, int> Get, Func<NodeConfig, int, NodeConfig> With)
         : ConfigKey(Name, Summary)
     {
-        public override string Form => $"{Min}..{Max}";
+        public override string Form => Type.Form;
 
-        public override string Default => Get(new NodeConfig()).ToString(CultureInfo.InvariantCulture);
+        public override string Default => Show(new NodeConfig());
 
-        public override NodeConfig? Set(NodeConfig config, string text, out string problem)
-        {
-            if (int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
-                && value >= Min && value <= Max)
-            {
-                problem = "";
-                return With(config, value);
-            }
+        internal override SettingType Type => SettingType.Whole(Min, Max);
 
-            problem = $"{Name} must be a whole number in {Form}, not '{text}'";
-            return null;
-        }
+        internal override string ValueIn(NodeConfig config) => SettingType.Format(Get(config));
+
+        public override NodeConfig? Set(NodeConfig config, string text, out string problem) =>
+            Parse(text, out problem) is { } value ? With(config, (int)SettingType.ToNumber(value)) : null;
     }
 
     /// <summary>true or false.</summary>
@@ -70,15 +108,16 @@ public abstract record ConfigKey(string Name, string Summary)
         string Name, string Summary, Func<NodeConfig, bool> Get, Func<NodeConfig, bool, NodeConfig> With)
         : ConfigKey(Name, Summary)
     {
-        public override string Form => "true|false";
+        public override string Form => Type.Form;
 
-        public override string Default => Get(new NodeConfig()) ? "true" : "false";
+        public override string Default => Show(new NodeConfig());
 
-        public override NodeConfig? Set(NodeConfig config, string text, out string problem)
-        {
-            problem = text is "true" or "false" ? "" : $"{Name} must be true or false, not '{text}'";
-            return problem.Length == 0 ? With(config, text == "true") : null;
-        }
+        internal override SettingType Type => SettingType.YesNo;
+
+        internal override string ValueIn(NodeConfig config) => SettingType.Format(Get(config));
+
+        public override NodeConfig? Set(NodeConfig config, string text, out string problem) =>
+            Parse(text, out problem) is { } value ? With(config, value == "yes") : null;
     }
 
     /// <summary>true, false, or auto: as what is installed allows.</summary>
@@ -88,7 +127,9 @@ public abstract record ConfigKey(string Name, string Summary)
     {
         public override string Form => "true|false|auto";
 
-        public override string Default => Get(new NodeConfig()) switch { true => "true", false => "false", null => "\"auto\"" };
+        public override string Default => Show(new NodeConfig());
+
+        internal override string ValueIn(NodeConfig config) => Get(config) is { } on ? SettingType.Format(on) : "auto";
 
         public override NodeConfig? Set(NodeConfig config, string text, out string problem)
         {
@@ -105,10 +146,14 @@ public abstract record ConfigKey(string Name, string Summary)
 
         public override string Default => "[]";
 
+        internal Func<NodeConfig, IReadOnlyList<HostPort>> Get { get; init; } = _ => [];
+
+        internal override string ValueIn(NodeConfig config) => string.Join(',', Get(config));
+
         public override NodeConfig? Set(NodeConfig config, string text, out string problem)
         {
             var addresses = new List<HostPort>();
-            foreach (var part in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+            foreach (var part in SplitList(text))
             {
                 if (!HostPort.TryParse(part, out var address))
                 {

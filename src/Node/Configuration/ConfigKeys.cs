@@ -1,144 +1,248 @@
+using Trefoil.Assertions.Engine;
+using Trefoil.Assertions.Lenses;
+using Trefoil.Http;
+using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Sharding;
-using Trefoil.Sharding.Ranges;
-using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Store;
+using static Trefoil.KeyValue.Commands.Server.SettingType;
+using static Trefoil.Node.Configuration.ConfigKey;
 
 namespace Trefoil.Node.Configuration;
 
-/// <summary>The table of configuration keys, from which TOML, environment, flags, help and documentation derive.</summary>
+/// <summary>The settings table. Flags, TOML keys, variables, CONFIG, help and the reference derive from it.</summary>
+/// <remarks>
+/// The rows in this file need a restart. Those that CONFIG SET can change come from the key-value engine's part of the
+/// table, <see cref="ConfigTable"/>. A setting is declared in only one of the two files.
+/// </remarks>
 public static class ConfigKeys
 {
+    /// <summary>A line makes up to two records, and a batch must fit into the queues for the disk and a peer.</summary>
+    private const int MaxBatchLines = 32_000;
+
+    /// <summary>Well below 65 536, since stored keys number fields with 16 bits.</summary>
+    private const int MaxFields = 30_000;
+
+    /// <summary>The keys by topic.</summary>
+    internal static ILookup<string, ConfigKey> Sections { get; } = new (string Title, ConfigKey[] Keys)[]
+    {
+        ("Node", Node()), ("Addresses", Network()), ("Cluster", Cluster()), ("Timing", Timings()), ("HTTP", Http()),
+        ("Gateway", Gateway()), ("Assertions", Assertions()), ("Time series", TimeSeries()), ("Hinted handoff", Hints()),
+        ("Key persistence", Persistence()),
+    }
+    .Concat(ConfigTable.Sections.Select(part => (part.Title, Keys: Array.ConvertAll(part.Parameters, TypedKey.Of))))
+    .SelectMany(section => section.Keys, (section, key) => (section.Title, Key: key))
+    .ToLookup(row => row.Title, row => row.Key);
+
     /// <summary>Every key, in the order in which help prints them.</summary>
-    public static IReadOnlyList<ConfigKey> All { get; } =
-    [
-        new ConfigKey.Text("cluster_name", "nodes of other names refuse this one; fixed by the first start on a data directory",
-            c => c.ClusterName, (c, v) => c with { ClusterName = v }),
-        new ConfigKey.Text("data_dir", "where this node keeps its identity, logs and data",
-            c => c.DataDir, (c, v) => c with { DataDir = v }),
-        new ConfigKey.Text("bind", "the address every listener binds to",
-            c => c.Bind, (c, v) => c with { Bind = v }),
-        new ConfigKey.Text("announce_host", "the address told to clients and other nodes; empty: bind, or for 0.0.0.0 one of this machine",
-            c => c.AnnounceHost, (c, v) => c with { AnnounceHost = v }),
-        new ConfigKey.Text("announce_hostname", "a host name shown beside the address in CLUSTER NODES and SLOTS",
-            c => c.AnnounceHostname, (c, v) => c with { AnnounceHostname = v }),
-        Port("resp_port", "Redis clients", c => c.RespPort, (c, v) => c with { RespPort = v }),
-        Port("api_port", "HTTP API, if assertions are on", c => c.ApiPort, (c, v) => c with { ApiPort = v }),
-        Port("gateway_port", "gateway: HTTP to the whole cluster, if gateway is on", c => c.GatewayPort, (c, v) => c with { GatewayPort = v }),
-        Port("rpc_port", "node to node: Raft, topology, gRPC; TCP", c => c.RpcPort, (c, v) => c with { RpcPort = v }),
-        Port("swim_port", "node to node: membership, UDP and TCP", c => c.SwimPort, (c, v) => c with { SwimPort = v }),
-        Port("line_protocol_port", "clients of InfluxDB 1.x, if time series are on",
-            c => c.LineProtocolPort, (c, v) => c with { LineProtocolPort = v }),
-        .. Announcement.Keys,
-        new ConfigKey.Addresses("seeds", "RESP addresses of nodes whose cluster to join; founding one needs a majority of them",
-            (c, v) => c with { Seeds = v }),
-        new ConfigKey.Flagged("bootstrap", "found a cluster of one on an empty data directory; false: wait to be taken in",
-            c => c.Bootstrap, (c, v) => c with { Bootstrap = v }),
-        new ConfigKey.Text("placement", "who assigns slots and replicas in a new cluster: the cluster or an operator",
-            c => c.Placement, (c, v) => c with { Placement = v }, PlacementSettings.Auto, PlacementSettings.Manual),
-        new ConfigKey.Flagged("sharded", "a new managed cluster has one shard of keys per three nodes, not one in all",
-            c => c.Sharded, (c, v) => c with { Sharded = v }),
-        ClusterNumber(PlacementSettings.ReplaceAfter),
-        new ConfigKey.Number(FeatureLevel.Key, "of a cluster that this node founds; 1 lets nodes of release 0.1.0 join",
-            FeatureLevel.First, FeatureLevel.Newest, c => c.FeatureLevel, (c, v) => c with { FeatureLevel = v }),
-        new ConfigKey.Text("zone", "failure domain: copies and voters are spread over zones",
-            c => c.Zone, (c, v) => c with { Zone = v }),
-        new ConfigKey.Text("secret", "authenticates every packet between nodes (HMAC-SHA256); the same on all; empty: none",
-            c => c.Secret, (c, v) => c with { Secret = v }),
-        new ConfigKey.Text("swim_profile", "timing of failure detection",
-            c => c.SwimProfile, (c, v) => c with { SwimProfile = v }, "lan", "wan", "local"),
-        new ConfigKey.Number("swim_probe_interval_ms", "time between probes of the failure detector; 0: the profile's",
-            0, 60_000, c => c.SwimProbeIntervalMs, (c, v) => c with { SwimProbeIntervalMs = v }),
-        new ConfigKey.Number("swim_suspicion_timeout_ms", "least time until a suspect is declared dead; 0: the profile's",
-            0, 600_000, c => c.SwimSuspicionTimeoutMs, (c, v) => c with { SwimSuspicionTimeoutMs = v }),
-        new ConfigKey.Number("election_timeout_ms", "a Raft election begins after one to two times this much silence",
-            30, 20_000, c => c.ElectionTimeoutMs, (c, v) => c with { ElectionTimeoutMs = v }),
-        new ConfigKey.Number("lease_ms", "a primary's lease, which a failover waits out; fixed when a cluster is founded",
-            300, 60_000, c => c.LeaseMs, (c, v) => c with { LeaseMs = v }),
-        new ConfigKey.Number("shutdown_delay_ms", "after SIGTERM, keep serving for so long while /readyz and /health say 503",
-            0, 15_000, c => c.ShutdownDelayMs, (c, v) => c with { ShutdownDelayMs = v }),
-        new ConfigKey.Text("cluster_file", "a static map (cluster.toml) instead of membership and consensus",
-            c => c.ClusterFile, (c, v) => c with { ClusterFile = v }),
-        new ConfigKey.Text("node_id", "which of the cluster file's nodes this one is, so that all may share one file; empty: the file says",
-            c => c.NodeId, (c, v) => c with { NodeId = v }),
-        new ConfigKey.Number("max_clients", "client connections at once; one more is refused with an error", 1, 1_000_000,
-            c => c.MaxClients, (c, v) => c with { MaxClients = v }),
-        new ConfigKey.Text("maxmemory", "bytes that keys and buffers may take, as 500mb or 2gb; 0: no limit",
-            c => c.MaxMemory, (c, v) => c with { MaxMemory = v }),
-        new ConfigKey.Text("maxmemory_policy", "which keys go when that is reached: Redis' names",
-            c => c.MaxMemoryPolicy, (c, v) => c with { MaxMemoryPolicy = v }),
-        .. ResourceLimits.Keys,
-        new ConfigKey.Flagged("appendonly", "log every change of a key before it is acknowledged; false: a crash loses what the last snapshot has not",
-            c => c.AppendOnly, (c, v) => c with { AppendOnly = v }),
-        new ConfigKey.Text("appendfsync", "when the log of keys is synced: before each reply, every second, or when the kernel likes",
-            c => c.AppendFsync, (c, v) => c with { AppendFsync = v }, "always", "everysec", "no"),
-        new ConfigKey.Text("save", "snapshot of the keys after so many seconds and changes, in pairs; empty: only when asked",
-            c => c.Save, (c, v) => c with { Save = v }),
-        new ConfigKey.Text("replication_mode", "who acknowledges a write before its client hears back, in a cluster that this node founds; later: CONFIG SET replication-mode",
-            c => c.ReplicationMode, (c, v) => c with { ReplicationMode = v }, "asynchronous", "quorum", "synchronous"),
-        new ConfigKey.Text("replication_ack", "when a copy counts: in the replica's memory and kernel, or on its disk; as replication_mode",
-            c => c.ReplicationAck, (c, v) => c with { ReplicationAck = v }, "received", "durable"),
-        new ConfigKey.Automatic("assertions", "assertions and their HTTP API on api_port; auto: wherever the bundled RocksDB loads",
-            c => c.Assertions, (c, v) => c with { Assertions = v }),
-        .. Ranges("assertion_"),
-        .. ClaimLimits.Keys,
-        new ConfigKey.Flagged("gateway", "be a gateway too: HTTP clients reach the whole cluster through gateway_port",
-            c => c.Gateway, (c, v) => c with { Gateway = v }),
-        new ConfigKey.Text("cors_origins", "gateway: origins whose pages may use it from a browser, as https://app.example, separated by commas; *: all; empty: none",
-            c => string.Join(',', c.HttpGateway.CorsOrigins), WithOrigins),
-        new ConfigKey.Number("read_rate", "gateway: reads a second of one client, twice as many at once; 0: no limit", 0, 1_000_000,
-            c => c.HttpGateway.ReadsPerSecond, (c, v) => c with { HttpGateway = c.HttpGateway with { ReadsPerSecond = v } }),
-        new ConfigKey.Number("write_rate", "gateway: as read_rate, of writes", 0, 1_000_000,
-            c => c.HttpGateway.WritesPerSecond, (c, v) => c with { HttpGateway = c.HttpGateway with { WritesPerSecond = v } }),
-        new ConfigKey.Automatic("timeseries", "time series and line_protocol_port, where clients of InfluxDB 1.x connect; auto: wherever the bundled RocksDB loads",
-            c => c.TimeSeries, (c, v) => c with { TimeSeries = v }),
-        .. Ranges("timeseries_"),
-        new ConfigKey.Text(PointSettings.ModeKey, "how many owners of a point acknowledge it before its client hears back; as replication_mode",
-            c => c.RangeSetting(PointSettings.ModeKey, "quorum"), (c, v) => c.With(PointSettings.ModeKey, v), "asynchronous", "quorum", "synchronous"),
-        new ConfigKey.Text(PointSettings.StrategyKey, "what decides the shard of a point, in a cluster that has none yet: " + ShardingStrategy.Forms,
-            c => c.RangeSetting(PointSettings.StrategyKey, PointSettings.DefaultStrategy), (c, v) => c.With(PointSettings.StrategyKey, v))
-        {
-            Check = value => ShardingStrategy.Parse(value) is null ? $"{PointSettings.StrategyKey} must be {ShardingStrategy.Forms}, not '{value}'" : null,
-        },
-        .. PointLimits.Keys,
-        .. HintKeys.All,
-        new ConfigKey.Text("log_level", "least severe level that is logged",
-            c => c.LogLevel, (c, v) => c with { LogLevel = v }, "debug", "info", "warn", "error"),
-    ];
+    public static IReadOnlyList<ConfigKey> All { get; } = [.. Sections.SelectMany(section => section)];
 
     /// <summary>The keys of a gateway that is a process of its own.</summary>
     public static IReadOnlyList<ConfigKey> OfGateway { get; } =
     [
-        new ConfigKey.Addresses("seeds", "RESP addresses of some nodes of the cluster; one that answers is enough",
-            (c, v) => c with { Seeds = v }),
+        Find("seeds")! with { Summary = "RESP addresses of cluster nodes. One reachable node is enough." },
         Find("bind")!,
-        Port("resp_port", "Redis clients that know nothing of clusters", c => c.RespPort, (c, v) => c with { RespPort = v }),
-        new ConfigKey.Text("password", "what the nodes ask Redis clients for, and the gateway therefore too; empty: nothing",
+        Find("resp_port")! with { Summary = "Port for Redis clients without cluster support." },
+        Find("gateway_port")! with { Summary = "Port for the HTTP API of the whole cluster." },
+        new Text("password", "The nodes' requirepass. Redis clients of the gateway must send it too (empty = none).",
             c => c.Password, (c, v) => c with { Password = v }),
-        Find("max_clients")!,
-        .. ResourceLimits.Keys,
-        Port("gateway_port", "HTTP API of the whole cluster", c => c.GatewayPort, (c, v) => c with { GatewayPort = v }),
-        Find("cors_origins")!,
-        Find("read_rate")!,
-        Find("write_rate")!,
-        Find("shutdown_delay_ms")!,
-        Find("log_level")!,
+        Find("max_clients")!, Find("client_query_buffer_limit")!,
+        .. Sections["HTTP"],
+        Find("cors_origins")!, Find("read_rate")!, Find("write_rate")!, Find("shutdown_delay_ms")!, Find("log_level")!,
     ];
 
     /// <summary>A node's key of this name, or null.</summary>
     public static ConfigKey? Find(string name) => All.FirstOrDefault(key => key.Name == name);
 
-    private static NodeConfig WithOrigins(NodeConfig config, string origins) => config with
-    {
-        HttpGateway = config.HttpGateway with { CorsOrigins = origins.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) },
-    };
+    /// <summary>The settings that the engine does not know, as read-only CONFIG parameters. Secrets are left out.</summary>
+    internal static ConfigParameter[] ReadOnlyParameters(NodeConfig config) =>
+    [
+        .. All.Where(key => key.Parameter is null && !key.IsSecret)
+            .Select(key => ConfigParameter.Fixed(key.ParameterName, _ => key.ValueIn(config))),
+    ];
 
-    /// <summary>What a cluster that this node founds is told of ranges.</summary>
-    private static IEnumerable<ConfigKey> Ranges(string prefix) => RangeSettings.All.Where(setting => setting.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(ClusterNumber);
+    private static ConfigKey[] Node() =>
+    [
+        new Text("data_dir", "Directory for this node's identity, logs and data.",
+            c => c.DataDir, (c, v) => c with { DataDir = v }),
+        new Text("log_level", "Lowest severity that is logged.",
+            c => c.LogLevel, (c, v) => c with { LogLevel = v }, "debug", "info", "warn", "error"),
+        new Number("shutdown_delay_ms", "Time to keep serving after SIGTERM while /readyz and /health return 503.",
+            0, 15_000, c => c.ShutdownDelayMs, (c, v) => c with { ShutdownDelayMs = v }),
+    ];
 
-    private static ConfigKey.Number ClusterNumber(RangeSetting setting) =>
-        new(
-            setting.Key, setting.Summary + "; as replication_mode", setting.Min, setting.Max, c => c.RangeSetting(setting), (c, v) => c.With(setting, v));
+    private static ConfigKey[] Network() =>
+    [
+        new Text("bind", "IP address that all listeners bind to.", c => c.Bind, (c, v) => c with { Bind = v }),
+        Port("resp", "Redis clients", c => c.RespPort, (c, v) => c with { RespPort = v }),
+        Port("api", "the HTTP API", c => c.ApiPort, (c, v) => c with { ApiPort = v }),
+        Port("gateway", "the HTTP gateway, if gateway is on", c => c.GatewayPort, (c, v) => c with { GatewayPort = v }),
+        Port("rpc", "Raft, replication and gRPC between nodes (TCP)", c => c.RpcPort, (c, v) => c with { RpcPort = v }),
+        Port("swim", "SWIM gossip between nodes (UDP and TCP)", c => c.SwimPort, (c, v) => c with { SwimPort = v }),
+        Port("line_protocol", "InfluxDB 1.x clients, if timeseries is on",
+            c => c.LineProtocolPort, (c, v) => c with { LineProtocolPort = v }),
+        new Text("announce_host", "Address advertised to clients and nodes (empty = bind, or a local address if that is 0.0.0.0).",
+            c => c.AnnounceHost, (c, v) => c with { AnnounceHost = v }),
+        new Text("announce_hostname", "Host name shown beside the address in CLUSTER NODES and CLUSTER SLOTS.",
+            c => c.AnnounceHostname, (c, v) => c with { AnnounceHostname = v }),
+        Announced("resp", p => p.RespPort, (p, v) => p with { RespPort = v }),
+        Announced("api", p => p.ApiPort, (p, v) => p with { ApiPort = v }),
+        Announced("gateway", p => p.GatewayPort, (p, v) => p with { GatewayPort = v }),
+        Announced("rpc", p => p.RpcPort, (p, v) => p with { RpcPort = v }),
+        Announced("swim", p => p.SwimPort, (p, v) => p with { SwimPort = v }),
+        Announced("line_protocol", p => p.LineProtocolPort, (p, v) => p with { LineProtocolPort = v }),
+    ];
 
-    private static ConfigKey.Number Port(
-        string name, string summary, Func<NodeConfig, int> get, Func<NodeConfig, int, NodeConfig> with) =>
-        new(name, "port: " + summary, 1, 65535, get, with);
+    private static ConfigKey[] Cluster() =>
+    [
+        new Text("cluster_name", "Cluster name. Nodes with different names refuse each other. Fixed by the first start.",
+            c => c.ClusterName, (c, v) => c with { ClusterName = v }),
+        new Addresses("seeds", "RESP addresses of nodes to join. Founding a cluster needs a majority of them.",
+            (c, v) => c with { Seeds = v }) { Get = c => c.Seeds },
+        new Flagged("bootstrap", "Allow founding a cluster on an empty data directory (false = wait to join one).",
+            c => c.Bootstrap, (c, v) => c with { Bootstrap = v }),
+        new Text("secret", "Shared secret that authenticates traffic between nodes with HMAC-SHA256 (empty = none).",
+            c => c.Secret, (c, v) => c with { Secret = v }),
+        new Text("zone", "Failure domain. Replicas and Raft voters are spread across zones.",
+            c => c.Zone, (c, v) => c with { Zone = v }),
+        new Text("cluster_file", "Static cluster map (cluster.toml) to use instead of SWIM and Raft.",
+            c => c.ClusterFile, (c, v) => c with { ClusterFile = v }),
+        new Text("node_id", "This node's id in cluster_file (empty = the file's own node_id).",
+            c => c.NodeId, (c, v) => c with { NodeId = v }),
+    ];
+
+    private static ConfigKey[] Timings() =>
+    [
+        new Text("swim_profile", "Preset timing for failure detection.",
+            c => c.SwimProfile, (c, v) => c with { SwimProfile = v }, "lan", "wan", "local"),
+        new Number("swim_probe_interval_ms", "Time between failure detection probes (0 = from swim_profile).",
+            0, 60_000, c => c.SwimProbeIntervalMs, (c, v) => c with { SwimProbeIntervalMs = v }),
+        new Number("swim_suspicion_timeout_ms", "Minimum time before a suspected node is declared dead (0 = from swim_profile).",
+            0, 600_000, c => c.SwimSuspicionTimeoutMs, (c, v) => c with { SwimSuspicionTimeoutMs = v }),
+        new Number("election_timeout_ms", "Raft election timeout. The actual wait is one to two times this value.",
+            30, 20_000, c => c.ElectionTimeoutMs, (c, v) => c with { ElectionTimeoutMs = v }),
+        new Number("lease_ms", "Length of a primary's lease, which a failover waits for. Fixed when a cluster is founded.",
+            300, 60_000, c => c.LeaseMs, (c, v) => c with { LeaseMs = v }),
+    ];
+
+    private static ConfigKey[] Http() =>
+    [
+        new Number("max_http_connections", "Maximum connections on each HTTP port. Further ones get 503.", 1, 1_000_000,
+            c => c.Limits.Http.MaxConnections, (c, v) => With(c, c.Limits.Http with { MaxConnections = v })),
+        new Number("upload_grace_ms", "Time after which an HTTP upload slower than 16 KiB/s gets 503.", 1500, 3_600_000,
+            c => c.Limits.Http.UploadGraceMs, (c, v) => With(c, c.Limits.Http with { UploadGraceMs = v })),
+        Long("max_body_size", "Maximum decompressed size of a time-series write.", Size(1 << 10, 256 << 20),
+            c => c.Limits.Http.MaxWriteBytes, (c, v) => With(c, c.Limits.Http with { MaxWriteBytes = (int)v })),
+        Long("max_batch_size", "Maximum size of a batch of assertions.", Size(1 << 10, 64 << 20),
+            c => c.Limits.Http.MaxBatchBytes, (c, v) => With(c, c.Limits.Http with { MaxBatchBytes = (int)v })),
+        Long("max_body_memory", "Maximum memory for request bodies on each HTTP port. The default is at most 1/4 of the heap.",
+            Size(1 << 20, 1L << 40),
+            c => c.Limits.Http.BodyMemory, (c, v) => With(c, c.Limits.Http with { MaxBodyMemory = v })),
+    ];
+
+    private static ConfigKey[] Gateway() =>
+    [
+        new Flagged("gateway", "Also run an HTTP gateway to the whole cluster on gateway_port.",
+            c => c.Gateway, (c, v) => c with { Gateway = v }),
+        new Text("cors_origins", "Comma-separated origins allowed to call the gateway from a browser (* = all, empty = none).",
+            c => string.Join(',', c.HttpGateway.CorsOrigins),
+            (c, v) => c with { HttpGateway = c.HttpGateway with { CorsOrigins = SplitList(v) } }),
+        new Number("read_rate", "Maximum gateway reads per second per client, with bursts of twice that (0 = unlimited).",
+            0, 1_000_000, c => c.HttpGateway.ReadsPerSecond,
+            (c, v) => c with { HttpGateway = c.HttpGateway with { ReadsPerSecond = v } }),
+        new Number("write_rate", "Maximum gateway writes per second per client, with bursts of twice that (0 = unlimited).",
+            0, 1_000_000, c => c.HttpGateway.WritesPerSecond,
+            (c, v) => c with { HttpGateway = c.HttpGateway with { WritesPerSecond = v } }),
+    ];
+
+    private static ConfigKey[] Assertions() =>
+    [
+        new Automatic("assertions", "Serve assertions on api_port (auto = if the bundled RocksDB loads).",
+            c => c.Assertions, (c, v) => c with { Assertions = v }),
+        new Number("max_batch_lines", "Maximum lines in a batch of assertions.", 1, MaxBatchLines,
+            c => c.Claims.MaxBatchLines, (c, v) => c with { Claims = c.Claims with { MaxBatchLines = v } }),
+        new Number("max_claims_per_answer", "Maximum claims that a query reads for one subject and predicate.",
+            1, Lens.MaxClaims, c => c.Claims.Reads.Candidates, (c, v) => With(c, c.Claims.Reads with { Candidates = v })),
+        Long("max_answer_size", "Maximum size of the claims that a query reads for one subject and predicate.",
+            Size(1 << 10, 1 << 30), c => c.Claims.Reads.Bytes, (c, v) => With(c, c.Claims.Reads with { Bytes = (int)v })),
+        new Number("max_claims_per_proof", "Maximum claims of the subject that a proof covers.", 1, 1_000_000,
+            c => c.Claims.Reads.Proven, (c, v) => With(c, c.Claims.Reads with { Proven = v })),
+        new Number("max_feeds", "Maximum open change feeds.", 1, 1_000_000,
+            c => c.Claims.MaxFeeds, (c, v) => c with { Claims = c.Claims with { MaxFeeds = v } }),
+    ];
+
+    /// <summary>A limit has the name that its error gives, which is InfluxDB's where InfluxDB has it.</summary>
+    private static ConfigKey[] TimeSeries() =>
+    [
+        new Automatic("timeseries", "Serve time series on line_protocol_port (auto = if the bundled RocksDB loads).",
+            c => c.TimeSeries, (c, v) => c with { TimeSeries = v }),
+        Limit("max_series_per_database", "series in a database", c => c.PointLimits.Store.MaxSeriesPerDatabase,
+            (c, v) => With(c, c.PointLimits.Store with { MaxSeriesPerDatabase = (int)v })),
+        Limit("max_values_per_tag", "values of a tag in a measurement", c => c.PointLimits.Store.MaxValuesPerTag,
+            (c, v) => With(c, c.PointLimits.Store with { MaxValuesPerTag = (int)v })),
+        new Number("max_fields_per_measurement", "Maximum fields in a measurement.", 1, MaxFields,
+            c => c.PointLimits.Store.MaxFieldsPerMeasurement,
+            (c, v) => With(c, c.PointLimits.Store with { MaxFieldsPerMeasurement = v })),
+        Limit("max_select_series", "series that an InfluxQL statement reads", c => c.PointLimits.Queries.MaxSeries,
+            (c, v) => With(c, c.PointLimits.Queries with { MaxSeries = (int)v })),
+        Limit("max_select_point", "values that an InfluxQL statement reads", c => c.PointLimits.Queries.MaxPoints,
+            (c, v) => With(c, c.PointLimits.Queries with { MaxPoints = v }), long.MaxValue),
+        Limit("max_select_rows", "rows that an InfluxQL statement reads or returns", c => c.PointLimits.Queries.MaxRows,
+            (c, v) => With(c, c.PointLimits.Queries with { MaxRows = (int)v })),
+        Limit("max_select_buckets", "intervals of GROUP BY time()", c => c.PointLimits.Queries.MaxBuckets,
+            (c, v) => With(c, c.PointLimits.Queries with { MaxBuckets = (int)v })),
+        new Number("max_select_memory_mb", "Maximum MiB for all InfluxQL queries together (0 = a quarter of available memory).",
+            0, int.MaxValue,
+            c => c.PointLimits.Queries.Memory is var memory && memory == QueryMemory.Default ? 0 : (int)(memory.Limit >> 20),
+            (c, v) => With(c, c.PointLimits.Queries with { Memory = v == 0 ? QueryMemory.Default : new((long)v << 20) })),
+        new Number("query_timeout", "Maximum seconds for an InfluxQL query.", 1, 7 * 24 * 3600,
+            c => (int)c.PointLimits.Queries.Timeout.TotalSeconds,
+            (c, v) => With(c, c.PointLimits.Queries with { Timeout = TimeSpan.FromSeconds(v) })),
+        new Number("max_concurrent_queries", "Maximum InfluxQL queries that run at once. Others wait.", 1, 1024,
+            c => c.PointLimits.MaxQueries, (c, v) => c with { PointLimits = c.PointLimits with { MaxQueries = v } }),
+    ];
+
+    private static ConfigKey[] Hints() =>
+    [
+        Long("max_hint_size", "Maximum size of the hints for one unreachable node, for assertions and points each.",
+            Size(1 << 10, 1L << 40),
+            c => c.Hints.BytesPerTarget, (c, v) => c with { Hints = c.Hints with { BytesPerTarget = v } }),
+        new Number("max_hint_age", "Seconds after which a hint is dropped, unless it may be the only copy.",
+            1, 365 * 24 * 3600, c => (int)c.Hints.MaxAge.TotalSeconds,
+            (c, v) => c with { Hints = c.Hints with { MaxAge = TimeSpan.FromSeconds(v) } }),
+    ];
+
+    private static ConfigKey[] Persistence() =>
+    [
+        new Flagged("appendonly", "Write key changes to the WAL before replying (false = a crash loses changes since the last snapshot).",
+            c => c.AppendOnly, (c, v) => c with { AppendOnly = v }),
+    ];
+
+    private static Number Port(string name, string use, Func<NodeConfig, int> get, Func<NodeConfig, int, NodeConfig> with) =>
+        new($"{name}_port", $"Port for {use}.", 1, 65535, get, with);
+
+    private static Number Announced(
+        string name, Func<NodeEndpoints, int> get, Func<NodeEndpoints, int, NodeEndpoints> with) => new(
+        $"announce_{name}_port", $"Port advertised in place of {name}_port, for use behind NAT (0 = the same).", 0, 65535,
+        c => get(c.AnnouncedPorts), (c, v) => c with { AnnouncedPorts = with(c.AnnouncedPorts, v) });
+
+    private static TypedKey Long(
+        string name, string summary, SettingType type, Func<NodeConfig, long> get, Func<NodeConfig, long, NodeConfig> with) =>
+        new(name, summary, type, c => Format(get(c)), (c, v) => with(c, ToNumber(v)));
+
+    /// <summary>A limit that 0 lifts. It is then stored as <paramref name="max"/>.</summary>
+    private static TypedKey Limit(
+        string name, string what, Func<NodeConfig, long> get, Func<NodeConfig, long, NodeConfig> with, long max = int.MaxValue) =>
+        Long(name, $"Maximum {what} (0 = unlimited).", Whole(0, max),
+            c => get(c) == max ? 0 : get(c), (c, v) => with(c, v == 0 ? max : v));
+
+    private static NodeConfig With(NodeConfig c, HttpLimits http) => c with { Limits = c.Limits with { Http = http } };
+
+    private static NodeConfig With(NodeConfig c, EngineLimits reads) => c with { Claims = c.Claims with { Reads = reads } };
+
+    private static NodeConfig With(NodeConfig c, TimeSeriesOptions store) =>
+        c with { PointLimits = c.PointLimits with { Store = store } };
+
+    private static NodeConfig With(NodeConfig c, QueryLimits queries) =>
+        c with { PointLimits = c.PointLimits with { Queries = queries } };
 }

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Configuration;
@@ -71,7 +71,12 @@ public static class ConfigLoader
 
         if (TomlTable.Parse(text) is not TomlResult.Parsed { Root: var root })
         {
-            problems.Add($"{path}: {((TomlResult.Failed)TomlTable.Parse(text)).Error}");
+            // The parser's message may quote the value.
+            var error = ((TomlResult.Failed)TomlTable.Parse(text)).Error;
+            var line = text.Split('\n').ElementAtOrDefault(error.At.Line - 1) ?? "";
+            problems.Add(Find(keys, line.Split('=')[0].Trim()) is { IsSecret: true } secret
+                ? $"{path}: {error.At}: {secret.Name} must be set once, to a quoted string"
+                : $"{path}: {error}");
             return config;
         }
 
@@ -97,11 +102,10 @@ public static class ConfigLoader
     /// <summary>The value as a flag would give it, when its TOML type fits the key.</summary>
     private static string? TextOf(ConfigKey key, TomlValue value) => (key, value) switch
     {
-        (ConfigKey.Text or SizeKey, TomlValue.Text text) => text.Value,
-        (ConfigKey.Number or LargeNumberKey or SizeKey, TomlValue.Integer number) =>
-            number.Value.ToString(CultureInfo.InvariantCulture),
-        (ConfigKey.Automatic, TomlValue.Text text) => text.Value,
-        (ConfigKey.Flagged or ConfigKey.Automatic, TomlValue.Boolean flag) => flag.Value ? "true" : "false",
+        ({ IsQuoted: true }, TomlValue.Text text) => text.Value,
+        ({ Type.Kind: SettingKind.Integer or SettingKind.Size }, TomlValue.Integer number) =>
+            SettingType.Format(number.Value),
+        ({ IsBoolean: true } or ConfigKey.Automatic, TomlValue.Boolean flag) => flag.Value ? "true" : "false",
         (ConfigKey.Addresses, TomlValue.Array array) when array.Items.All(item => item is TomlValue.Text) =>
             string.Join(',', array.Items.Select(item => ((TomlValue.Text)item).Value)),
         _ => null,

@@ -1,12 +1,15 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using Trefoil.Assertions.Http;
 using Trefoil.ControlPlane;
 using Trefoil.Gateway.Http;
+using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
+using static Trefoil.KeyValue.Commands.Server.SettingType;
 
 namespace Trefoil.Node.Configuration;
 
@@ -46,13 +49,13 @@ public sealed record NodeConfig
     /// <c>auto</c>: a cluster that this node founds assigns slots and replicas itself, as under <c>trefoil start</c>.
     /// <c>manual</c>: an operator does.
     /// </summary>
-    public string Placement { get; init; } = PlacementSettings.Manual;
+    public string Placement { get => this["placement"]; init => this["placement"] = value; }
 
     /// <summary>With automatic placement: one shard of keys per three nodes, instead of a single shard.</summary>
-    public bool Sharded { get; init; }
+    public bool Sharded { get => this["sharded"] == "yes"; init => this["sharded"] = Format(value); }
 
     /// <summary>The feature level of a cluster that this node founds. At 1, nodes of release 0.1.0 can join.</summary>
-    public int FeatureLevel { get; init; } = Sharding.FeatureLevel.Newest;
+    public int FeatureLevel { get => Number("feature-level"); init => this["feature-level"] = Format(value); }
 
     public string Zone { get; init; } = "";
 
@@ -78,29 +81,29 @@ public sealed record NodeConfig
     /// <summary>Its name in <see cref="ClusterFile"/>; empty for the one that the file says.</summary>
     public string NodeId { get; init; } = "";
 
-    public int MaxClients { get; init; } = 10_000;
+    public int MaxClients { get => Number("maxclients"); init => this["maxclients"] = Format(value); }
 
     /// <summary>Bytes that keys and buffers may take, with Redis' units; 0: no limit.</summary>
-    public string MaxMemory { get; init; } = "0";
+    public string MaxMemory { get => this["maxmemory"]; init => this["maxmemory"] = value; }
 
     /// <summary>Which keys go when that is reached.</summary>
-    public string MaxMemoryPolicy { get; init; } = "noeviction";
+    public string MaxMemoryPolicy { get => this["maxmemory-policy"]; init => this["maxmemory-policy"] = value; }
 
     /// <summary>Whether changes of keys are logged before they are acknowledged.</summary>
     public bool AppendOnly { get; init; } = true;
 
     /// <summary>When the log of keys is synced: always, everysec or no.</summary>
-    public string AppendFsync { get; init; } = "everysec";
+    public string AppendFsync { get => this["appendfsync"]; init => this["appendfsync"] = value; }
 
     /// <summary>When snapshots of the keys are taken by themselves: pairs of seconds and changes; empty: never.</summary>
-    public string Save { get; init; } = "3600 1 300 100 60 10000";
+    public string Save { get => this["save"]; init => this["save"] = value; }
 
     /// <summary>How many of a shard's replica set acknowledge a write before its client hears back: asynchronous, quorum or synchronous. For a cluster that this node founds.</summary>
     /// <remarks>The default is quorum with automatic placement, otherwise asynchronous.</remarks>
-    public string ReplicationMode { get => field ?? (IsManaged ? "quorum" : "asynchronous"); init; }
+    public string ReplicationMode { get => this["replication-mode"]; init => this["replication-mode"] = value; }
 
     /// <summary>When a copy counts: received or durable. For a cluster that this node founds.</summary>
-    public string ReplicationAck { get; init; } = "received";
+    public string ReplicationAck { get => this["replication-ack"]; init => this["replication-ack"] = value; }
 
     /// <summary>Whether assertions and their HTTP port are on; null: wherever the bundled RocksDB loads.</summary>
     public bool? Assertions { get; init; }
@@ -114,7 +117,7 @@ public sealed record NodeConfig
     /// <summary>Whom a gateway serves, and how much.</summary>
     public HttpGatewayOptions HttpGateway { get; init; } = new();
 
-    /// <summary>What a gateway's nodes ask for; a node keeps its own (CONFIG SET requirepass).</summary>
+    /// <summary>What a gateway's nodes ask for; a node's own is the key <c>requirepass</c>.</summary>
     public string Password { get; init; } = "";
 
     /// <summary>Whether time series and their port are on; null: wherever the bundled RocksDB loads.</summary>
@@ -133,6 +136,19 @@ public sealed record NodeConfig
 
     /// <summary>How long a stopping node is unready but still serves, so that load balancers can notice.</summary>
     internal int ShutdownDelayMs { get; init; }
+
+    /// <summary>The CONFIG parameters that were given, by their CONFIG names.</summary>
+    internal ImmutableDictionary<string, string> Parameters { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>A CONFIG parameter's value at start: as given, or its default.</summary>
+    internal string this[string name]
+    {
+        get => Parameters.GetValueOrDefault(name)
+            ?? (ConfigTable.Find(name)!.ManagedDefault is { } managed && IsManaged ? managed : ConfigTable.Find(name)!.Default);
+        private init => Parameters = Parameters.SetItem(name, value);
+    }
+
+    internal long QueryBufferBytes => ToNumber(this["client-query-buffer-limit"]);
 
     internal ResourceLimits Limits { get; init; } = new();
 
@@ -162,6 +178,15 @@ public sealed record NodeConfig
         : IsManaged && IsLoopback(Announced) == true && OtherSeeds.Any(seed => IsLoopback(seed.Host) == false)
             ? $"the seeds are other machines, which cannot reach this one at {Announced}. Set bind to its own address"
         : null;
+
+    /// <summary>Every setting, with secrets redacted.</summary>
+    public override string ToString() => string.Join(", ", ConfigKeys.All.Select(key => $"{key.Name} = {key.Show(this)}"));
+
+    /// <summary>True for cluster-wide settings that are properties. The others are in <see cref="RangeSettings"/>.</summary>
+    internal static bool HasProperty(string key) =>
+        key is "placement" or "sharded" or "feature_level" or "replication_mode" or "replication_ack";
+
+    private int Number(string name) => (int)Math.Min(ToNumber(this[name]), int.MaxValue);
 
     /// <summary>Null for a host name that would have to be resolved.</summary>
     internal static bool? IsLoopback(string host) =>

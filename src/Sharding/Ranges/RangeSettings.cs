@@ -18,22 +18,22 @@ public sealed record RangeSettings(
 
     private static readonly RangeSetting[] OfAssertions =
     [
-        new("assertion_shards", 1, MetaRange.MaxShards, 16, "shards of assertions, in a cluster that has none yet"),
-        new("assertion_replicas", 0, RangeDescriptor.MaxOwners, 0, "nodes that keep each assertion; 0: three, or all if there are fewer"),
-        new("assertion_replace_after", 1, 1_000_000, 300, "seconds after which another node takes the place of one that stays dead"),
-        new("assertion_moves", 1, MetaRange.MaxRanges, 16, "ranges of assertions that get new owners at a time"),
-        new("assertion_split_size", 1, int.MaxValue, 64 << 20, "bytes above which a range of assertions is split"),
-        new("assertion_merge_size", 0, int.MaxValue, 20 << 20, "bytes below which two neighbouring ranges become one"),
-        new("assertion_cool_down", 0, 1_000_000, 600, "seconds for which a range stays as it is before it is merged"),
+        new("assertion_shards", 1, MetaRange.MaxShards, 16, "Number of assertion shards. Fixed once the shards exist."),
+        new("assertion_replicas", 0, RangeDescriptor.MaxOwners, 0, "Copies of each assertion (0 = three, or all nodes if there are fewer)."),
+        new("assertion_replace_after", 1, 1_000_000, 300, "Seconds before a dead owner of an assertion range is replaced."),
+        new("assertion_moves", 1, MetaRange.MaxRanges, 16, "Maximum assertion ranges that move at once."),
+        new("assertion_split_size", 1, int.MaxValue, 64 << 20, "Bytes above which an assertion range is split."),
+        new("assertion_merge_size", 0, int.MaxValue, 20 << 20, "Bytes below which two adjacent assertion ranges are merged."),
+        new("assertion_cool_down", 0, 1_000_000, 600, "Seconds that an assertion range must be unchanged before a merge."),
     ];
 
     /// <summary>In the order of the others; shards of time series are neither split nor merged.</summary>
     private static readonly RangeSetting[] OfTimeSeries =
     [
-        new("timeseries_shards", 1, MetaRange.MaxShards, 16, "shards of time series, in a cluster that has none yet"),
-        new("timeseries_replicas", 0, RangeDescriptor.MaxOwners, 0, "nodes that keep each point; 0: three, or all if there are fewer"),
-        new("timeseries_replace_after", 1, 1_000_000, 300, "seconds after which another node takes the place of one that stays dead"),
-        new("timeseries_moves", 1, MetaRange.MaxShards, 16, "shards of time series that get new owners at a time"),
+        new("timeseries_shards", 1, MetaRange.MaxShards, 16, "Number of time-series shards. Fixed once the shards exist."),
+        new("timeseries_replicas", 0, RangeDescriptor.MaxOwners, 0, "Copies of each point (0 = three, or all nodes if there are fewer)."),
+        new("timeseries_replace_after", 1, 1_000_000, 300, "Seconds before a dead owner of a time-series shard is replaced."),
+        new("timeseries_moves", 1, MetaRange.MaxShards, 16, "Maximum time-series shards that move at once."),
     ];
 
     /// <summary>Every setting, with what may be set: names once published stay.</summary>

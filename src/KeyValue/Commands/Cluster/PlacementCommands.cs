@@ -1,23 +1,11 @@
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Sharding;
 using static Trefoil.Sharding.PlacementSettings;
 
 namespace Trefoil.KeyValue.Commands.Cluster;
 
-/// <summary>The operator's inputs to automatic placement: its CONFIG parameters and TREFOIL.DRAIN.</summary>
+/// <summary>The operator's input to automatic placement: TREFOIL.DRAIN.</summary>
 internal static class PlacementCommands
 {
-    public static IEnumerable<ConfigParameter> Parameters =>
-    [
-        Translated(
-            Gated(ReplicationSettings.ForAll(Key, Key, topology => topology.IsManaged() ? Auto : Manual, Auto, Manual)),
-            (topology, value) => value != Auto ? Manual : topology.IsManaged() ? topology.SettingOf(Key)! : Converting),
-        Translated(
-            ReplicationSettings.ForAll(
-                ShardedKey, ShardedKey, topology => topology.SettingOf(ShardedKey) is null ? "no" : "yes", "yes", "no"),
-            (_, value) => value == "yes" ? "true" : ""),
-    ];
-
     /// <summary>TREFOIL.DRAIN node-id [CANCEL | LEAVE].</summary>
     public static void Drain(CommandContext context)
     {
@@ -43,21 +31,4 @@ internal static class PlacementCommands
             ClusterChanges.Propose(context, id => new TopologyCommand.SetSetting(id, DrainPrefix + node.Id, value));
         }
     }
-
-    /// <summary>A node below this level would ignore automatic placement and acknowledge writes on one copy.</summary>
-    private static ConfigParameter Gated(ConfigParameter placement) => placement with
-    {
-        Check = (server, word) => word.Equals(Auto, StringComparison.OrdinalIgnoreCase)
-            && FeatureLevel.Of(server.Cluster.Topology) < FeatureLevel.ManagedPlacement
-                ? $"automatic placement needs feature level {FeatureLevel.ManagedPlacement}. "
-                    + "Run 'trefoil cluster upgrade' first"
-                : placement.Check(server, word),
-    };
-
-    /// <summary>A parameter whose stored value differs from the word that CONFIG SET takes.</summary>
-    private static ConfigParameter Translated(ConfigParameter plain, Func<Topology, string, string> stored) =>
-        plain with
-        {
-            Commit = (server, word) => plain.Commit!(server, stored(server.Cluster.Topology, word.ToLowerInvariant())),
-        };
 }

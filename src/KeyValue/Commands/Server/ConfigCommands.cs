@@ -15,7 +15,7 @@ internal static class ConfigCommands
         for (var i = 2; i < context.Count; i++)
         {
             var pattern = Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(context[i]).ToLowerInvariant());
-            foreach (var parameter in ConfigTable.All)
+            foreach (var parameter in ConfigTable.All.Concat(context.Server.Settings.HostParameters))
             {
                 if (GlobPattern.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name)))
                 {
@@ -45,7 +45,9 @@ internal static class ConfigCommands
         for (var i = 2; i < context.Count; i += 2)
         {
             var name = Encoding.Latin1.GetString(context[i]);
-            if (ConfigTable.Find(name) is not { } parameter)
+            var parameter = ConfigTable.Find(name) ?? context.Server.Settings.HostParameters
+                .FirstOrDefault(known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+            if (parameter is null)
             {
                 context.Reply.Error(Encoding.Latin1.GetBytes($"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"));
                 return;
@@ -64,7 +66,7 @@ internal static class ConfigCommands
             changes.Add((parameter, value));
         }
 
-        if (changes.Exists(change => change.Parameter.Commit is not null))
+        if (changes.Exists(change => change.Parameter.ClusterKey is not null))
         {
             context.Defer(SetForAllAsync(context.Server, changes));
             return;
@@ -94,9 +96,9 @@ internal static class ConfigCommands
     /// <summary>First what the cluster has to agree to; if it does not, nothing else is set either.</summary>
     private static async ValueTask<Action<RespWriter>> SetForAllAsync(KeyValueServer server, List<(ConfigParameter Parameter, string Value)> changes)
     {
-        foreach (var (parameter, value) in changes.Where(change => change.Parameter.Commit is not null))
+        foreach (var (parameter, value) in changes.Where(change => change.Parameter.ClusterKey is not null))
         {
-            if (await parameter.Commit!(server, value) is CommandResult.Refused refused)
+            if (await parameter.CommitAsync(server, value) is CommandResult.Refused refused)
             {
                 return reply => reply.Error(refused.Error);
             }
@@ -111,9 +113,9 @@ internal static class ConfigCommands
 
     private static void Apply(KeyValueServer server, List<(ConfigParameter Parameter, string Value)> changes)
     {
-        foreach (var (parameter, value) in changes.Where(change => change.Parameter.Commit is null))
+        foreach (var (parameter, value) in changes.Where(change => change.Parameter.ClusterKey is null))
         {
-            parameter.Apply(server, value);
+            parameter.Set(server, value);
             server.Settings.Changed.Add(parameter.Name);
         }
     }

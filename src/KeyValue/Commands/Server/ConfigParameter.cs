@@ -1,123 +1,108 @@
-using System.Globalization;
 using Trefoil.KeyValue.Server;
 using Trefoil.Sharding;
+using static Trefoil.KeyValue.Commands.Server.SettingType;
 
 namespace Trefoil.KeyValue.Commands.Server;
 
-/// <summary>One CONFIG parameter: how it is shown, what is wrong with a value, what setting it does.</summary>
+/// <summary>One row of <see cref="ConfigTable"/>. Values are text, as CONFIG GET shows them.</summary>
+/// <param name="Name">The name in CONFIG.</param>
+/// <param name="Summary">The help text. A parameter that has one is also a flag, a TOML key and a variable.</param>
+/// <param name="Type">Its type and range.</param>
+/// <param name="Default">Its value unless it is set.</param>
+/// <param name="Get">Its current value.</param>
+/// <param name="Apply">Sets a normalized value on this node; null if it is read-only or cluster-wide.</param>
 internal sealed record ConfigParameter(
-    string Name, Func<KeyValueServer, string> Get, Func<KeyValueServer, string, string?> Check, Action<KeyValueServer, string> Apply)
+    string Name, string? Summary, SettingType Type, string Default, Func<KeyValueServer, string> Get,
+    Action<KeyValueServer, string>? Apply = null)
 {
-    public bool IsImmutable { get; private init; }
+    /// <summary>The name in TOML.</summary>
+    public string Key { get; init; } = Name.Replace('-', '_');
 
-    /// <summary>How a parameter of the whole cluster is set, by everybody's consent; null for one of this node.</summary>
-    public Func<KeyValueServer, string, ValueTask<CommandResult>>? Commit { get; init; }
+    /// <summary>Its name before Redis 5.</summary>
+    public string? Alias { get; init; }
+
+    /// <summary>The default with automatic placement, if it differs.</summary>
+    public string? ManagedDefault { get; init; }
+
+    /// <summary>The topology setting that holds a cluster-wide parameter; null for one of this node.</summary>
+    public string? ClusterKey { get; init; }
+
+    /// <summary>What the topology stores for a value.</summary>
+    public Func<Topology, string, string> Stored { get; init; } = (_, value) => value;
+
+    /// <summary>Why a valid value is refused in the server's current state; null if it is not.</summary>
+    public Func<KeyValueServer, string, string?> Conflict { get; init; } = (_, _) => null;
 
     /// <summary>Release 0.1.0 took any value, so a bad one that it stored must not stop a start.</summary>
     public bool WasUnchecked { get; init; }
 
-    /// <summary>Shown, never set.</summary>
-    public static ConfigParameter Fixed(string name, Func<KeyValueServer, string> get) => new(name, get, (_, _) => null, (_, _) => { }) { IsImmutable = true };
+    public bool IsImmutable => Apply is null && ClusterKey is null;
 
-    public static ConfigParameter Integer(string name, long min, long max, Func<ServerSettings, long> get, Action<ServerSettings, long> set) => new(
-        name,
-        server => get(server.Settings).ToString(CultureInfo.InvariantCulture),
-        (_, value) => CheckInteger(value, min, max),
-        (server, value) => set(server.Settings, long.Parse(value, CultureInfo.InvariantCulture)));
+    public string? Check(KeyValueServer server, string value) =>
+        Type.Check(value) ?? Conflict(server, Type.Normalize(value));
 
-    public static ConfigParameter Memory(string name, long min, long max, Func<ServerSettings, long> get, Action<ServerSettings, long> set) => new(
-        name,
-        server => get(server.Settings).ToString(CultureInfo.InvariantCulture),
-        (_, value) => MemoryText.TryParse(value) is not { } bytes ? "argument must be a memory value" : Between(bytes, min, max),
-        (server, value) => set(server.Settings, MemoryText.TryParse(value)!.Value));
+    public void Set(KeyValueServer server, string value) => Apply!(server, Type.Normalize(value));
 
-    public static ConfigParameter YesNo(string name, Func<ServerSettings, bool> get, Action<KeyValueServer, bool> set) => new(
-        name,
-        server => get(server.Settings) ? "yes" : "no",
-        (_, value) => Lower(value) is "yes" or "no" ? null : "argument must be 'yes' or 'no'",
-        (server, value) => set(server, Lower(value) == "yes"));
+    public ValueTask<CommandResult> CommitAsync(KeyValueServer server, string value)
+    {
+        var stored = Stored(server.Cluster.Topology, Type.Normalize(value));
+        return server.Cluster.ProposeAsync(
+            request => new TopologyCommand.SetSetting(request, ClusterKey!, stored), CancellationToken.None);
+    }
 
-    public static ConfigParameter Text(string name, Func<ServerSettings, string> get, Action<ServerSettings, string> set) => new(
-        name, server => get(server.Settings), (_, _) => null, (server, value) => set(server.Settings, value));
+    /// <summary>This parameter with a further effect after each change.</summary>
+    public ConfigParameter Then(Action<KeyValueServer> effect) =>
+        this with { Apply = Apply + ((server, _) => effect(server)) };
 
-    public static ConfigParameter OneOf(string name, string[] values, Func<KeyValueServer, string> get, Action<KeyValueServer, string> set) => new(
-        name, get, (_, value) => CheckOneOf(value, values), set);
+    public static ConfigParameter Fixed(string name, Func<KeyValueServer, string> get) => new(name, null, AnyText, "", get);
 
-    /// <summary>Accepted and shown, acted on by nothing: tools set these and expect OK. The log says so.</summary>
-    public static ConfigParameter Inert(string name, string initial, Func<string, string?>? check = null, Func<string, string>? normal = null) => new(
-        name,
-        server => server.Settings.Inert.GetValueOrDefault(name, initial),
-        (_, value) => check?.Invoke(value),
+    /// <summary>A property of <see cref="ServerSettings"/>, whose initial value is the default.</summary>
+    public static ConfigParameter Text(
+        string name, string summary, SettingType type, Func<ServerSettings, string> get,
+        Action<KeyValueServer, string> set) =>
+        new(name, summary, type, get(new ServerSettings()), server => get(server.Settings), set);
+
+    public static ConfigParameter Flag(
+        string name, string summary, Func<ServerSettings, bool> get, Action<ServerSettings, bool> set) =>
+        Text(name, summary, YesNo, s => Format(get(s)), (server, value) => set(server.Settings, value == "yes"));
+
+    public static ConfigParameter Number(
+        string name, string summary, SettingType type, Func<ServerSettings, long> get, Action<ServerSettings, long> set) =>
+        Number(name, summary, type, server => server.Settings, get, set);
+
+    public static ConfigParameter Number<T>(
+        string name, string summary, SettingType type, Func<KeyValueServer, T> owner, Func<T, long> get,
+        Action<T, long> set)
+        where T : new() => new(
+        name, summary, type, Format(get(new T())), server => Format(get(owner(server))),
+        (server, value) => set(owner(server), ToNumber(value)));
+
+    /// <summary>A parameter that CONFIG SET on any node commits for all of them.</summary>
+    public static ConfigParameter ClusterWide(
+        string key, string summary, SettingType type, string initial, Func<Topology, string>? get = null) => new(
+        key.Replace('_', '-'), summary, type, initial,
+        server => get?.Invoke(server.Cluster.Topology) ?? server.Cluster.Topology.SettingOf(key) ?? initial)
+        {
+            ClusterKey = key,
+        };
+
+    /// <summary>A parameter of this node that other nodes learn of.</summary>
+    public static ConfigParameter Published(string name, string summary, SettingType type, string initial) => new(
+        name, summary, type, initial, server => server.Published.Own(name) ?? initial,
+        (server, value) => server.Published.Set(name, value));
+
+    /// <summary>Accepted and shown, but without effect: tools set these and expect OK. The log says so.</summary>
+    public static ConfigParameter Inert(string name, SettingType type, string initial, string? alias = null) => new(
+        name, null, type, initial, server => server.Settings.Inert.GetValueOrDefault(name, initial),
         (server, value) =>
         {
-            server.Settings.Inert[name] = normal is null ? value : normal(value);
+            server.Settings.Inert[name] = value;
             server.Warn(HasNoEffect(name));
-        });
+        })
+    {
+        Alias = alias,
+    };
 
     public static string HasNoEffect(string name) =>
         $"'{name}' is stored but has no effect in Trefoil. See 'Settings without effect' in docs/operating/limits.md";
-
-    public static ConfigParameter InertInteger(string name, long initial, long min = int.MinValue, long max = int.MaxValue) =>
-        Inert(name, initial.ToString(CultureInfo.InvariantCulture), value => CheckInteger(value, min, max));
-
-    public static ConfigParameter InertMemory(string name, long initial) => Inert(
-        name,
-        initial.ToString(CultureInfo.InvariantCulture),
-        value => MemoryText.TryParse(value) is null ? "argument must be a memory value" : null,
-        value => MemoryText.TryParse(value)!.Value.ToString(CultureInfo.InvariantCulture));
-
-    public static ConfigParameter InertYesNo(string name, string initial) =>
-        Inert(name, initial, value => Lower(value) is "yes" or "no" ? null : "argument must be 'yes' or 'no'", Lower);
-
-    public static ConfigParameter InertOneOf(string name, string initial, params string[] values) => Inert(
-        name,
-        initial,
-        value => CheckOneOf(value, values),
-        Lower);
-
-    private static string? CheckOneOf(string value, string[] values) =>
-        values.Contains(Lower(value)) ? null : $"argument(s) must be one of the following: {string.Join(", ", values)}";
-
-    private static string? CheckInteger(string value, long min, long max) =>
-        long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            ? Between(number, min, max)
-            : "argument couldn't be parsed into an integer";
-
-    private static string? Between(long value, long min, long max) =>
-        value >= min && value <= max ? null : string.Create(CultureInfo.InvariantCulture, $"argument must be between {min} and {max} inclusive");
-
-    private static string Lower(string value) => value.ToLowerInvariant();
-}
-
-/// <summary>Sizes as Redis writes them: <c>1024</c>, <c>1k</c> (1000), <c>1kb</c> (1024), up to <c>g</c> and <c>gb</c>, case does not matter.</summary>
-internal static class MemoryText
-{
-    public static long? TryParse(string text)
-    {
-        var digits = 0;
-        while (digits < text.Length && char.IsAsciiDigit(text[digits]))
-        {
-            digits++;
-        }
-
-        long factor = text[digits..].ToLowerInvariant() switch
-        {
-            "" or "b" => 1,
-            "k" => 1000,
-            "kb" => 1024,
-            "m" => 1_000_000,
-            "mb" => 1024 * 1024,
-            "g" => 1_000_000_000,
-            "gb" => 1024L * 1024 * 1024,
-            _ => 0,
-        };
-        if (digits == 0 && factor > 0)
-        {
-            return 0; // Redis reads no digits as none.
-        }
-
-        return factor > 0 && long.TryParse(text[..digits], NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= long.MaxValue / factor
-            ? number * factor
-            : null;
-    }
 }

@@ -1,154 +1,274 @@
-using System.Globalization;
-using Trefoil.Http;
-using Trefoil.KeyValue.Commands.Cluster;
+using System.Net;
 using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
+using static Trefoil.KeyValue.Commands.Server.ConfigEffects;
 using static Trefoil.KeyValue.Commands.Server.ConfigParameter;
+using static Trefoil.KeyValue.Commands.Server.SettingType;
 
 namespace Trefoil.KeyValue.Commands.Server;
 
-/// <summary>Every CONFIG parameter this server knows. The first group acts; the inert ones are what clients and redis-cli ask for or set.</summary>
+/// <summary>The settings that CONFIG SET can change, and Redis' parameters that are read-only or inert here.</summary>
+/// <remarks>
+/// A node's settings table includes <see cref="Sections"/>, so a row here is also a flag, a TOML key, a variable and a
+/// line of help and of the reference. The rows live in this project because the engine also runs without a node.
+/// </remarks>
 internal static class ConfigTable
 {
     private const string EventClasses = "Ag$lshzxeKEtmdn";
 
-    private static readonly Dictionary<string, ConfigParameter> ByName;
+    private static readonly SettingType Modes = OneOf("asynchronous", "quorum", "synchronous");
 
-    static ConfigTable()
-    {
-        All =
-        [
-            .. Acting(), .. MemoryParameters.All, .. DiagnosticParameters.All, .. ReplicationSettings.All,
-            .. MigrationSettings.All, .. RangeParameters.All, .. PlacementCommands.Parameters,
-            .. ClusterParameters.All, Level(), .. Inert(),
-        ];
-        ByName = All.ToDictionary(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
-    }
+    public static IReadOnlyList<(string Title, ConfigParameter[] Parameters)> Sections { get; } =
+    [
+        ("Cluster", Cluster()), ("Redis clients", Clients()), ("Key memory", Memory()), ("Key persistence", Persistence()),
+        ("Key replication", Replication()), ("Redis Cluster", RedisCluster()), ("Diagnostics", Diagnostics()),
+        ("Assertions", [.. Ranges("assertion_")]), ("Time series", TimeSeries()),
+    ];
 
-    public static IReadOnlyList<ConfigParameter> All { get; }
+    /// <summary>Every parameter, aliases included.</summary>
+    public static IReadOnlyList<ConfigParameter> All { get; } =
+    [
+        .. Sections.SelectMany(section => section.Parameters).Concat(ReadOnly()).Concat(WithoutEffect())
+            .SelectMany(row => row.Alias is null ? [row] : new[] { row, row with { Name = row.Alias, Summary = null } }),
+    ];
+
+    private static readonly Dictionary<string, ConfigParameter> ByName =
+        All.ToDictionary(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
 
     public static ConfigParameter? Find(string name) => ByName.GetValueOrDefault(name);
 
-    /// <summary>What <c>trefoil cluster upgrade</c> sets once it has checked every member.</summary>
-    private static ConfigParameter Level() => ReplicationSettings.ForAll(
-        FeatureLevel.RespName, FeatureLevel.Key, topology => FeatureLevel.Text(FeatureLevel.Of(topology)),
-        [.. Enumerable.Range(FeatureLevel.First, FeatureLevel.Newest).Select(FeatureLevel.Text)]);
-
-    private static ConfigParameter[] Acting() =>
+    private static ConfigParameter[] Cluster() =>
     [
-        ConfigParameter.Integer("maxclients", 1, 4294967295, s => s.MaxClients, (_, _) => { }) with
-        {
-            Apply = SetMaxClients,
-        },
-        ConfigParameter.Integer("timeout", 0, int.MaxValue, s => s.IdleTimeoutSeconds, (s, v) => s.IdleTimeoutSeconds = (int)v),
-        ConfigParameter.Integer("tcp-keepalive", 0, int.MaxValue, s => s.TcpKeepAliveSeconds, (s, v) => s.TcpKeepAliveSeconds = (int)v),
-        Memory("proto-max-bulk-len", 1024 * 1024, long.MaxValue, s => s.Limits.MaxBulk, (s, v) => s.Limits = s.Limits with { MaxBulk = v }),
-        Memory("client-query-buffer-limit", 1024 * 1024, long.MaxValue, s => s.Limits.MaxQueryBuffer, (s, v) => s.Limits = s.Limits with { MaxQueryBuffer = v }),
-        new("client-output-buffer-limit", server => OutputLimits.Show(server.Settings),
-            (_, value) => OutputLimits.Problem(value), OutputLimits.Apply),
-        YesNo("cluster-require-full-coverage", s => s.RequireFullCoverage, (server, value) =>
-        {
-            server.Settings.RequireFullCoverage = value;
-            server.Refresh();
-        }) with
-        {
-            Get = server => server.Settings.RequiresFullCoverageIn(server.Cluster.Topology) ? "yes" : "no",
-        },
-        YesNo("cluster-allow-reads-when-down", s => s.AllowReadsWhenDown, (server, value) => server.Settings.AllowReadsWhenDown = value),
-        new(
-            "save",
-            server => SavePoint.Show(server.Settings.SavePoints),
-            (_, value) => SavePoint.Parse(value) is null ? "Invalid save parameters" : null,
-            (server, value) => server.Settings.SavePoints = SavePoint.Parse(value)!),
-        ConfigParameter.Integer("auto-aof-rewrite-percentage", 0, int.MaxValue, s => s.LogRewritePercentage, (s, v) => s.LogRewritePercentage = (int)v),
-        Memory("auto-aof-rewrite-min-size", 0, long.MaxValue, s => s.LogRewriteMinBytes, (s, v) => s.LogRewriteMinBytes = v),
-        new(
-            "appendfsync",
+        ClusterWide(PlacementSettings.Key, "Whether the cluster or an operator assigns slots and replicas.",
+            OneOf(PlacementSettings.Auto, PlacementSettings.Manual), PlacementSettings.Manual,
+            topology => topology.IsManaged() ? PlacementSettings.Auto : PlacementSettings.Manual)
+            with { Conflict = PlacementConflict, Stored = StoredPlacement },
+        ClusterWide(PlacementSettings.ShardedKey, "With automatic placement, use one key shard per three nodes, not one in total.",
+            YesNo, "no", topology => Format(topology.SettingOf(PlacementSettings.ShardedKey) is not null))
+            with { Stored = (_, value) => value == "yes" ? "true" : "" },
+        Range(PlacementSettings.ReplaceAfter),
+        ClusterWide(FeatureLevel.Key, "Feature level. Level 1 lets nodes of release 0.1.0 join; `trefoil cluster upgrade` raises it.",
+            Whole(FeatureLevel.First, FeatureLevel.Newest), Format(FeatureLevel.Newest),
+            topology => Format(FeatureLevel.Of(topology))),
+        ClusterWide("migration_rate", "Maximum bytes per second that a node copies for slot migrations (0 = unlimited).",
+            Size(0), "0") with { Name = "slot-migration-rate", Key = "slot_migration_rate" },
+    ];
+
+    private static ConfigParameter[] Clients() =>
+    [
+        Text("requirepass", "Password that Redis clients must send with AUTH (empty = none). Use the same one on all nodes. "
+            + "It protects only resp_port, not the HTTP ports. Other local users can see flags: prefer the file or variable.",
+            AnyText, s => s.Password, (server, value) => server.Settings.Password = value),
+        Text("maxclients", "Maximum Redis client connections.", Whole(1, uint.MaxValue),
+            s => Format(s.MaxClients), SetMaxClients) with { Key = "max_clients" },
+        Number("timeout", "Seconds after which an idle Redis client is disconnected (0 = never).", Whole(0),
+            s => s.IdleTimeoutSeconds, (s, v) => s.IdleTimeoutSeconds = (int)v),
+        Number("tcp-keepalive", "Seconds between TCP keepalive probes to Redis clients (0 = off).", Whole(0),
+            s => s.TcpKeepAliveSeconds, (s, v) => s.TcpKeepAliveSeconds = (int)v),
+        Number("proto-max-bulk-len", "Maximum size of one argument or string value.", Size(1 << 20),
+            s => s.Limits.MaxBulk, (s, v) => s.Limits = s.Limits with { MaxBulk = v }),
+        Number("client-query-buffer-limit", "Maximum size of a Redis client's pending commands before it is disconnected.",
+            Size(1 << 20), s => s.Limits.MaxQueryBuffer, (s, v) => s.Limits = s.Limits with { MaxQueryBuffer = v }),
+        Text("client-output-buffer-limit", "Unread reply bytes at which a Redis client is disconnected: CLASS HARD SOFT SECONDS, repeated.",
+            TextOf("groups of class, hard limit, soft limit and seconds, such as 'pubsub 32mb 8mb 60'", OutputLimits.Problem),
+            OutputLimits.Show, OutputLimits.Apply),
+    ];
+
+    /// <summary>The policy comes first: at start, rows are applied in order.</summary>
+    private static ConfigParameter[] Memory() =>
+    [
+        Text("maxmemory-policy", "Eviction policy at maxmemory, as in Redis.",
+            OneOf([.. EvictionPolicies.Names]) with { Form = "policy" },
+            s => EvictionPolicies.NameOf(s.MaxMemoryPolicy), SetEvictionPolicy),
+        Text("maxmemory", "Maximum memory for keys and client buffers (0 = unlimited, or derived from a container's limit).",
+            Size(0), s => Format(s.MaxMemory), SetMaxMemory),
+        Number("maxmemory-samples", "Keys sampled for each eviction.", Whole(1),
+            s => s.MaxMemorySamples, (s, v) => s.MaxMemorySamples = (int)v),
+        Number("maxmemory-eviction-tenacity", "How long eviction may delay a command (10 = 0.5 ms, 100 = unlimited).",
+            Whole(0, 100), s => s.EvictionTenacity, (s, v) => s.EvictionTenacity = (int)v),
+        Number("lfu-log-factor", "Growth of the LFU counter: a higher factor needs more accesses per step.", Whole(0),
+            server => server.Store.Clock, clock => clock.LogFactor, (clock, v) => clock.LogFactor = (int)v),
+        Number("lfu-decay-time", "Idle minutes after which a key's LFU counter drops by one (0 = never).", Whole(0),
+            server => server.Store.Clock, clock => clock.DecayMinutes, (clock, v) => clock.DecayMinutes = (int)v),
+    ];
+
+    private static ConfigParameter[] Persistence() =>
+    [
+        new("appendfsync", "When the key-value WAL is synced: before each reply, every second, or by the kernel.",
+            OneOf("everysec", "always", "no"), "everysec",
             server => SyncPolicies.NameOf(server.Storage?.Log.Policy ?? SyncPolicy.EverySecond),
-            (_, value) => SyncPolicies.Parse(value) is null ? "argument(s) must be one of the following: everysec, always, no" : null,
-            (server, value) => SetSyncPolicy(server, SyncPolicies.Parse(value)!.Value)),
-        new(
-            "repl-backlog-size",
-            server => server.Settings.ReplicationBacklogBytes.ToString(CultureInfo.InvariantCulture),
-            (_, value) => MemoryText.TryParse(value) switch
-            {
-                null => "argument must be a memory value",
-                < 1 => "argument must be between 1 and 9223372036854775807 inclusive",
-                _ => null,
-            },
-            (server, value) => SetBacklog(server, MemoryText.TryParse(value)!.Value)),
-        Fixed("appendonly", server => server.Storage is { Log.IsWritten: true } ? "yes" : "no"),
-        Fixed("dbfilename", _ => "dump.rdb"),
-        Text("requirepass", s => s.Password, (s, v) => s.Password = v),
+            (server, value) => server.Storage?.Log.Policy = SyncPolicies.Parse(value)!.Value),
+        Text("save", "Snapshot schedule for keys: pairs of seconds and changes (empty = no automatic snapshots).",
+            TextOf("pairs of seconds and changes such as '3600 1 60 10000'",
+                value => SavePoint.Parse(value) is null ? "Invalid save parameters" : null),
+            s => SavePoint.Show(s.SavePoints), (server, value) => server.Settings.SavePoints = SavePoint.Parse(value)!),
+        Number("auto-aof-rewrite-percentage", "WAL size, in percent of the last snapshot, that triggers a new snapshot (0 = never).",
+            Whole(0), s => s.LogRewritePercentage, (s, v) => s.LogRewritePercentage = (int)v),
+        Number("auto-aof-rewrite-min-size", "Minimum WAL size for auto_aof_rewrite_percentage to apply.", Size(0),
+            s => s.LogRewriteMinBytes, (s, v) => s.LogRewriteMinBytes = v),
+    ];
+
+    private static ConfigParameter[] Replication() =>
+    [
+        ClusterWide("replication_mode", "Write acknowledgement mode for keys: the primary alone, a majority, or all in-sync replicas.",
+            Modes, "asynchronous", topology => NameOf(topology.WantedMode)) with { ManagedDefault = "quorum" },
+        ClusterWide("replication_ack", "Whether a replica acknowledges a write on receipt or after syncing it to disk.",
+            OneOf("received", "durable"), "received") with { Conflict = AckConflict },
+        Text("repl-backlog-size", "Size of the in-memory backlog from which a reconnecting replica catches up.", Size(1),
+            s => Format(s.ReplicationBacklogBytes), SetBacklog),
+        Number("min-replicas-to-write", "Refuse writes while fewer replicas than this are within min_replicas_max_lag (0 = off).",
+            Whole(0), s => s.MinReplicasToWrite, (s, v) => s.MinReplicasToWrite = (int)v) with { Alias = "min-slaves-to-write" },
+        Number("min-replicas-max-lag", "Maximum lag in seconds of a replica that counts for min_replicas_to_write (0 = off).",
+            Whole(0), s => s.MinReplicasMaxLag, (s, v) => s.MinReplicasMaxLag = (int)v) with { Alias = "min-slaves-max-lag" },
+        Flag("replica-serve-stale-data", "Serve reads on a replica that has lost contact with its primary.",
+            s => s.ServesStaleData, (s, v) => s.ServesStaleData = v) with { Alias = "slave-serve-stale-data" },
+    ];
+
+    private static ConfigParameter[] RedisCluster() =>
+    [
+        Flag("cluster-require-full-coverage", "Refuse all key commands while any slot has no live owner.",
+            s => s.RequireFullCoverage, (s, v) => s.RequireFullCoverage = v).Then(server => server.Refresh()) with
+        {
+            Get = server => Format(server.Settings.RequiresFullCoverageIn(server.Cluster.Topology)),
+            ManagedDefault = "no",
+        },
+        Flag("cluster-allow-reads-when-down", "Serve reads of this node's slots while the cluster is down.",
+            s => s.AllowReadsWhenDown, (s, v) => s.AllowReadsWhenDown = v),
+        Text("cluster-preferred-endpoint-type", "How redirects and slot maps name a node.",
+            OneOf("ip", "hostname", "unknown-endpoint"), s => s.EndpointType,
+            (server, value) => server.Settings.EndpointType = value),
+        Published(NodeSettings.Ip, "Address advertised to Redis clients only (empty = announce_host).",
+            Host("an IP address or a host name", value => IsHostname(value) || IPAddress.TryParse(value, out _)
+                ? null
+                : "argument must be an IP address or a host name"), "") with { WasUnchecked = true },
+        Published(NodeSettings.Hostname, "Host name advertised to Redis clients (empty = announce_hostname).",
+            Host("a host name", value => IsHostname(value)
+                ? null
+                : "Hostnames may only contain alphanumeric characters, hyphens or dots"), "") with
+        {
+            Get = server => server.Published.Own(NodeSettings.Hostname)
+                ?? server.Cluster.Topology.Find(server.Cluster.Self)?.Endpoints.Hostname ?? "",
+            WasUnchecked = true,
+        },
+        new(NodeSettings.NodeTimeout, "Milliseconds before a silent primary is replaced. A failover also waits for lease_ms.",
+            Whole(0), DefaultLeaseMs, server => server.Published.Own(NodeSettings.NodeTimeout) ?? LeaseMs(server),
+            SetNodeTimeout),
+        Published(NodeSettings.AllowsMigration, "With manual placement, let this replica move to a primary that has lost its replicas.",
+            YesNo, "yes"),
+        Published(NodeSettings.MigrationBarrier, "Live replicas that must remain in the shard for this one to move.", Whole(0), "1"),
+    ];
+
+    private static ConfigParameter[] Diagnostics() =>
+    [
+        Number("slowlog-log-slower-than", "Microseconds from which a command enters the slow log (-1 = off).",
+            Whole(-1, long.MaxValue), server => server.SlowLog, log => log.ThresholdMicros,
+            (log, v) => log.ThresholdMicros = v).Then(server => server.SlowLimitsChanged()),
+        Number("slowlog-max-len", "Maximum entries in the slow log.", Whole(0, long.MaxValue),
+            server => server.SlowLog, log => log.MaxLength, (log, v) => log.MaxLength = v),
+        Number("latency-monitor-threshold", "Milliseconds from which LATENCY records an event (0 = off).",
+            Whole(0, long.MaxValue), server => server.Latency, monitor => monitor.ThresholdMs,
+            (monitor, v) => monitor.ThresholdMs = v).Then(server => server.SlowLimitsChanged()),
+        new("latency-tracking", "Keep a latency histogram for each Redis command.", YesNo, "yes",
+            server => Format(server.Statistics.TracksLatency),
+            (server, value) => server.Statistics.TracksLatency = value == "yes"),
+        Text("latency-tracking-info-percentiles", "Percentiles that INFO latencystats shows, separated by spaces.",
+            TextOf("numbers from 0 to 100, separated by spaces", value => Percentiles(value) is null
+                ? "The latency-tracking-info-percentiles configuration is invalid: percentiles must be in the range [0,100]"
+                : null),
+            s => string.Join(' ', s.LatencyPercentiles.Select(ShowPercentile)),
+            (server, value) => server.Settings.LatencyPercentiles = Percentiles(value)!),
+    ];
+
+    private static ConfigParameter[] TimeSeries() =>
+    [
+        .. Ranges("timeseries_"),
+        ClusterWide(PointSettings.ModeKey, "Write acknowledgement mode for points, unless a request sets its consistency.",
+            Modes, "quorum", topology => NameOf(PointSettings.ModeOf(topology))),
+        ClusterWide(PointSettings.StrategyKey, $"Sharding strategy, fixed once the shards exist: {ShardingStrategy.Forms}.",
+            TextOf(ShardingStrategy.Forms, value => ShardingStrategy.Parse(value) is null ? $"argument must be {ShardingStrategy.Forms}" : null),
+            PointSettings.DefaultStrategy,
+            topology => (topology.Placement?.Strategy ?? PointSettings.StrategyOf(topology)).ToText())
+            with { Conflict = StrategyConflict },
+    ];
+
+    private static IEnumerable<ConfigParameter> Ranges(string prefix) =>
+        RangeSettings.All.Where(setting => setting.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(Range);
+
+    private static ConfigParameter Range(RangeSetting setting) => ClusterWide(
+        setting.Key, setting.Summary, Whole(setting.Min, setting.Max), Format(setting.Default),
+        topology => Format(ShardCount(topology, setting) ?? setting.In(topology))) with
+    {
+        Conflict = (server, value) =>
+            ShardCount(server.Cluster.Topology, setting) is { } shards && shards != ToNumber(value) ? ShardsExist(shards) : null,
+    };
+
+    private static SettingType Host(string expected, Func<string, string?> check) => TextOf(
+        expected,
+        value => value.Length > NodeEndpoints.MaxHostBytes
+            ? $"argument must be at most {NodeEndpoints.MaxHostBytes} characters"
+            : check(value));
+
+    private static bool IsHostname(string text) => text.All(each => char.IsAsciiLetterOrDigit(each) || each is '-' or '.');
+
+    private static ConfigParameter[] ReadOnly() =>
+    [
+        Fixed("appendonly", server => Format(server.Storage is { Log.IsWritten: true })),
         Fixed("bind", server => server.Settings.Bind),
-        Fixed("port", server => server.Settings.Port.ToString(CultureInfo.InvariantCulture)),
-        Fixed("dir", server => server.Settings.Directory),
+        Fixed("port", server => Format(server.Settings.Port)) with { Key = "resp_port" },
+        Fixed("dir", server => server.Settings.Directory) with { Key = "data_dir" },
+        Fixed("dbfilename", _ => "dump.rdb"),
         Fixed("cluster-enabled", _ => "yes"),
         Fixed("databases", _ => "1"),
         Fixed("io-threads", _ => "1"),
         Fixed("daemonize", _ => "no"),
         Fixed("tls-port", _ => "0"),
+        Fixed("replicaof", _ => "") with { Alias = "slaveof" },
     ];
 
-    private static void SetMaxClients(KeyValueServer server, string value)
-    {
-        var asked = Math.Min(long.Parse(value, CultureInfo.InvariantCulture), int.MaxValue);
-        server.Settings.Asked["maxclients"] = value;
-        server.Settings.MaxClients = (int)Math.Min(asked, server.Settings.ClientRoom);
-        if (server.Settings.MaxClients < asked)
-        {
-            server.Warn(Descriptors.Lowered("maxclients", asked, server.Settings.MaxClients));
-        }
-    }
-
-    private static void SetSyncPolicy(KeyValueServer server, SyncPolicy policy)
-    {
-        if (server.Storage is { } storage)
-        {
-            storage.Log.Policy = policy;
-        }
-    }
-
-    /// <summary>Less than 16 KiB is 16 KiB, as in Redis.</summary>
-    private static void SetBacklog(KeyValueServer server, long bytes)
-    {
-        bytes = Math.Max(bytes, 16 * 1024);
-        server.Settings.ReplicationBacklogBytes = bytes;
-        if (server.Storage is { } storage)
-        {
-            storage.Log.BacklogLimit = bytes;
-        }
-    }
-
-    private static ConfigParameter[] Inert() =>
+    private static ConfigParameter[] WithoutEffect() =>
     [
-        InertYesNo("no-appendfsync-on-rewrite", "no"),
-        InertInteger("hz", 10, 1, 500),
-        InertOneOf("loglevel", "notice", "debug", "verbose", "notice", "warning"),
-        ConfigParameter.Inert("notify-keyspace-events", "", value => value.All(EventClasses.Contains)
+        Inert("no-appendfsync-on-rewrite", YesNo, "no"),
+        Inert("hz", Whole(1, 500), "10"),
+        Inert("loglevel", OneOf("debug", "verbose", "notice", "warning"), "notice"),
+        Inert("notify-keyspace-events", TextOf("event classes", value => value.All(EventClasses.Contains)
             ? null
-            : $"Invalid event class character. Use '{EventClasses}'.") with
-        {
-            WasUnchecked = true,
-        },
-        InertYesNo("activedefrag", "no"),
-        InertYesNo("lazyfree-lazy-expire", "no"),
-        InertYesNo("lazyfree-lazy-eviction", "no"),
-        InertYesNo("lazyfree-lazy-server-del", "no"),
-        InertYesNo("lazyfree-lazy-user-del", "no"),
-        InertYesNo("lazyfree-lazy-user-flush", "no"),
-        InertInteger("hash-max-listpack-entries", 512, 0),
-        InertInteger("hash-max-listpack-value", 64, 0),
-        InertInteger("hash-max-ziplist-entries", 512, 0),
-        InertInteger("hash-max-ziplist-value", 64, 0),
-        InertInteger("list-max-listpack-size", -2),
-        InertInteger("list-compress-depth", 0, 0),
-        InertInteger("set-max-intset-entries", 512, 0),
-        InertInteger("zset-max-listpack-entries", 128, 0),
-        InertInteger("zset-max-listpack-value", 64, 0),
-        InertInteger("stream-node-max-entries", 100, 0),
-        InertInteger("busy-reply-threshold", 5000, 0),
-        InertInteger("tracking-table-max-keys", 1000000, 0),
+            : $"Invalid event class character. Use '{EventClasses}'."), "") with { WasUnchecked = true },
+        Inert("activedefrag", YesNo, "no"),
+        Inert("lazyfree-lazy-expire", YesNo, "no"),
+        Inert("lazyfree-lazy-eviction", YesNo, "no"),
+        Inert("lazyfree-lazy-server-del", YesNo, "no"),
+        Inert("lazyfree-lazy-user-del", YesNo, "no"),
+        Inert("lazyfree-lazy-user-flush", YesNo, "no"),
+        Inert("hash-max-listpack-entries", Whole(0), "512"),
+        Inert("hash-max-listpack-value", Whole(0), "64"),
+        Inert("hash-max-ziplist-entries", Whole(0), "512"),
+        Inert("hash-max-ziplist-value", Whole(0), "64"),
+        Inert("list-max-listpack-size", Whole(int.MinValue), "-2"),
+        Inert("list-compress-depth", Whole(0), "0"),
+        Inert("set-max-intset-entries", Whole(0), "512"),
+        Inert("zset-max-listpack-entries", Whole(0), "128"),
+        Inert("zset-max-listpack-value", Whole(0), "64"),
+        Inert("stream-node-max-entries", Whole(0), "100"),
+        Inert("busy-reply-threshold", Whole(0), "5000"),
+        Inert("tracking-table-max-keys", Whole(0), "1000000"),
+        Inert("replica-read-only", YesNo, "yes", "slave-read-only"),
+        Inert("replica-priority", Whole(0), "100", "slave-priority"),
+        Inert("repl-ping-replica-period", Whole(1), "10", "repl-ping-slave-period"),
+        Inert("replica-ignore-maxmemory", YesNo, "yes", "slave-ignore-maxmemory"),
+        Inert("replica-lazy-flush", YesNo, "no", "slave-lazy-flush"),
+        Inert("cluster-replica-validity-factor", Whole(0), "10", "cluster-slave-validity-factor"),
+        Inert("cluster-replica-no-failover", YesNo, "no", "cluster-slave-no-failover"),
+        Inert("replica-announce-ip", AnyText, "", "slave-announce-ip"),
+        Inert("replica-announce-port", Whole(0, 65535), "0", "slave-announce-port"),
+        Inert("replica-announced", YesNo, "yes"),
+        Inert("repl-timeout", Whole(1), "60"),
+        Inert("repl-backlog-ttl", Whole(0), "3600"),
+        Inert("repl-diskless-sync", YesNo, "yes"),
+        Inert("repl-diskless-sync-delay", Whole(0), "5"),
+        Inert("repl-diskless-load", OneOf("disabled", "on-empty-db", "swapdb"), "disabled"),
+        Inert("repl-disable-tcp-nodelay", YesNo, "no"),
     ];
 }

@@ -107,8 +107,8 @@ internal static class InfoReplication
     private static void ReplicaSet(InfoText text, Topology topology, ShardRecord shard, ReplicaStatus? status)
     {
         var alone = shard.ReplicaSet.Count == 1 && (shard.Mode != ReplicationMode.Asynchronous || topology.MembersOf(shard).Skip(1).Any());
-        text.Add("replication_mode", ReplicationSettings.NameOf(shard.Mode));
-        text.Add("replication_ack", ReplicationSettings.AckOf(topology));
+        text.Add("replication_mode", ConfigEffects.NameOf(shard.Mode));
+        text.Add("replication_ack", topology.SettingOf("replication_ack") ?? "received");
         text.Add("replication_epoch", shard.Epoch);
         text.Add("replication_acked_offset", status?.AckedLsn ?? 0);
         text.Add("replication_dropped_records", status?.DroppedRecords ?? 0);

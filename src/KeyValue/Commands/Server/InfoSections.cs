@@ -154,7 +154,7 @@ internal static class InfoSections
             if (spec.Statistics.Latencies is { Total: > 0 } latencies)
             {
                 text.Add($"latency_percentiles_usec_{spec.Name}", string.Join(',', server.Settings.LatencyPercentiles.Select(
-                    percentile => string.Create(CultureInfo.InvariantCulture, $"p{DiagnosticParameters.Show(percentile)}={latencies.Percentile(percentile) / 1000.0:F3}"))));
+                    percentile => string.Create(CultureInfo.InvariantCulture, $"p{ConfigEffects.ShowPercentile(percentile)}={latencies.Percentile(percentile) / 1000.0:F3}"))));
             }
         }
     }
