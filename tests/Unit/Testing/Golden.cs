@@ -15,18 +15,22 @@ internal static class Golden
         File.Exists(PathOf(area, name)) ? File.ReadAllText(PathOf(area, name)).ReplaceLineEndings("\n") : "";
 
     /// <summary>Fails with both texts when they differ, or rewrites the file under UPDATE_GOLDEN=1.</summary>
-    public static void Check(string area, string name, string actual)
+    public static void Check(string area, string name, string actual) =>
+        CheckFile($"tests/Unit/Golden/{area}/{name}.txt", actual);
+
+    /// <summary>As <see cref="Check"/>, for any file below the repository's root.</summary>
+    public static void CheckFile(string file, string actual)
     {
-        var text = actual.ReplaceLineEndings("\n").TrimEnd('\n') + "\n";
+        var (path, text) = (Repository.PathOf(file), actual.ReplaceLineEndings("\n").TrimEnd('\n') + "\n");
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
         {
-            Directory.CreateDirectory(Folder(area));
-            File.WriteAllText(PathOf(area, name), text);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllText(path, text);
             return;
         }
 
-        Assert.True(File.Exists(PathOf(area, name)), $"No golden file {area}/{name}.txt: run with UPDATE_GOLDEN=1 to make it.");
-        Assert.Equal(Read(area, name), text);
+        Assert.True(File.Exists(path), $"No golden file {file}: run with UPDATE_GOLDEN=1 to make it.");
+        Assert.Equal(File.ReadAllText(path).ReplaceLineEndings("\n"), text);
     }
 
     private static string Folder(string area) => Repository.PathOf($"tests/Unit/Golden/{area}");
