@@ -179,7 +179,7 @@ public sealed class NodeHost : IAsyncDisposable
         NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
     {
         var (control, failure) = ControlHosting.Open(config, log, time, stops);
-        failure ??= await IdentityCheck.RunAsync(config, control!.AtStart.First, control.Source.Self, time, cancellation);
+        failure ??= await IdentityCheck.RunAsync(config, control!, time, cancellation);
         return failure is not null ? (null, failure)
             : (new(config, log, time, stops, control!.Source, control.Disk, control.Random) { Control = control }, null);
     }

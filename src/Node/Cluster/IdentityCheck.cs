@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Server;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -13,11 +14,13 @@ internal static class IdentityCheck
 
     /// <summary>Asks wherever this node was last known to be, here and at its peers. Call it before any port is open.</summary>
     public static async Task<StartFailure?> RunAsync(
-        NodeConfig config, Topology stored, NodeId self, TimeProvider time, CancellationToken cancellation)
+        NodeConfig config, ControlHosting control, TimeProvider time, CancellationToken cancellation)
     {
+        var (stored, self, _) = control.AtStart;
+        var password = RewrittenSettings.ValueOf(control.Disk, "requirepass") ?? config["requirepass"];
         var peers = stored.Nodes.Where(node => node.Id != self).OrderBy(node => node.MemberId).Take(MostPeers);
         var views = await Task.WhenAll(
-            peers.Select(peer => PeerQuery.TopologyAsync(AddressOf(peer), Timeout, time, cancellation)));
+            peers.Select(peer => PeerQuery.TopologyAsync(AddressOf(peer), password, Timeout, time, cancellation)));
 
         // If another process has this node's own address, binding it fails.
         var addresses = views.Append(stored).Select(view => view?.Find(self)).OfType<NodeRecord>().Select(AddressOf)

@@ -15,24 +15,25 @@ internal static class PeerQuery
     public static async Task<(SeedAnswer? Answer, string Problem)> AskAsync(
         HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        var (reply, problem) = await CallAsync(address, new RespCommand("TREFOIL.PEER"), timeout, time, cancellation);
+        var (reply, problem) = await CallAsync(address, "", new RespCommand("TREFOIL.PEER"), timeout, time, cancellation);
         return reply is null ? (null, problem)
             : Read(address, reply) is { } peer ? (peer, "")
             : (null, $"{address} does not answer as a Trefoil node does");
     }
 
-    /// <summary>The topology that a node shows; null if it does not answer, or asks for a password.</summary>
+    /// <summary>The topology that a node shows; null if it does not answer, or refuses the password.</summary>
     public static async Task<Topology?> TopologyAsync(
-        HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+        HostPort address, string password, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        var (reply, _) = await CallAsync(address, new RespCommand("TREFOIL.TOPOLOGY", "0"), timeout, time, cancellation);
+        var (reply, _) = await CallAsync(address, password, new RespCommand("TREFOIL.TOPOLOGY", "0"), timeout, time, cancellation);
         return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)
             ? topology
             : null;
     }
 
     private static async Task<(RespReply? Reply, string Problem)> CallAsync(
-        HostPort address, RespCommand command, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+        HostPort address, string password, RespCommand command, TimeSpan timeout, TimeProvider time,
+        CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
@@ -46,6 +47,11 @@ internal static class PeerQuery
 
             await using (connection)
             {
+                if (password.Length > 0)
+                {
+                    await connection.SendAsync(new RespCommand("AUTH", password), either.Token);
+                }
+
                 return (await connection.SendAsync(command, either.Token), "");
             }
         }
