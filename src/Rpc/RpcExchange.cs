@@ -1,137 +1,150 @@
 using System.Buffers;
 using Google.Protobuf;
+using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;
 
-/// <summary>One call at the server: its request is read, its answers are written, its end is told.</summary>
-internal sealed class RpcExchange(HttpContext context, CallProof proof, CancellationToken ended)
+/// <summary>The server side of one call: what Trefoil adds around the gRPC library's handling of it.</summary>
+internal sealed class RpcExchange(
+    HttpContext context, CallProof proof, Action<Exception> faulted, Func<GrpcStatus> whyEnded, CancellationToken ended)
 {
-    /// <summary>The caller has gone, or the time that it gave is over.</summary>
-    public CancellationToken Ended => ended;
+    private static readonly AsyncLocal<RpcExchange> Ambient = new();
+    private volatile bool _hasRequest;
 
-    /// <summary>Reads the one message of the request.</summary>
-    public async Task<(GrpcStatus Refusal, TRequest? Request)> ReadAsync<TRequest, TResponse>(RpcMethod<TRequest, TResponse> method)
-        where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : class, IMessage<TResponse>, new()
+    /// <summary>The call being served. The library gives a marshaller no other way to reach it.</summary>
+    public static RpcExchange Current => Ambient.Value!;
+
+    /// <summary>Runs the library's endpoint for the call. Returns a status only if the call was refused first.</summary>
+    public async Task<GrpcStatus?> ServeAsync(RequestDelegate endpoint, bool isStandard)
     {
-        var body = context.Request.BodyReader;
-        while (true)
+        Ambient.Value = this;
+
+        // The library reads the request without a cancellation token.
+        using var abort = ended.Register(() =>
         {
-            // Nothing is taken before all is there, so memory grows with what has arrived and not with what a length claims.
-            var read = await ConnectionAsync(body.ReadAsync(ended));
-            var status = Split(read.Buffer, out var message, out var isWhole);
-            if (!status.IsOk || (read.IsCompleted && !isWhole))
+            if (!_hasRequest)
             {
-                body.AdvanceTo(read.Buffer.End);
-                return (status.IsOk ? new GrpcStatus(GrpcCode.InvalidArgument, "the request ended within its message") : status, null);
+                context.Abort();
             }
-
-            if (read.IsCompleted)
-            {
-                var parsed = Parse(method, message);
-                body.AdvanceTo(read.Buffer.End);
-                return parsed;
-            }
-
-            body.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        });
+        if (!isStandard && await CheckFrameAsync() is { IsOk: false } refusal)
+        {
+            return refusal;
         }
+
+        await endpoint(context);
+
+        // A malformed request is INVALID_ARGUMENT here; the library calls it INTERNAL.
+        if (!_hasRequest && !context.Response.HasStarted && context.Response.Headers[GrpcStatus.CodeHeader] == "13")
+        {
+            context.Response.Headers[GrpcStatus.CodeHeader] = "3";
+        }
+
+        return null;
     }
 
-    /// <summary>Puts a message on its way, which it goes with the next flush or the end.</summary>
-    public void Write<TResponse>(TResponse message)
-        where TResponse : class, IMessage<TResponse>, new()
+    /// <summary>Checks the HMAC over the bytes as they were sent, then parses them.</summary>
+    public TRequest Parse<TRequest>(string name, bool isForMembers, in ReadOnlySequence<byte> message)
+        where TRequest : IMessage, new()
     {
-        var length = message.CalculateSize();
-        if (length > GrpcFrame.MaxMessageBytes)
+        if (isForMembers && !proof.Holds(context.Request.Path.Value!, message, context.Request.Headers[CallProof.Header]))
         {
-            throw new InvalidOperationException($"An answer of {length} bytes: whoever makes it keeps it below {GrpcFrame.MaxMessageBytes}.");
-        }
-
-        if (!context.Response.HasStarted)
-        {
-            context.Response.ContentType = RpcServer.ContentType;
-        }
-
-        var size = GrpcFrame.HeaderSize + length;
-        var room = context.Response.BodyWriter.GetSpan(size);
-        GrpcFrame.WriteHeader(room, length);
-        message.WriteTo(room[GrpcFrame.HeaderSize..size]);
-        context.Response.BodyWriter.Advance(size);
-    }
-
-    /// <summary>Sends a message of a stream; completes when the connection takes more.</summary>
-    public async ValueTask SendAsync<TResponse>(TResponse message)
-        where TResponse : class, IMessage<TResponse>, new()
-    {
-        if (!context.Response.HasStarted)
-        {
-            context.Response.ContentType = RpcServer.ContentType;
-            await context.Response.StartAsync(ended);
-        }
-
-        Write(message);
-        var flushed = await ConnectionAsync(context.Response.BodyWriter.FlushAsync(ended));
-        if (flushed.IsCompleted)
-        {
-            throw new OperationCanceledException("The caller has gone.");
-        }
-    }
-
-    /// <summary>A connection that breaks ends the call like a caller that gives up. Only there: an exception of a disk is a fault.</summary>
-    private static async ValueTask<T> ConnectionAsync<T>(ValueTask<T> transfer)
-    {
-        try
-        {
-            return await transfer;
-        }
-        catch (IOException error)
-        {
-            throw new OperationCanceledException("The connection broke.", error);
-        }
-    }
-
-    /// <summary>The message between what stands before it and the end; OK while nothing is wrong with what is there.</summary>
-    private static GrpcStatus Split(in ReadOnlySequence<byte> body, out ReadOnlySequence<byte> message, out bool isWhole)
-    {
-        (message, isWhole) = (default, false);
-        if (body.Length < GrpcFrame.HeaderSize)
-        {
-            return GrpcStatus.Ok;
-        }
-
-        Span<byte> header = stackalloc byte[GrpcFrame.HeaderSize];
-        body.Slice(0, GrpcFrame.HeaderSize).CopyTo(header);
-        var status = GrpcFrame.ReadHeader(header, out var length);
-        var rest = body.Slice(GrpcFrame.HeaderSize);
-        if (!status.IsOk || rest.Length < length)
-        {
-            return status;
-        }
-
-        (message, isWhole) = (rest.Slice(0, length), true);
-        return rest.Length == length ? status : new GrpcStatus(GrpcCode.InvalidArgument, "the request has more than one message");
-    }
-
-    private (GrpcStatus Refusal, TRequest? Request) Parse<TRequest, TResponse>(RpcMethod<TRequest, TResponse> method, in ReadOnlySequence<byte> message)
-        where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : class, IMessage<TResponse>, new()
-    {
-        if (method.IsForMembers && !proof.Holds(method.Path, message, context.Request.Headers[CallProof.Header]))
-        {
-            return (new GrpcStatus(GrpcCode.Unauthenticated, $"{method.Name} is for members of the cluster: the header {CallProof.Header} does not prove its secret"), null);
+            throw Failure(new(
+                GrpcCode.Unauthenticated,
+                $"{name} is for members of the cluster: the header {CallProof.Header} does not prove its secret"));
         }
 
         try
         {
             var request = new TRequest();
             request.MergeFrom(message);
-            return (GrpcStatus.Ok, request);
+            return request;
         }
         catch (InvalidProtocolBufferException error)
         {
-            return (new GrpcStatus(GrpcCode.InvalidArgument, $"the request is no message of {method.Name}: {error.Message}"), null);
+            throw Failure(new(GrpcCode.InvalidArgument, $"the request is no message of {name}: {error.Message}"));
+        }
+    }
+
+    /// <summary>Writes a response. One that exceeds the size limit is a fault of its handler.</summary>
+    public void Serialize(IMessage message, SerializationContext output)
+    {
+        var length = message.CalculateSize();
+        if (length > GrpcFrame.MaxMessageBytes)
+        {
+            throw Fault(new InvalidOperationException(
+                $"A response of {length} bytes exceeds the limit of {GrpcFrame.MaxMessageBytes}."));
+        }
+
+        output.SetPayloadLength(length);
+        message.WriteTo(output.GetBufferWriter());
+        output.Complete();
+    }
+
+    /// <summary>Runs a handler and throws any outcome but OK as the library expects it.</summary>
+    public async Task RunAsync(Func<CancellationToken, Task<GrpcStatus>> handler)
+    {
+        _hasRequest = true;
+        GrpcStatus status;
+        try
+        {
+            status = await handler(ended);
+        }
+        catch (OperationCanceledException)
+        {
+            status = whyEnded();
+        }
+        catch (Exception error) when (error is not (OutOfMemoryException or RpcException))
+        {
+            throw Fault(error);
+        }
+
+        if (!status.IsOk)
+        {
+            throw Failure(status);
+        }
+    }
+
+    /// <summary>Sends one message of a stream. A broken connection cancels the call and is not a fault.</summary>
+    public async ValueTask SendAsync<TResponse>(IServerStreamWriter<TResponse> stream, TResponse message)
+    {
+        try
+        {
+            ended.ThrowIfCancellationRequested();
+            await stream.WriteAsync(message, ended);
+        }
+        catch (Exception error) when (error is IOException || context.RequestAborted.IsCancellationRequested)
+        {
+            throw new OperationCanceledException("The connection broke.", error);
+        }
+    }
+
+    private static RpcException Failure(GrpcStatus status) => new(new Status(
+        (StatusCode)status.Code, status.Message[..Math.Min(status.Message.Length, GrpcStatus.MaxMessageLength)]));
+
+    private RpcException Fault(Exception error)
+    {
+        faulted(error);
+        return Failure(new(GrpcCode.Internal, "the call failed inside; the server's log says how"));
+    }
+
+    /// <summary>Refuses a compressed or oversized request with the status code of release 0.1.0.</summary>
+    private async Task<GrpcStatus> CheckFrameAsync()
+    {
+        try
+        {
+            var body = (await context.Request.BodyReader.ReadAtLeastAsync(GrpcFrame.HeaderSize, ended)).Buffer;
+            var status = body.Length < GrpcFrame.HeaderSize
+                ? GrpcStatus.Ok
+                : GrpcFrame.ReadHeader(body.Slice(0, GrpcFrame.HeaderSize).ToArray(), out _);
+            context.Request.BodyReader.AdvanceTo(body.Start);
+            return status;
+        }
+        catch (Exception error) when (error is OperationCanceledException or IOException)
+        {
+            return whyEnded();
         }
     }
 }

@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;
@@ -6,38 +8,32 @@ namespace Trefoil.Rpc;
 /// <summary>A method and what answers it.</summary>
 public sealed class RpcHandler
 {
-    private RpcHandler(string path, Func<RpcExchange, Task<GrpcStatus>> run) => (Path, Run) = (path, run);
+    internal RpcHandler(string service, string name, Func<FileDescriptor> file, Func<ServerServiceDefinition> define) =>
+        (Path, Service, File, Define) = ($"/{service}/{name}", service, file, define);
 
     /// <summary>The path of the requests that it answers.</summary>
     public string Path { get; }
 
-    internal Func<RpcExchange, Task<GrpcStatus>> Run { get; }
+    internal string Service { get; }
+
+    /// <summary>The .proto file of the request, where reflection looks for the service.</summary>
+    internal Func<FileDescriptor> File { get; }
+
+    /// <summary>The method as the gRPC library binds it.</summary>
+    internal Func<ServerServiceDefinition> Define { get; }
 
     /// <summary>One question, one answer.</summary>
     /// <param name="method">Which method.</param>
     /// <param name="answer">Runs on the thread pool; it is told when nobody waits any more.</param>
     public static RpcHandler Unary<TRequest, TResponse>(RpcMethod<TRequest, TResponse> method, Func<TRequest, CancellationToken, Task<RpcAnswer<TResponse>>> answer)
         where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : class, IMessage<TResponse>, new()
-    {
-        ArgumentNullException.ThrowIfNull(method);
-        return new RpcHandler(method.Path, async exchange =>
+        where TResponse : class, IMessage<TResponse>, new() =>
+        Create(method, MethodType.Unary, (service, bound) => service.AddMethod(bound, async (TRequest request, ServerCallContext _) =>
         {
-            var (refusal, request) = await exchange.ReadAsync(method);
-            if (!refusal.IsOk)
-            {
-                return refusal;
-            }
-
-            var given = await answer(request!, exchange.Ended);
-            if (given.IsOk)
-            {
-                exchange.Write(given.Message);
-            }
-
-            return given.Status;
-        });
-    }
+            RpcAnswer<TResponse> given = default;
+            await RpcExchange.Current.RunAsync(async ended => (given = await answer(request, ended)).Status);
+            return given.Message!;
+        }));
 
     /// <summary>One question, a stream of answers and a status behind them.</summary>
     /// <param name="method">Which method.</param>
@@ -45,13 +41,29 @@ public sealed class RpcHandler
     public static RpcHandler Streaming<TRequest, TResponse>(
         RpcMethod<TRequest, TResponse> method, Func<TRequest, Func<TResponse, ValueTask>, CancellationToken, Task<GrpcStatus>> answer)
         where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() =>
+        Create(method, MethodType.ServerStreaming, (service, bound) => service.AddMethod(bound, (TRequest request, IServerStreamWriter<TResponse> stream, ServerCallContext _) =>
+        {
+            var exchange = RpcExchange.Current;
+            return exchange.RunAsync(ended => answer(request, message => exchange.SendAsync(stream, message), ended));
+        }));
+
+    private static RpcHandler Create<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method,
+        MethodType type,
+        Func<ServerServiceDefinition.Builder, Method<TRequest, TResponse>, ServerServiceDefinition.Builder> add)
+        where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
         ArgumentNullException.ThrowIfNull(method);
-        return new RpcHandler(method.Path, async exchange =>
+        return new RpcHandler(method.Service, method.Name, () => new TRequest().Descriptor.File, () =>
         {
-            var (refusal, request) = await exchange.ReadAsync(method);
-            return refusal.IsOk ? await answer(request!, exchange.SendAsync, exchange.Ended) : refusal;
+            var requests = new Marshaller<TRequest>(
+                (_, _) => throw new NotSupportedException(),
+                input => RpcExchange.Current.Parse<TRequest>(method.Name, method.IsForMembers, input.PayloadAsReadOnlySequence()));
+            var responses = new Marshaller<TResponse>(
+                (message, output) => RpcExchange.Current.Serialize(message, output), _ => throw new NotSupportedException());
+            return add(ServerServiceDefinition.CreateBuilder(), new(type, method.Service, method.Name, requests, responses)).Build();
         });
     }
 }

@@ -1,9 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Http;
 using Trefoil.Wire.Grpc;
@@ -22,7 +23,6 @@ public sealed class RpcServer : IAsyncDisposable
 
     internal const string ContentType = "application/grpc";
 
-    private const int MaxCallsOfConnection = MaxCalls;
     private const int WindowBytes = 8 << 20; // of a connection and of a call: a message of the greatest length comes without a pause
 
     private readonly CallProof _proof;
@@ -30,9 +30,10 @@ public sealed class RpcServer : IAsyncDisposable
     private readonly Action<Exception> _faulted;
     private readonly CancellationTokenSource _stopping = new();
     private readonly AcceptedSockets _sockets = new(NullLoggerFactory.Instance);
+    private readonly SemaphoreSlim _calls = new(MaxCalls);
+    private readonly SemaphoreSlim _standardCalls = new(MaxCalls); // health watchers must not crowd out peers
+    private RpcRoutes _routes = null!;
     private HttpHost _host = null!;
-    private volatile Dictionary<string, RpcHandler> _handlers = []; // replaced whole, looked up, never walked
-    private int _calls;
     private bool _isDisposed;
 
     private RpcServer(CallProof proof, TimeProvider time, Action<Exception> faulted) =>
@@ -56,18 +57,27 @@ public sealed class RpcServer : IAsyncDisposable
             Limits = limits =>
             {
                 limits.MaxConcurrentConnections = MaxConnections;
-                limits.Http2.MaxStreamsPerConnection = MaxCallsOfConnection;
+                limits.Http2.MaxStreamsPerConnection = MaxCalls;
                 limits.Http2.InitialConnectionWindowSize = limits.Http2.InitialStreamWindowSize = WindowBytes;
             },
-            Application = app => app.Run(server.HandleAsync),
+            Services = services => services.AddGrpc().Services.PostConfigure<GrpcServiceOptions>(grpc =>
+            {
+                grpc.MaxReceiveMessageSize = GrpcFrame.MaxMessageBytes;
+                grpc.CompressionProviders.Clear();
+            }),
+            Application = app =>
+            {
+                server._routes = new RpcRoutes(app.ApplicationServices);
+                server.Add(new StandardServices(server._routes, () => server.Refusal() is null, time).Handlers);
+                app.Run(server.HandleAsync);
+            },
         };
         server._host = await HttpHost.StartAsync(host, cancellation);
         return server;
     }
 
     /// <summary>Answers these methods too from now on; until then they are <see cref="GrpcCode.Unimplemented"/>. One thread adds.</summary>
-    public void Add(IReadOnlyList<RpcHandler> handlers) =>
-        _handlers = _handlers.Values.Concat(handlers).ToDictionary(handler => handler.Path);
+    public void Add(IReadOnlyList<RpcHandler> handlers) => _routes.Add(handlers);
 
     /// <summary>Takes over a connection that begins with HTTP/2, of which nothing has been read. Any thread.</summary>
     public void Accept(Socket socket) => _sockets.Add(socket);
@@ -93,29 +103,32 @@ public sealed class RpcServer : IAsyncDisposable
             return;
         }
 
-        GrpcStatus status;
-        if (Interlocked.Increment(ref _calls) > MaxCalls)
+        var path = context.Request.Path.Value ?? "";
+        var isStandard = path.StartsWith(StandardServices.PathPrefix, StringComparison.Ordinal);
+        var calls = isStandard ? _standardCalls : _calls;
+        if (!calls.Wait(0))
         {
-            status = new GrpcStatus(GrpcCode.ResourceExhausted, $"{MaxCalls} calls are being answered, which is the most; try again");
-        }
-        else if (Refusal() is { } refusal)
-        {
-            status = new GrpcStatus(GrpcCode.Unavailable, refusal);
-        }
-        else if (!_handlers.TryGetValue(context.Request.Path.Value ?? "", out var handler))
-        {
-            status = new GrpcStatus(GrpcCode.Unimplemented, $"there is no {context.Request.Path} here");
-        }
-        else
-        {
-            status = await AnswerAsync(context, handler);
+            Refuse(context, new(GrpcCode.ResourceExhausted, $"{MaxCalls} calls are being answered, which is the most; try again"));
+            return;
         }
 
-        Interlocked.Decrement(ref _calls);
-        End(context, status);
+        try
+        {
+            var refusal = !isStandard && Refusal() is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason)
+                : _routes.Find(path) is { } endpoint ? await AnswerAsync(context, endpoint, isStandard)
+                : new GrpcStatus(GrpcCode.Unimplemented, $"there is no {context.Request.Path} here");
+            if (refusal is { } status)
+            {
+                Refuse(context, status);
+            }
+        }
+        finally
+        {
+            calls.Release();
+        }
     }
 
-    private async Task<GrpcStatus> AnswerAsync(HttpContext context, RpcHandler handler)
+    private async Task<GrpcStatus?> AnswerAsync(HttpContext context, RequestDelegate endpoint, bool isStandard)
     {
         var (isLimited, left) = (false, TimeSpan.Zero);
         if (context.Request.Headers[GrpcTimeout.Header] is [{ } text] && !(isLimited = GrpcTimeout.TryRead(text, out left)))
@@ -123,44 +136,27 @@ public sealed class RpcServer : IAsyncDisposable
             return new GrpcStatus(GrpcCode.InvalidArgument, $"{GrpcTimeout.Header} '{text}' is not up to eight digits and one of H M S m u n");
         }
 
+        // The library would run the deadline on the system clock, not on this server's.
+        context.Request.Headers.Remove(GrpcTimeout.Header);
         using var deadline = isLimited && left < MaxTimer ? new CancellationTokenSource(left, _time) : new CancellationTokenSource();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, deadline.Token, _stopping.Token);
-        try
-        {
-            return await handler.Run(new RpcExchange(context, _proof, ended.Token));
-        }
-        catch (OperationCanceledException)
-        {
-            // Kestrel may throw it before it cancels the request's token, so the token is not asked.
-            return deadline.IsCancellationRequested ? new GrpcStatus(GrpcCode.DeadlineExceeded, $"not done within {left.TotalSeconds:0.###} s")
-                : _stopping.IsCancellationRequested ? new GrpcStatus(GrpcCode.Unavailable, "the server is stopping")
-                : new GrpcStatus(GrpcCode.Cancelled, "the caller has gone");
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            _faulted(error);
-            return new GrpcStatus(GrpcCode.Internal, "the call failed inside; the server's log says how");
-        }
+        return await new RpcExchange(context, _proof, _faulted, WhyEnded, ended.Token).ServeAsync(endpoint, isStandard);
+
+        // Kestrel may throw before it cancels the request's token, so that token is not asked.
+        GrpcStatus WhyEnded() =>
+            deadline.IsCancellationRequested ? new GrpcStatus(GrpcCode.DeadlineExceeded, $"not done within {left.TotalSeconds:0.###} s")
+            : _stopping.IsCancellationRequested ? new GrpcStatus(GrpcCode.Unavailable, "the server is stopping")
+            : new GrpcStatus(GrpcCode.Cancelled, "the caller has gone");
     }
 
     /// <summary>Timers take no more; a call that may last longer has no deadline.</summary>
     private static readonly TimeSpan MaxTimer = TimeSpan.FromDays(40);
 
-    /// <summary>Without a message before it the status stands in the headers, which then are all of the answer.</summary>
-    private static void End(HttpContext context, GrpcStatus status)
+    /// <summary>Sends a trailers-only response.</summary>
+    private static void Refuse(HttpContext context, GrpcStatus status)
     {
-        if (context.RequestAborted.IsCancellationRequested)
-        {
-            return;
-        }
-
-        context.Response.ContentType ??= ContentType;
-        var hasBody = context.Response.HasStarted || context.Response.BodyWriter.UnflushedBytes > 0;
-        var headers = hasBody ? context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers : context.Response.Headers;
-        headers[GrpcStatus.CodeHeader] = status.CodeText;
-        if (status.Message.Length > 0)
-        {
-            headers[GrpcStatus.MessageHeader] = status.MessageText;
-        }
+        context.Response.ContentType = ContentType;
+        context.Response.Headers[GrpcStatus.CodeHeader] = status.CodeText;
+        context.Response.Headers[GrpcStatus.MessageHeader] = status.MessageText;
     }
 }

@@ -133,9 +133,9 @@ public class RpcTests
 
     [Theory]
     [InlineData("0000000003 0A0161", "", "0")]
-    [InlineData("0000000003 0A01", "", "3 the request ended within its message")]
-    [InlineData("", "", "3 the request ended within its message")]
-    [InlineData("0000000003 0A0161 00", "", "3 the request has more than one message")]
+    [InlineData("0000000003 0A01", "", "3 Incomplete message")]
+    [InlineData("", "", "3 Incomplete message")]
+    [InlineData("0000000003 0A0161 00", "", "3 Additional data after the message")]
     [InlineData("0000000002 0A05", "", "3 the request is no message of Greet")]
     [InlineData("0100000003 0A0161", "", "12 the message is compressed")]
     [InlineData("00FFFFFFFF", "", "8 a message of 4294967295 bytes")]

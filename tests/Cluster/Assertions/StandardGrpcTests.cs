@@ -1,0 +1,37 @@
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.Assertions;
+
+[Interop]
+public sealed class StandardGrpcTests
+{
+    [Fact]
+    public async Task A_python_client_finds_the_services_by_reflection_and_checks_their_health()
+    {
+        const string Services = "grpc.health.v1.Health grpc.reflection.v1.ServerReflection "
+            + "grpc.reflection.v1alpha.ServerReflection stemedb.sync.v1.SyncService "
+            + "trefoil.timeseries.v1.PointService trefoil.timeseries.v1.Questions";
+        await using var cluster = await LocalCluster.WithAllModelsAsync(3, "--set", "timeseries=true");
+        var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "grpc_standard_client.py");
+        var expected = $"""
+            v1 {Services}
+            v1alpha {Services}
+            node status: SERVING
+            sync status: SERVING
+            other NOT_FOUND
+            watch status: SERVING
+            ping 16
+
+            """.ReplaceLineEndings("\n");
+
+        // The models add their services one after another while the node starts.
+        await Eventually.Equals("the script's output", expected, RunAsync, TimeSpan.FromSeconds(30));
+
+        async Task<string> RunAsync()
+        {
+            var result = await Tool.RunAsync("/usr/bin/python3", [script, $"{cluster.Rpc(1)}"]);
+            return result.ExitCode == 0 ? result.Output : result.Error;
+        }
+    }
+}
