@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Headers;
 using System.Net.Sockets;
 using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
 using Trefoil.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Wire.Grpc;
@@ -13,6 +15,12 @@ namespace Trefoil.Rpc;
 /// <remarks>A peer that is away is a status (<see cref="GrpcCode.Unavailable"/>), and so is a deadline that ends; only who cancels gets an exception.</remarks>
 public sealed class RpcClient : IDisposable
 {
+    /// <summary>Channels kept; one more empties the table. They share the handler's connections and own none.</summary>
+    private const int MaxChannels = 4096;
+
+    /// <summary>Becomes grpc-timeout, which the library sends only for a deadline on the system clock.</summary>
+    private const string TimeoutEntry = "trefoil-timeout";
+
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
 
@@ -21,7 +29,9 @@ public sealed class RpcClient : IDisposable
 
     private readonly CallProof _proof;
     private readonly TimeProvider _time;
-    private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
+    private readonly ConcurrentDictionary<HostPort, CallInvoker> _channels = [];
+    private readonly ConcurrentDictionary<object, IMethod> _methods = []; // a channel caches by instance
+    private readonly HttpClient _http = new(new TimeoutHandler(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         AutomaticDecompression = DecompressionMethods.None,
@@ -35,7 +45,8 @@ public sealed class RpcClient : IDisposable
         PooledConnectionIdleTimeout = IdleTimeout,
         UseCookies = false,
         UseProxy = false,
-    });
+    }))
+    { Timeout = Timeout.InfiniteTimeSpan };
 
     /// <param name="proof">Of the cluster's secret.</param>
     /// <param name="time">Deadlines run on it.</param>
@@ -95,30 +106,35 @@ public sealed class RpcClient : IDisposable
         ArgumentNullException.ThrowIfNull(take);
         using var deadline = new CancellationTokenSource(within, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
+        var (message, headers) = Prepare(method.Path, method.IsForMembers, request, within);
+        var bound = (Method<byte[], TResponse>)_methods.GetOrAdd(
+            method, static (_, known) => Describe<TResponse>(known.Service, known.Name), method);
         try
         {
-            using var message = Request(peer, method, request, within);
-            using var response = await _http.SendAsync(message, ended.Token);
-            if (response.StatusCode != HttpStatusCode.OK)
+            using var call = ChannelTo(peer).AsyncServerStreamingCall(
+                bound, host: null, new CallOptions(headers, cancellationToken: ended.Token), message);
+            while (await call.ResponseStream.MoveNext(ended.Token))
             {
-                return new GrpcStatus(GrpcCode.Unavailable, $"{peer} answered {method.Name} with HTTP {(int)response.StatusCode}, not as a gRPC server");
+                await take(call.ResponseStream.Current);
             }
 
-            if (Status(response.Headers) is { } early)
-            {
-                return early;
-            }
-
-            var refusal = await ReadAsync(await response.Content.ReadAsStreamAsync(ended.Token), take, ended.Token);
-            return !refusal.IsOk ? refusal
-                : Status(response.TrailingHeaders) ?? new GrpcStatus(GrpcCode.Unavailable, $"{peer} broke off its answer to {method.Name}");
+            return GrpcStatus.Ok;
         }
-        catch (Exception error) when (error is OperationCanceledException or HttpRequestException or IOException)
+        catch (Exception error) when (error is RpcException or OperationCanceledException or IOException)
         {
             cancellation.ThrowIfCancellationRequested();
-            return deadline.IsCancellationRequested
-                ? new GrpcStatus(GrpcCode.DeadlineExceeded, $"{peer} did not answer {method.Name} within {within.TotalSeconds:0.###} s")
-                : new GrpcStatus(GrpcCode.Unavailable, $"{peer} cannot be reached: {error.Message}");
+
+            // A status that the peer sent has no local exception behind it.
+            return (error is RpcException failed ? failed.Status.DebugException ?? failed : error) switch
+            {
+                _ when deadline.IsCancellationRequested =>
+                    new(GrpcCode.DeadlineExceeded, $"{peer} did not answer {method.Name} within {within.TotalSeconds:0.###} s"),
+                RpcException { Status: var sent } =>
+                    new((GrpcCode)sent.StatusCode, sent.Detail[..Math.Min(sent.Detail.Length, GrpcStatus.MaxMessageLength)]),
+                InvalidProtocolBufferException cause =>
+                    new(GrpcCode.Internal, $"the answer is no {typeof(TResponse).Name}: {cause.Message}"),
+                var cause => new(GrpcCode.Unavailable, $"{peer} cannot be reached: {cause.Message}"),
+            };
         }
     }
 
@@ -138,74 +154,74 @@ public sealed class RpcClient : IDisposable
         }
     }
 
-    private HttpRequestMessage Request<TRequest, TResponse>(HostPort peer, RpcMethod<TRequest, TResponse> method, TRequest request, TimeSpan within)
-        where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : class, IMessage<TResponse>, new()
+    /// <summary>A unary call is the same on the wire as a stream of one message.</summary>
+    private static Method<byte[], TResponse> Describe<TResponse>(string service, string name)
+        where TResponse : IMessage, new()
     {
-        var length = request.CalculateSize();
-        if (length > GrpcFrame.MaxMessageBytes)
+        static void Write(byte[] message, SerializationContext output)
         {
-            throw new ArgumentException($"A request of {length} bytes; the most is {GrpcFrame.MaxMessageBytes}: send it in parts.", nameof(request));
+            output.SetPayloadLength(message.Length);
+            output.GetBufferWriter().Write(message);
+            output.Complete();
         }
 
-        var body = new byte[GrpcFrame.HeaderSize + length];
-        GrpcFrame.WriteHeader(body, length);
-        request.WriteTo(body.AsSpan(GrpcFrame.HeaderSize));
-        var message = new HttpRequestMessage(HttpMethod.Post, $"http://{peer}{method.Path}")
+        static TResponse Read(DeserializationContext input)
         {
-            Version = HttpVersion.Version20,
-            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(RpcServer.ContentType) } },
-        };
-        message.Headers.TE.Add(new TransferCodingWithQualityHeaderValue("trailers"));
-        message.Headers.TryAddWithoutValidation(GrpcTimeout.Header, GrpcTimeout.Write(within));
-        if (method.IsForMembers && _proof.Of(method.Path, new ReadOnlySequence<byte>(body, GrpcFrame.HeaderSize, length)) is { } shown)
-        {
-            message.Headers.TryAddWithoutValidation(CallProof.Header, shown);
+            var message = new TResponse();
+            message.MergeFrom(input.PayloadAsReadOnlySequence());
+            return message;
         }
 
-        return message;
+        return new(
+            MethodType.ServerStreaming, service, name,
+            new(Write, _ => throw new NotSupportedException()), new((_, _) => throw new NotSupportedException(), Read));
     }
 
-    private static async Task<GrpcStatus> ReadAsync<TResponse>(Stream body, Func<TResponse, ValueTask> take, CancellationToken ended)
-        where TResponse : class, IMessage<TResponse>, new()
+    /// <summary>Serializes the request before the call, because the HMAC in the headers covers its bytes.</summary>
+    private (byte[] Message, Metadata Headers) Prepare(string path, bool isForMembers, IMessage request, TimeSpan within)
     {
-        var header = new byte[GrpcFrame.HeaderSize];
-        while (true)
+        var message = request.ToByteArray();
+        if (message.Length > GrpcFrame.MaxMessageBytes)
         {
-            var count = await body.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, ended);
-            if (count < header.Length)
-            {
-                return count == 0 ? GrpcStatus.Ok : new GrpcStatus(GrpcCode.Unavailable, "the answer ended within a message");
-            }
-
-            var refusal = GrpcFrame.ReadHeader(header, out var length);
-            if (!refusal.IsOk)
-            {
-                return refusal;
-            }
-
-            var bytes = ArrayPool<byte>.Shared.Rent(length);
-            try
-            {
-                await body.ReadExactlyAsync(bytes.AsMemory(0, length), ended);
-                var message = new TResponse();
-                message.MergeFrom(bytes.AsSpan(0, length));
-                await take(message);
-            }
-            catch (InvalidProtocolBufferException error)
-            {
-                return new GrpcStatus(GrpcCode.Internal, $"the answer is no {typeof(TResponse).Name}: {error.Message}");
-            }
-            finally
-            {
-                ArrayPool<byte>.Shared.Return(bytes);
-            }
+            throw new ArgumentException($"A request of {message.Length} bytes; the most is {GrpcFrame.MaxMessageBytes}: send it in parts.", nameof(request));
         }
+
+        Metadata headers = new() { { TimeoutEntry, GrpcTimeout.Write(within) } };
+        if (isForMembers && _proof.Of(path, new ReadOnlySequence<byte>(message)) is { } shown)
+        {
+            headers.Add(CallProof.Header, shown);
+        }
+
+        return (message, headers);
     }
 
-    private static GrpcStatus? Status(HttpResponseHeaders headers) =>
-        headers.TryGetValues(GrpcStatus.CodeHeader, out var codes)
-            ? GrpcStatus.Read(codes.First(), headers.TryGetValues(GrpcStatus.MessageHeader, out var messages) ? messages.First() : null)
-            : null;
+    private CallInvoker ChannelTo(HostPort peer) => _channels.TryGetValue(peer, out var known) ? known : Open(peer);
+
+    private CallInvoker Open(HostPort peer)
+    {
+        if (_channels.Count >= MaxChannels)
+        {
+            _channels.Clear();
+        }
+
+        return _channels[peer] = GrpcChannel.ForAddress(
+            $"http://{peer}",
+            new() { HttpClient = _http, MaxReceiveMessageSize = GrpcFrame.MaxMessageBytes, CompressionProviders = [] })
+            .CreateCallInvoker();
+    }
+
+    private sealed class TimeoutHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.Headers.TryAddWithoutValidation(GrpcTimeout.Header, request.Headers.NonValidated[TimeoutEntry].ToString());
+            request.Headers.Remove(TimeoutEntry);
+
+            // The library would report another server's 404 as UNIMPLEMENTED, which callers take for an older peer.
+            var response = await base.SendAsync(request, cancellationToken);
+            using var failed = response.IsSuccessStatusCode ? null : response;
+            return response.EnsureSuccessStatusCode();
+        }
+    }
 }
