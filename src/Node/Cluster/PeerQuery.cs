@@ -25,7 +25,14 @@ internal static class PeerQuery
     public static async Task<Topology?> TopologyAsync(
         HostPort address, string password, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        var (reply, _) = await CallAsync(address, password, new RespCommand("TREFOIL.TOPOLOGY", "0"), timeout, time, cancellation);
+        // A node without a password refuses AUTH, so it is sent only on demand.
+        var command = new RespCommand("TREFOIL.TOPOLOGY", "0");
+        var (reply, _) = await CallAsync(address, "", command, timeout, time, cancellation);
+        if (reply is { IsError: true } && password.Length > 0)
+        {
+            (reply, _) = await CallAsync(address, password, command, timeout, time, cancellation);
+        }
+
         return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)
             ? topology
             : null;
@@ -39,19 +46,16 @@ internal static class PeerQuery
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         try
         {
-            var (connection, failure) = await RespConnection.ConnectAsync(address, timeout, time, either.Token);
+            var options = new ClusterClientOptions { ConnectTimeout = timeout, Password = () => password };
+            var (connection, failure) = await RespConnection.OpenAsync(address, options, time, null, either.Token);
             if (connection is null)
             {
+                either.Token.ThrowIfCancellationRequested();
                 return (null, $"cannot reach {address}: {failure}");
             }
 
             await using (connection)
             {
-                if (password.Length > 0)
-                {
-                    await connection.SendAsync(new RespCommand("AUTH", password), either.Token);
-                }
-
                 return (await connection.SendAsync(command, either.Token), "");
             }
         }
