@@ -1,0 +1,94 @@
+using System.Text.Json;
+using Trefoil.Assertions.Http;
+using Trefoil.Gateway;
+using Trefoil.Gateway.Http;
+using Trefoil.Http;
+using Trefoil.TimeSeries.Http;
+using Xunit;
+using static Trefoil.Unit.Docs.ReferenceTests;
+
+namespace Trefoil.Unit.Docs;
+
+/// <summary>Generates the references of routes and metrics.</summary>
+public sealed class HttpReferenceTests
+{
+    private static readonly Dictionary<string, string> InfluxRoutes = new()
+    {
+        ["/ping"] = "204 while time series are served.",
+        ["/health"] = "Readiness of time series: 200, or 503 with the reason.",
+        ["/metrics"] = "Prometheus metrics.",
+        ["/query"] = "Runs InfluxQL, as InfluxDB 1.x does.",
+        ["/write"] = "Stores line protocol, as InfluxDB 1.x does.",
+        ["/api/v2/write"] = "The same for InfluxDB 2.x clients; `bucket` is `database/policy`.",
+    };
+
+    [Fact]
+    public void The_routes_page_is_current()
+    {
+        var paths = JsonElement.Parse(OpenApi.Bytes).GetProperty("paths");
+        var routes = RouteTable.Of(null, null, null, new(), CancellationToken.None).Select(route => new[]
+        {
+            $"`{route.Method} {route.Pattern}`",
+            Code(route.Parameters),
+            paths.GetProperty(route.Pattern).GetProperty(route.Method.ToLowerInvariant()).GetProperty("summary").GetString()!,
+        });
+        var influx = TimeSeriesApi.Routes.Select(route =>
+            new[] { $"`{route.Key}`", string.Join(", ", route.Value.Methods), InfluxRoutes[route.Key] });
+        var errors = ProblemCodes.All.Select(known => new[] { $"`{known.Code}`", $"{known.Status}", known.Title });
+        var ofGateway = typeof(Problem).GetFields().Select(field => (Problem)field.GetValue(null)!)
+            .Select(problem => new[] { $"`{problem.Code}`", $"{problem.Status}", problem.Title });
+        Check("routes", "HTTP routes", $"""
+            Every response has `X-Request-Id`: the client's own (up to 128 visible ASCII characters) or a new one. The log
+            entry of an internal error has the same id.
+
+            ## API port
+
+            On `api_port`. `/openapi.json` describes bodies and responses. With `assertions = false`, the routes below `/v1`
+            answer `assertions_off`.
+
+            {Table(["Route", "Query parameters", "Description"], routes)}Errors are RFC 9457 problems with a stable `code`:
+
+            {Table(["Code", "Status", "Meaning"], errors)}## InfluxDB port
+
+            On `line_protocol_port`. Errors have InfluxDB's format.
+
+            {Table(["Path", "Methods", "Description"], influx)}## Gateway
+
+            On `gateway_port`. A gateway answers `/healthz`, `/readyz` and `/metrics` itself, and forwards the other routes of
+            both ports. Its own errors are:
+
+            {Table(["Code", "Status", "Meaning"], ofGateway)}
+            """, nameof(HttpReferenceTests));
+    }
+
+    [Fact]
+    public void The_metrics_page_is_current()
+    {
+        using var claims = new AssertionApi(() => null!, _ => { });
+        using var points = new TimeSeriesApi(_ => { });
+        using var gateway = new MetricRegistry();
+        GatewayMetrics.Register(gateway, [], () => SeenCluster.Empty);
+        GatewayMetrics.Register(gateway, keys: null!);
+        Check("metrics", "Metrics", $"""
+            Each HTTP port serves its own metrics at `/metrics` in Prometheus' text format. A metric is absent until it has a
+            value. Programs that embed a node can also listen to the .NET meter `Trefoil`. A request that was aborted before
+            its response began is counted with status 499.
+
+            ## API port
+
+            {Metrics(claims.Metrics)}## InfluxDB port
+
+            {Metrics(points.Metrics)}## Gateway
+
+            The `redis` metrics exist only on a standalone gateway.
+
+            {Metrics(gateway)}
+            """, nameof(HttpReferenceTests));
+    }
+
+    private static string Metrics(MetricRegistry registry) => Table(
+        ["Name", "Type", "Labels", "Description"],
+        registry.All.Select(metric => new[] { $"`{metric.Name}`", metric.Type, Code(metric.Labels), metric.Help }));
+
+    private static string Code(string[] names) => string.Join(", ", names.Select(name => $"`{name}`"));
+}
