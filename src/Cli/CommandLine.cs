@@ -48,7 +48,7 @@ internal static class CommandLine
     /// <summary>The tree.</summary>
     public static RootCommand Root()
     {
-        var root = new RootCommand("Trefoil: a clustered data server that Redis Cluster clients can use.")
+        var root = new RootCommand("Trefoil: a clustered server for key-value data, assertions and time series.")
         {
             ServeCommand.Start(TimeProvider.System),
             ServeCommand.Serve(TimeProvider.System),

@@ -25,13 +25,13 @@ internal static partial class NodeLog
     public static partial void KeysRecovered(
         ILogger log, long keys, long milliseconds, long snapshotKeys, long snapshotBytes, ulong lsn, long records, long logBytes, long tornBytes);
 
-    [LoggerMessage(7, LogLevel.Warning, "keys: the log ended in an unfinished write, {TornBytes} bytes at {TornAt} dropped; no reply had left for it unless appendfsync allows that")]
+    [LoggerMessage(7, LogLevel.Warning, "keys: dropped a torn write of {TornBytes} bytes at {TornAt} from the WAL; with appendfsync = always it was never acknowledged")]
     public static partial void KeyLogTorn(ILogger log, long tornBytes, string tornAt);
 
-    [LoggerMessage(8, LogLevel.Error, "keys: a command failed inside and its connection was closed")]
+    [LoggerMessage(8, LogLevel.Error, "keys: internal error in a command; its connection was closed")]
     public static partial void CommandFaulted(ILogger log, Exception fault);
 
-    [LoggerMessage(13, LogLevel.Information, "memory: the heap is limited to {Megabytes} MiB (0: by the machine alone)")]
+    [LoggerMessage(13, LogLevel.Information, "memory: the heap is limited to {Megabytes} MiB (0 = unlimited)")]
     public static partial void HeapLimited(ILogger log, long megabytes);
 
     [LoggerMessage(14, LogLevel.Warning, "memory: the heap cannot be limited to {Megabytes} MiB, {Committed} MiB are in use")]
@@ -46,52 +46,52 @@ internal static partial class NodeLog
     [LoggerMessage(17, LogLevel.Information, "migration: {What}: {Detail}")]
     public static partial void Migration(ILogger log, string what, string detail);
 
-    [LoggerMessage(16, LogLevel.Critical, "replication: this node can follow no further, stopping: {Reason}")]
+    [LoggerMessage(16, LogLevel.Critical, "replication: cannot continue replicating, stopping: {Reason}")]
     public static partial void CannotFollow(ILogger log, string reason);
 
-    [LoggerMessage(11, LogLevel.Warning, "control: the loop took {Milliseconds} ms (slow disk or starved processor)")]
+    [LoggerMessage(11, LogLevel.Warning, "control: the event loop took {Milliseconds} ms (slow disk or CPU starvation)")]
     public static partial void Late(ILogger log, double milliseconds);
 
-    [LoggerMessage(12, LogLevel.Critical, "disk failure, stopping now so that nothing unsynced is taken for durable: {Message}")]
+    [LoggerMessage(12, LogLevel.Critical, "disk failure, stopping so that unsynced writes are not acknowledged: {Message}")]
     public static partial void DiskFailed(ILogger log, string message);
 
-    [LoggerMessage(18, LogLevel.Error, "replication_ack is 'durable', but this node has no log (appendonly = false): it acknowledges nothing. CONFIG SET replication-ack received, or start it with a log")]
+    [LoggerMessage(18, LogLevel.Error, "replication_ack is 'durable', but appendonly = false, so this node acknowledges no writes. Run CONFIG SET replication-ack received, or set appendonly = true")]
     public static partial void NothingDurable(ILogger log);
 
     [LoggerMessage(20, LogLevel.Information, "membership: {What} {NodeId} at {Address}")]
     public static partial void Member(ILogger log, string what, string nodeId, string address);
 
-    [LoggerMessage(21, LogLevel.Warning, "membership: {Address} belongs to cluster '{Name}', not to ours")]
+    [LoggerMessage(21, LogLevel.Warning, "membership: {Address} belongs to another cluster, '{Name}'")]
     public static partial void ForeignCluster(ILogger log, string address, string name);
 
-    [LoggerMessage(22, LogLevel.Warning, "slot {Slot}: its owner {Owner} is down and was not asked; giving it to {NewOwner}; keys it held there stay behind")]
+    [LoggerMessage(22, LogLevel.Warning, "slot {Slot}: its owner {Owner} is down; reassigning the slot to {NewOwner} without its keys")]
     public static partial void SlotTaken(ILogger log, int slot, string owner, string newOwner);
 
-    [LoggerMessage(40, LogLevel.Warning, "assertions are off: {Reason} (assertions = false says the same in silence, assertions = true refuses to start)")]
+    [LoggerMessage(40, LogLevel.Warning, "assertions are off: {Reason} (assertions = false silences this warning; true makes it a start error)")]
     public static partial void AssertionsOff(ILogger log, string reason);
 
     [LoggerMessage(91, LogLevel.Warning, "running without health and metrics routes: {Reason}")]
     public static partial void NoApiPort(ILogger log, string reason);
 
-    [LoggerMessage(41, LogLevel.Information, "assertions: HTTP {Api}, {Claims} claims and {Records} records back in {Milliseconds} ms, {Replayed} of them from the log, torn bytes dropped {TornBytes}")]
+    [LoggerMessage(41, LogLevel.Information, "assertions: HTTP {Api}, {Claims} claims and {Records} records recovered in {Milliseconds} ms, {Replayed} of them from the WAL, torn bytes dropped {TornBytes}")]
     public static partial void AssertionsReady(ILogger log, string api, long claims, long records, long milliseconds, long replayed, long tornBytes);
 
     [LoggerMessage(42, LogLevel.Error, "assertions: internal error in request {RequestId}")]
     public static partial void RequestFaulted(ILogger log, string requestId, Exception fault);
 
-    [LoggerMessage(43, LogLevel.Error, "a call of another node failed inside and was answered with INTERNAL")]
+    [LoggerMessage(43, LogLevel.Error, "rpc: internal error in a call from another node")]
     public static partial void CallFaulted(ILogger log, Exception fault);
 
-    [LoggerMessage(44, LogLevel.Information, "assertions: range {Range} compared with {Peer}: {Received} records came, {Sent} went, {Bytes} bytes, {Ms} ms")]
+    [LoggerMessage(44, LogLevel.Information, "assertions: anti-entropy: range {Range} compared with {Peer}: {Received} records came, {Sent} went, {Bytes} bytes, {Ms} ms")]
     public static partial void RangeCompared(ILogger log, ulong range, string peer, long received, long sent, long bytes, long ms);
 
-    [LoggerMessage(45, LogLevel.Debug, "assertions: range {Range} not compared with {Peer}: {Failure}")]
+    [LoggerMessage(45, LogLevel.Debug, "assertions: anti-entropy: repair of range {Range} with {Peer} failed: {Failure}")]
     public static partial void RangeNotCompared(ILogger log, ulong range, string peer, string failure);
 
     [LoggerMessage(46, LogLevel.Warning, "assertions: {Verdict}")]
     public static partial void ClockJudged(ILogger log, string verdict);
 
-    [LoggerMessage(47, LogLevel.Error, "assertions: comparing ranges with other nodes failed inside; it is tried again")]
+    [LoggerMessage(47, LogLevel.Error, "assertions: internal error in anti-entropy repair; retrying")]
     public static partial void ComparingFaulted(ILogger log, Exception fault);
 
     [LoggerMessage(49, LogLevel.Warning,
@@ -99,34 +99,34 @@ internal static partial class NodeLog
         + "Anti-entropy repairs the absent nodes instead")]
     public static partial void HintsLost(ILogger log, string model, long expired, long refused, long unreadable);
 
-    [LoggerMessage(50, LogLevel.Warning, "time series are off: {Reason} (timeseries = false says the same in silence, timeseries = true refuses to start)")]
+    [LoggerMessage(50, LogLevel.Warning, "time series are off: {Reason} (timeseries = false silences this warning; true makes it a start error)")]
     public static partial void TimeSeriesOff(ILogger log, string reason);
 
-    [LoggerMessage(51, LogLevel.Information, "time series: HTTP {Address}, back in {Milliseconds} ms, {Replayed} records replayed from the log, torn bytes dropped {TornBytes}")]
+    [LoggerMessage(51, LogLevel.Information, "time series: HTTP {Address}, recovered in {Milliseconds} ms, {Replayed} records replayed from the WAL, torn bytes dropped {TornBytes}")]
     public static partial void TimeSeriesReady(ILogger log, string address, long milliseconds, long replayed, long tornBytes);
 
-    [LoggerMessage(59, LogLevel.Error, "time series: this node goes on without them: {Reason}")]
+    [LoggerMessage(59, LogLevel.Error, "time series: disabled on this node: {Reason}")]
     public static partial void TimeSeriesClosed(ILogger log, string reason);
 
     [LoggerMessage(52, LogLevel.Error, "time series: internal error in request {RequestId}")]
     public static partial void PointRequestFaulted(ILogger log, string requestId, Exception fault);
 
-    [LoggerMessage(53, LogLevel.Information, "time series: databases, types and deletions compared with {Peer}: {Received} records came, {Sent} went, {Refused} were refused")]
+    [LoggerMessage(53, LogLevel.Information, "time series: anti-entropy: schema repaired with {Peer}: {Received} records received, {Sent} sent, {Refused} refused")]
     public static partial void SchemaCompared(ILogger log, string peer, long received, long sent, long refused);
 
-    [LoggerMessage(54, LogLevel.Debug, "time series: databases, types and deletions not compared with {Peer}: {Failure}")]
+    [LoggerMessage(54, LogLevel.Debug, "time series: anti-entropy: schema repair with {Peer} failed: {Failure}")]
     public static partial void SchemaNotCompared(ILogger log, string peer, string failure);
 
-    [LoggerMessage(55, LogLevel.Warning, "time series: field {Field} of {Measurement} in {Database} is {Type} on all nodes: this one had taken {Was}, and what came so is no longer shown")]
+    [LoggerMessage(55, LogLevel.Warning, "time series: field {Field} of {Measurement} in {Database} is {Type} in the cluster; values that this node accepted as {Was} are now hidden")]
     public static partial void TypeReplaced(ILogger log, string field, string measurement, string database, string type, string was);
 
-    [LoggerMessage(56, LogLevel.Information, "time series: {Shards} shards differed from those of {Peer}: {Bytes} bytes {Direction}, {Refused} points were refused, {Ms} ms")]
+    [LoggerMessage(56, LogLevel.Information, "time series: anti-entropy: {Shards} shards differed from those of {Peer}: {Bytes} bytes {Direction}, {Refused} points were refused, {Ms} ms")]
     public static partial void ShardsCompared(ILogger log, string peer, int shards, long bytes, string direction, long refused, long ms);
 
-    [LoggerMessage(57, LogLevel.Debug, "time series: not compared with {Peer}: {Failure}")]
+    [LoggerMessage(57, LogLevel.Debug, "time series: anti-entropy: repair with {Peer} failed: {Failure}")]
     public static partial void ShardsNotCompared(ILogger log, string peer, string failure);
 
-    [LoggerMessage(58, LogLevel.Information, "time series: shard {Shard} is kept by other nodes, which have all that was here of it: it is gone from this one")]
+    [LoggerMessage(58, LogLevel.Information, "time series: dropped shard {Shard} after handing its points to the new owners")]
     public static partial void ShardLetGo(ILogger log, int shard);
 
     [LoggerMessage(48, LogLevel.Error, "time series: internal error in anti-entropy repair; retrying")]

@@ -70,7 +70,7 @@ internal sealed class AssertClient : IDisposable
                 var problem = Problem.Read(answer);
                 if (problem?.Code != "busy" || attempt == MostAttempts)
                 {
-                    return ([], problem is null ? Strange($"status {(int)response.StatusCode} without saying why") : CliFailure.Failed(problem.ToString()));
+                    return ([], problem is null ? Strange($"status {(int)response.StatusCode} without an error message") : CliFailure.Failed(problem.ToString()));
                 }
             }
             catch (Exception error) when (IsOfTheConnection(error))
@@ -79,7 +79,7 @@ internal sealed class AssertClient : IDisposable
             }
             catch (OperationCanceledException) when (patience.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
-                return ([], CliFailure.Unreachable($"the node at {Shown} took the question and gave no answer for {Patience.TotalSeconds:0} s: look at its log and its disk."));
+                return ([], CliFailure.Unreachable($"the node at {Shown} did not respond within {Patience.TotalSeconds:0} s. Check its log and its disk."));
             }
 
             await Task.Delay(BusyPause, Time, cancellation);
@@ -103,7 +103,7 @@ internal sealed class AssertClient : IDisposable
             var problem = Problem.Read(await response.Content.ReadAsByteArrayAsync(cancellation));
             var mayPass = response.StatusCode == HttpStatusCode.ServiceUnavailable;
             response.Dispose();
-            return (null, problem is null ? Strange($"status {(int)response.StatusCode} without saying why") : CliFailure.Failed(problem.ToString()), mayPass);
+            return (null, problem is null ? Strange($"status {(int)response.StatusCode} without an error message") : CliFailure.Failed(problem.ToString()), mayPass);
         }
         catch (Exception error) when (IsOfTheConnection(error))
         {
@@ -147,5 +147,5 @@ internal sealed class AssertClient : IDisposable
     private string Shown => Node.GetLeftPart(UriPartial.Authority);
 
     private CliFailure Unreachable(Exception error) => CliFailure.Unreachable(
-        $"no node answers at {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Is one running there, with assertions on (its log says so)? --url names another.");
+        $"cannot connect to {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Check that a node with assertions runs there, or set --url.");
 }

@@ -11,12 +11,12 @@ internal static class AssertCommand
     private delegate Task<CliFailure?> Work(ParseResult parsed, AssertClient client, CancellationToken cancellation);
 
     public static Command Build(TimeProvider time, Terminal terminal) =>
-        new("assert", "Post claims that contradict each other to a node, and read them through a lens.")
+        new("assert", "Write and query assertions (claims, which may contradict each other).")
         {
             Put(time),
             Get(time),
-            Reading(time, "query", "Ask what holds. A row per subject and predicate; lenses that show more have more rows.", ReadVerbs.QueryAsync),
-            Reading(time, "explain", "Ask what holds and why: which rule decided, and between which claims.", ReadVerbs.ExplainAsync),
+            Reading(time, "query", "Resolve claims with a lens. Prints one row per subject and predicate, or more for some lenses.", ReadVerbs.QueryAsync),
+            Reading(time, "explain", "Resolve claims and show which rule decided between which claims.", ReadVerbs.ExplainAsync),
             Import(time, terminal),
             Export(time),
             Watch(time),
@@ -24,19 +24,19 @@ internal static class AssertCommand
 
     private static Command Put(TimeProvider time)
     {
-        var input = new Argument<string?>("from") { Description = "'-': the claim as a JSON object on stdin, instead of flags.", HelpName = "-", Arity = ArgumentArity.ZeroOrOne };
-        var (claim, json) = (new ClaimOptions(), Json("Print the node's answer as it is."));
-        return Make(time, "put", "Post one claim. Prints its id, and whether it was stored or known already.", [input, .. claim.All, json], async (parsed, client, cancellation) =>
+        var input = new Argument<string?>("from") { Description = "'-' reads the claim as a JSON object from stdin instead of flags.", HelpName = "-", Arity = ArgumentArity.ZeroOrOne };
+        var (claim, json) = (new ClaimOptions(), Json("Print the raw JSON response."));
+        return Make(time, "put", "Write one claim. Prints its id and whether it is new.", [input, .. claim.All, json], async (parsed, client, cancellation) =>
         {
             var from = parsed.GetValue(input);
             if (from is not (null or "-") || (from is not null && claim.IsAnyGiven(parsed)))
             {
-                return CliFailure.Usage("assert put: give - and a JSON object on stdin, or flags and no -. See `trefoil assert put --help`.");
+                return CliFailure.Usage("assert put: use either - with a JSON object on stdin, or flags, but not both. See `trefoil assert put --help`.");
             }
 
             var (body, problem) = from is null
                 ? claim.Claim(parsed)
-                : (await PutVerb.ReadAsync(Console.OpenStandardInput(), cancellation), $"a claim has at most {LineReader.MaxLine} bytes: for many, there is import.");
+                : (await PutVerb.ReadAsync(Console.OpenStandardInput(), cancellation), $"the claim exceeds {LineReader.MaxLine} bytes. Use import for several claims.");
             return body is null
                 ? CliFailure.Usage($"assert put: {problem} See `trefoil assert put --help`.")
                 : await PutVerb.RunAsync(client, body, parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation);
@@ -45,9 +45,9 @@ internal static class AssertCommand
 
     private static Command Get(TimeProvider time)
     {
-        var id = new Argument<string>("id") { Description = "64 hex digits, as put and query print them." };
-        var json = Json("Print the node's answer as it is.");
-        return Make(time, "get", "Show one claim and what has happened to it.", [id, json], (parsed, client, cancellation) =>
+        var id = new Argument<string>("id") { Description = "Claim id: 64 hex digits, as printed by put and query." };
+        var json = Json("Print the raw JSON response.");
+        return Make(time, "get", "Show one claim and its history.", [id, json], (parsed, client, cancellation) =>
             ReadVerbs.GetAsync(client, parsed.GetRequiredValue(id), parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation));
     }
 
@@ -55,8 +55,8 @@ internal static class AssertCommand
         TimeProvider time, string name, string description,
         Func<AssertClient, IReadOnlyList<(string Name, string? Value)>, int, bool, TextWriter, CancellationToken, Task<CliFailure?>> read)
     {
-        var (lens, json) = (new LensOptions(), Json("Print an answer per line, as the node gives it."));
-        var limit = new Option<int>("--limit") { Description = "Most answers.", HelpName = "N", DefaultValueFactory = _ => 1000 };
+        var (lens, json) = (new LensOptions(), Json("Print one JSON result per line."));
+        var limit = new Option<int>("--limit") { Description = "Maximum number of results.", HelpName = "N", DefaultValueFactory = _ => 1000 };
         AtLeastOne(limit);
         return Make(time, name, description, [.. lens.All, limit, json], (parsed, client, cancellation) =>
             read(client, lens.Parameters(parsed), parsed.GetValue(limit), parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation));
@@ -64,27 +64,27 @@ internal static class AssertCommand
 
     private static Command Import(TimeProvider time, Terminal terminal)
     {
-        var file = new Argument<string>("file") { Description = "Claims, a JSON object per line; '-' is stdin." };
-        return Make(time, "import", "Post every claim of a file. Lines that are refused are named on stderr, and it exits 1; the others are stored.", [file], (parsed, client, cancellation) =>
+        var file = new Argument<string>("file") { Description = "File with one JSON claim per line; '-' is stdin." };
+        return Make(time, "import", "Import claims from a file. Rejected lines go to stderr and cause exit code 1; the rest are stored.", [file], (parsed, client, cancellation) =>
             ImportVerb.RunAsync(client, parsed.GetRequiredValue(file), terminal, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
     }
 
     private static Command Export(TimeProvider time)
     {
-        var prefix = new Option<string?>("--prefix") { Description = "Only a branch, as drug.", HelpName = "PATH" };
-        var retracted = new Option<bool>("--retracted") { Description = "Also claims that were retracted: imported elsewhere they stand again." };
-        return Make(time, "export", "Print the claims that a node has, a JSON object per line, for import. Votes, steps of reviews and signatures are not in it.", [prefix, retracted], (parsed, client, cancellation) =>
+        var prefix = new Option<string?>("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
+        var retracted = new Option<bool>("--retracted") { Description = "Include retracted claims. Importing them elsewhere makes them active again." };
+        return Make(time, "export", "Export a node's claims, one JSON object per line. Votes, review steps and signatures are not exported.", [prefix, retracted], (parsed, client, cancellation) =>
             FeedVerbs.ExportAsync(client, parsed.GetValue(prefix), parsed.GetValue(retracted), parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
     }
 
     private static Command Watch(TimeProvider time)
     {
-        var prefix = new Option<string?>("--prefix") { Description = "Only a branch, as drug.", HelpName = "PATH" };
-        var since = new Option<ulong?>("--since") { Description = "After this arrival; 0 is from the beginning. Default: from now on.", HelpName = "ARRIVAL" };
-        var limit = new Option<long>("--limit") { Description = "End after so many. Default: never.", HelpName = "N" };
+        var prefix = new Option<string?>("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
+        var since = new Option<ulong?>("--since") { Description = "Start after this feed position (0 = the beginning). Default: now.", HelpName = "ARRIVAL" };
+        var limit = new Option<long>("--limit") { Description = "Exit after N events. Default: unlimited.", HelpName = "N" };
         AtLeastOne(limit);
-        var json = Json("Print the record of each arrival.");
-        return Make(time, "watch", "Print a line for each claim, vote and review as it arrives, until Ctrl-C. Reconnects by itself.", [prefix, since, limit, json], (parsed, client, cancellation) =>
+        var json = Json("Print each event as JSON.");
+        return Make(time, "watch", "Follow the feed of claims, votes and reviews until Ctrl-C. Reconnects automatically.", [prefix, since, limit, json], (parsed, client, cancellation) =>
             FeedVerbs.WatchAsync(
                 client, parsed.GetValue(prefix), parsed.GetValue(since), parsed.GetResult(limit) is null ? long.MaxValue : parsed.GetValue(limit), parsed.GetValue(json),
                 parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
@@ -96,7 +96,7 @@ internal static class AssertCommand
     {
         if (result.Tokens.FirstOrDefault(token => !long.TryParse(token.Value, out var number) || number < 1) is { } wrong)
         {
-            result.AddError($"'{wrong.Value}' is no number from 1 for {option.Name}.");
+            result.AddError($"{option.Name} must be a positive integer, not '{wrong.Value}'.");
         }
     });
 
@@ -104,7 +104,7 @@ internal static class AssertCommand
     {
         var url = new Option<Uri>("--url")
         {
-            Description = $"A node's HTTP API: its api_port. Default: {DefaultUrl}.",
+            Description = $"URL of a node's api_port. Default: {DefaultUrl}.",
             HelpName = "URL",
             CustomParser = result =>
             {
@@ -114,7 +114,7 @@ internal static class AssertCommand
                     return given;
                 }
 
-                result.AddError($"'{text}' is no URL of a node, as {DefaultUrl}.");
+                result.AddError($"--url must be a URL such as {DefaultUrl}, not '{text}'.");
                 return null;
             },
         };

@@ -18,21 +18,21 @@ internal sealed class ClaimOptions
         "yyyy-MM-dd'T'HH:mm:sszzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz",
     ];
 
-    private readonly Option<string?> _subject = new("--subject") { Description = "What it is about, as drug/aspirin.", HelpName = "PATH" };
-    private readonly Option<string?> _predicate = new("--predicate") { Description = "Which property of it, as treats.", HelpName = "NAME" };
-    private readonly Option<string?> _value = new("--value") { Description = "What is claimed.", HelpName = "VALUE" };
-    private readonly Option<string> _type = new("--type") { Description = $"Of the value: {string.Join(", ", Types)}.", HelpName = "TYPE", DefaultValueFactory = _ => "Text" };
-    private readonly Option<decimal?> _confidence = new("--confidence") { Description = "From 0 to 1.", HelpName = "C" };
-    private readonly Option<string?> _sourceClass = new("--class") { Description = "Class of the source, from Regulatory to Anecdotal. Default: by the scheme of the subject.", HelpName = "TIER" };
-    private readonly Option<string?> _sourceUri = new("--source-uri") { Description = "Where it was found.", HelpName = "URI" };
-    private readonly Option<string?> _agent = new("--agent") { Description = "Whose claim it is: a public key, 64 hex digits. A signature has to come as JSON.", HelpName = "KEY" };
-    private readonly Option<string?> _asserted = Time("--asserted-at", "When it was claimed: ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z.");
-    private readonly Option<string?> _validFrom = Time("--valid-from", "From when it holds.");
-    private readonly Option<string?> _validTo = Time("--valid-to", "Until when it holds.");
-    private readonly Option<string[]> _refines = Parents("--refines", "A claim that this one refines. Repeatable.");
-    private readonly Option<string[]> _refutes = Parents("--refutes", "A claim that this one refutes. Repeatable.");
-    private readonly Option<string[]> _supersedes = Parents("--supersedes", "A claim that this one takes the place of. Repeatable.");
-    private readonly Option<string?> _nonce = new("--nonce") { Description = "Makes a second claim of what would otherwise be the same one.", HelpName = "TEXT" };
+    private readonly Option<string?> _subject = new("--subject") { Description = "Subject path, such as drug/aspirin.", HelpName = "PATH" };
+    private readonly Option<string?> _predicate = new("--predicate") { Description = "Predicate, such as treats.", HelpName = "NAME" };
+    private readonly Option<string?> _value = new("--value") { Description = "Claimed value.", HelpName = "VALUE" };
+    private readonly Option<string> _type = new("--type") { Description = $"Value type: {string.Join(", ", Types)}.", HelpName = "TYPE", DefaultValueFactory = _ => "Text" };
+    private readonly Option<decimal?> _confidence = new("--confidence") { Description = "Confidence, from 0 to 1.", HelpName = "C" };
+    private readonly Option<string?> _sourceClass = new("--class") { Description = "Source class, from Regulatory to Anecdotal. Default: derived from the subject's scheme.", HelpName = "TIER" };
+    private readonly Option<string?> _sourceUri = new("--source-uri") { Description = "URI of the source.", HelpName = "URI" };
+    private readonly Option<string?> _agent = new("--agent") { Description = "Author's public key (64 hex digits). To add a signature, send the claim as JSON.", HelpName = "KEY" };
+    private readonly Option<string?> _asserted = Time("--asserted-at", "Time of the claim: ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z.");
+    private readonly Option<string?> _validFrom = Time("--valid-from", "Start of the validity period.");
+    private readonly Option<string?> _validTo = Time("--valid-to", "End of the validity period.");
+    private readonly Option<string[]> _refines = Parents("--refines", "Id of a claim that this one refines. Repeatable.");
+    private readonly Option<string[]> _refutes = Parents("--refutes", "Id of a claim that this one refutes. Repeatable.");
+    private readonly Option<string[]> _supersedes = Parents("--supersedes", "Id of a claim that this one supersedes. Repeatable.");
+    private readonly Option<string?> _nonce = new("--nonce") { Description = "Text that gives an otherwise identical claim a new id.", HelpName = "TEXT" };
 
     public IEnumerable<Option> All =>
     [
@@ -46,19 +46,19 @@ internal sealed class ClaimOptions
         {
             if (parsed.GetValue(option) is null)
             {
-                return (null, $"{option.Name} is missing: say --subject, --predicate, --value and --confidence, or give - and a JSON object on stdin.");
+                return (null, $"{option.Name} is missing: pass --subject, --predicate, --value and --confidence, or - with a JSON object on stdin.");
             }
         }
 
         if (parsed.GetValue(_confidence) is not { } confidence)
         {
-            return (null, "--confidence is missing: how sure the source is, from 0 to 1.");
+            return (null, "--confidence is missing: pass a number from 0 to 1.");
         }
 
         var (type, value) = (parsed.GetValue(_type)!, parsed.GetValue(_value)!);
         if (!IsOf(type, value))
         {
-            return (null, Types.Contains(type) ? $"'{value}' is no {type}." : $"'{type}' is no type of value: {string.Join(", ", Types)}.");
+            return (null, Types.Contains(type) ? $"'{value}' is not a valid {type}." : $"--type must be one of {string.Join(", ", Types)}, not '{type}'.");
         }
 
         var buffer = new ArrayBufferWriter<byte>();
@@ -102,7 +102,7 @@ internal sealed class ClaimOptions
         {
             if (result.Tokens.FirstOrDefault(token => Milliseconds(token.Value) is null) is { } wrong)
             {
-                result.AddError($"'{wrong.Value}' is no time for {name}: give ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z.");
+                result.AddError($"invalid time '{wrong.Value}' for {name}: use ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z.");
             }
         });
         return option;

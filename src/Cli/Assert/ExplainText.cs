@@ -11,7 +11,7 @@ internal static class ExplainText
     {
         if (answer.Said("tooManyClaims") == "true")
         {
-            return $"{Screen.Safe(answer.Said("subject"))} {Screen.Safe(answer.Said("predicate"))}: more claims than one answer is made over\n";
+            return $"{Screen.Safe(answer.Said("subject"))} {Screen.Safe(answer.Said("predicate"))}: too many claims to resolve\n";
         }
 
         var text = new StringBuilder();

@@ -52,7 +52,7 @@ internal static class FeedVerbs
         await output.FlushAsync(cancellation);
         if (failure is null)
         {
-            var acts = string.IsNullOrEmpty(prefix) ? $"{others} votes, steps of reviews and signatures" : "votes, steps of reviews and signatures";
+            var acts = string.IsNullOrEmpty(prefix) ? $"{others} votes, review steps and signatures" : "votes, review steps and signatures";
             await error.WriteLineAsync($"{claims} claims exported; not exported: {(withRetracted ? "" : $"{left} retracted, ")}{acts}");
         }
 
@@ -80,7 +80,7 @@ internal static class FeedVerbs
             // What has never been there is an answer: the wrong node, or one that is down. What was there comes back.
             if (failure is not null && end.MayPass && wasOpen)
             {
-                await (isSaid ? Task.CompletedTask : error.WriteLineAsync($"{failure.Message} The feed is opened again after arrival {after}, every {Pause.TotalSeconds:0} s."));
+                await (isSaid ? Task.CompletedTask : error.WriteLineAsync($"{failure.Message} Reconnecting from position {after} every {Pause.TotalSeconds:0} s."));
                 (failure, isSaid) = (null, true);
                 await Task.Delay(Pause, client.Time, cancellation);
             }
@@ -161,14 +161,14 @@ internal static class FeedVerbs
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
-            return Lost($"the feed broke off: {error.Message}");
+            return Lost($"the feed was interrupted: {error.Message}");
         }
         catch (OperationCanceledException) when (silence.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            return Lost($"the node said nothing for {Silence.TotalSeconds:0} s.");
+            return Lost($"no data from the node for {Silence.TotalSeconds:0} s.");
         }
 
-        return Lost("the node ended the feed: it is stopping.");
+        return Lost("the node closed the feed because it is stopping.");
 
         FeedEnd Lost(string why) => new(CliFailure.Unreachable(why), MayPass: true, wasOpen);
     }

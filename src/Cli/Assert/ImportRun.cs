@@ -71,7 +71,7 @@ internal sealed class ImportRun(AssertClient client, LineReader lines, Func<Refu
         var (answer, failure) = await client.SendAsync("/v1/assertions:batch", _batch.WrittenSpan.ToArray(), "application/x-ndjson", cancellation);
         if (failure is not null)
         {
-            return failure with { Message = $"{failure.Message} Lines from {_numbers[0]} on are not stored for certain: run it again, what is known already is not stored twice." };
+            return failure with { Message = $"{failure.Message} Lines from {_numbers[0]} on may not be stored. Run the import again; duplicates are ignored." };
         }
 
         var results = Encoding.UTF8.GetString(answer).Split('\n', StringSplitOptions.RemoveEmptyEntries);

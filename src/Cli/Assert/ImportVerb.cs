@@ -15,7 +15,7 @@ internal static class ImportVerb
     {
         if (path.Length == 0)
         {
-            return CliFailure.Usage("assert import: the file has no name; '-' is stdin.");
+            return CliFailure.Usage("assert import: the file name is empty; '-' is stdin.");
         }
 
         Stream file;
@@ -58,7 +58,7 @@ internal static class ImportVerb
 
             if (hasBar && run.Refused > kept.Count)
             {
-                await error.WriteLineAsync($"{name}: {run.Refused - kept.Count} more were refused: run it with stdout in a file to see all");
+                await error.WriteLineAsync($"{name}: {run.Refused - kept.Count} more were refused: redirect stdout to a file to see all");
             }
 
             await output.WriteLineAsync(run.ToString());

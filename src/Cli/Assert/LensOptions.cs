@@ -5,19 +5,19 @@ namespace Trefoil.Cli.Assert;
 /// <summary>The flags of <c>query</c> and <c>explain</c>: each becomes a parameter of the URL, which the node checks.</summary>
 internal sealed class LensOptions
 {
-    private readonly Option<string?> _subject = new("--subject") { Description = "One subject, as drug/aspirin.", HelpName = "PATH" };
-    private readonly Option<string?> _prefix = new("--prefix") { Description = "Or all of a branch, as drug. Default: everything.", HelpName = "PATH" };
+    private readonly Option<string?> _subject = new("--subject") { Description = "Subject path, such as drug/aspirin.", HelpName = "PATH" };
+    private readonly Option<string?> _prefix = new("--prefix") { Description = "All subjects under this path, such as drug. Default: all.", HelpName = "PATH" };
 
     private readonly (string Parameter, Option<string?> Option)[] _lens =
     [
-        ("predicate", new("--predicate") { Description = "Only this property.", HelpName = "NAME" }),
+        ("predicate", new("--predicate") { Description = "Only this predicate.", HelpName = "NAME" }),
         ("lens", new("--lens") { Description = "How contradictions are resolved: recency, confidence, consensus, vote, authority, skeptic, layered, all. Default: recency.", HelpName = "LENS" }),
-        ("asOf", new("--as-of") { Description = "As it was known at a time: ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z.", HelpName = "TIME" }),
-        ("validAt", new("--valid-at") { Description = "What holds at a time.", HelpName = "TIME" }),
-        ("minTier", new("--min-tier") { Description = "Sources of this class or better, as PeerReviewed.", HelpName = "TIER" }),
-        ("lifecycle", new("--lifecycle") { Description = "Only these states, as Approved,UnderReview.", HelpName = "STATES" }),
-        ("decay", new("--decay") { Description = "on: confidence halves with age, by the class of the source.", HelpName = "on|off" }),
-        ("trust", new("--trust") { Description = "Trust in single agents, as KEY:0.5,anonymous:0.1.", HelpName = "TRUST" }),
+        ("asOf", new("--as-of") { Description = "Use only what was known at this time: ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z.", HelpName = "TIME" }),
+        ("validAt", new("--valid-at") { Description = "Only claims that are valid at this time.", HelpName = "TIME" }),
+        ("minTier", new("--min-tier") { Description = "Minimum source class, such as PeerReviewed.", HelpName = "TIER" }),
+        ("lifecycle", new("--lifecycle") { Description = "Only these lifecycle states, such as Approved,UnderReview.", HelpName = "STATES" }),
+        ("decay", new("--decay") { Description = "Reduce confidence with age, using the half-life of the source class.", HelpName = "on|off" }),
+        ("trust", new("--trust") { Description = "Trust weights of agents, such as KEY:0.5,anonymous:0.1.", HelpName = "TRUST" }),
     ];
 
     public IEnumerable<Option> All => [_subject, _prefix, .. _lens.Select(lens => lens.Option)];

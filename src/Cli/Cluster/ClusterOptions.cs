@@ -13,10 +13,10 @@ internal sealed class ClusterOptions(TimeProvider time, Terminal terminal)
 
     public delegate Task<CliFailure?> Work(ParseResult parsed, ClusterSession session, CancellationToken cancellation);
 
-    public static Option<bool> Yes() => new("--yes") { Description = "Do not ask, even where data may be lost." };
+    public static Option<bool> Yes() => new("--yes") { Description = "Skip confirmation, even if data may be lost." };
 
-    public static Argument<string> Node(string description = "Which node.") =>
-        new("node") { Description = description + " Its host:port, its id, or the first digits of it." };
+    public static Argument<string> Node(string description = "Target node.") =>
+        new("node") { Description = description + " Give its host:port, id or id prefix." };
 
     public static Argument<HostPort> Address(string name, string description) =>
         new(name) { Description = description, CustomParser = result => Parse(result, result.Tokens[0].Value) };
@@ -30,13 +30,13 @@ internal sealed class ClusterOptions(TimeProvider time, Terminal terminal)
 
     /// <summary>A subcommand that changes something, or with --dry-run says what it would.</summary>
     public Command Changing(string name, string description, IReadOnlyList<Symbol> own, Work work, bool hasSeed = true) =>
-        Make(name, description, own, work, new Option<bool>("--dry-run") { Description = "Say what would be done, and do nothing." }, hasSeed);
+        Make(name, description, own, work, new Option<bool>("--dry-run") { Description = "Print the plan without changing anything." }, hasSeed);
 
     private static HostPort Parse(ArgumentResult result, string text)
     {
         if (!HostPort.TryParse(text, out var address) || address.Port == 0)
         {
-            result.AddError($"'{text}' is no host:port, as in 127.0.0.1:6379.");
+            result.AddError($"invalid address '{text}': use host:port, such as 127.0.0.1:6379.");
         }
 
         return address;
@@ -50,12 +50,12 @@ internal sealed class ClusterOptions(TimeProvider time, Terminal terminal)
             HelpName = "host:port",
             CustomParser = result => Parse(result, result.Tokens[0].Value),
         };
-        var output = new Option<string>("--output", "-o") { Description = "text, or json: one object on stdout.", HelpName = "text|json", DefaultValueFactory = _ => "text" };
+        var output = new Option<string>("--output", "-o") { Description = "Output format. json prints one object on stdout.", HelpName = "text|json", DefaultValueFactory = _ => "text" };
         output.Validators.Add(result =>
         {
             if (result.Tokens.FirstOrDefault(token => token.Value is not ("text" or "json")) is { } other)
             {
-                result.AddError($"'{other.Value}' is no form of output: text or json.");
+                result.AddError($"--output must be text or json, not '{other.Value}'.");
             }
         });
         var command = new Command(name, description);

@@ -61,7 +61,7 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
 
             if (Calls.Time.GetElapsedTime(start) > patience)
             {
-                return (null, CliFailure.Failed($"{what} was asked for, but after {patience.TotalSeconds:0} s {lack.TrimEnd('.')}. Look with `trefoil cluster check`."));
+                return (null, CliFailure.Failed($"timed out after {patience.TotalSeconds:0} s waiting for {what}: {lack.TrimEnd('.')}. Run `trefoil cluster check`."));
             }
 
             await PauseAsync(cancellation);
@@ -83,11 +83,11 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
 
         if (!Terminal.CanAsk || IsJson)
         {
-            return CliFailure.Usage($"{danger} Nobody can be asked here: say --yes if you mean it. Nothing was changed.");
+            return CliFailure.Usage($"{danger} Pass --yes to confirm. Nothing was changed.");
         }
 
         await Output.WriteLineAsync(danger);
-        await Output.WriteAsync($"Type {word} to go on: ");
+        await Output.WriteAsync($"Type {word} to continue: ");
         await Output.FlushAsync();
         return (await Terminal.Input.ReadLineAsync())?.Trim() == word ? null : CliFailure.Failed("not confirmed. Nothing was changed.");
     }

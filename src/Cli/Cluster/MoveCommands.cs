@@ -13,13 +13,13 @@ internal static class MoveCommands
 {
     public static Command Reshard(ClusterOptions common)
     {
-        var to = new Option<string?>("--to") { Description = "Who gets the slots.", HelpName = "NODE" };
-        var from = new Option<string[]>("--from") { Description = "Who gives them. Repeatable; default: all others, in proportion to what they have.", HelpName = "NODE", DefaultValueFactory = _ => [] };
-        var slots = new Option<int?>("--slots") { Description = "How many.", HelpName = "N" };
-        var ranges = new Option<string?>("--ranges") { Description = "Or which, as 0-99,200.", HelpName = "RANGES" };
-        var cancel = new Option<bool>("--cancel") { Description = "Instead: stop all migrations that run. Their slots stay where they are." };
+        var to = new Option<string?>("--to") { Description = "Node that receives the slots.", HelpName = "NODE" };
+        var from = new Option<string[]>("--from") { Description = "Source node. Repeatable. Default: all others, in proportion to their slots.", HelpName = "NODE", DefaultValueFactory = _ => [] };
+        var slots = new Option<int?>("--slots") { Description = "Number of slots to move.", HelpName = "N" };
+        var ranges = new Option<string?>("--ranges") { Description = "Slots to move, such as 0-99,200. An alternative to --slots.", HelpName = "RANGES" };
+        var cancel = new Option<bool>("--cancel") { Description = "Cancel all running migrations instead. Their slots stay on the source." };
         var (perJob, parallel) = (SlotsPerJob(), Parallel());
-        return common.Changing("reshard", "Move slots, with what they hold, to one node while clients go on.", [to, from, slots, ranges, cancel, perJob, parallel],
+        return common.Changing("reshard", "Move slots and their keys to one node, online.", [to, from, slots, ranges, cancel, perJob, parallel],
             async (parsed, session, cancellation) =>
             {
                 if (parsed.GetValue(cancel))
@@ -36,18 +36,18 @@ internal static class MoveCommands
 
     public static Command Rebalance(ClusterOptions common)
     {
-        var weights = new Option<string[]>("--weight") { Description = "A node's share compared to the others' 1; 0 empties it. Repeatable.", HelpName = "NODE=W", DefaultValueFactory = _ => [] };
-        weights.Validators.Add(Each(word => WeightOf(word) is null ? $"'{word}' is no weight: say NODE=W, W being 0 or more, as in 127.0.0.1:7001=0.5." : null));
+        var weights = new Option<string[]>("--weight") { Description = "Relative share of a node (default 1; 0 empties it). Repeatable.", HelpName = "NODE=W", DefaultValueFactory = _ => [] };
+        weights.Validators.Add(Each(word => WeightOf(word) is null ? $"invalid weight '{word}': use NODE=W with W of 0 or more, such as 127.0.0.1:7001=0.5." : null));
         var threshold = new Option<double>("--threshold") { Description = "Move nothing while every primary is within this many percent of its share.", HelpName = "P", DefaultValueFactory = _ => DefaultThreshold };
         threshold.Validators.Add(result =>
         {
             if (result.Tokens.Count > 0 && !(double.TryParse(result.Tokens[0].Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var percent) && percent >= 0))
             {
-                result.AddError($"'{result.Tokens[0].Value}' is no number of percent (0 or more).");
+                result.AddError($"--threshold must be a percentage of 0 or more, not '{result.Tokens[0].Value}'.");
             }
         });
         var (perJob, parallel) = (SlotsPerJob(), Parallel());
-        return common.Changing("rebalance", "Level the slots of all primaries, the empty ones too, while clients go on.", [weights, threshold, perJob, parallel],
+        return common.Changing("rebalance", "Spread slots evenly over all primaries, including empty ones, online.", [weights, threshold, perJob, parallel],
             (parsed, session, cancellation) => LevelVerbs.RebalanceAsync(
                 session, [.. parsed.GetValue(weights)!.Select(word => WeightOf(word)!.Value)], parsed.GetValue(threshold), Limits(parsed, perJob, parallel), cancellation));
     }
@@ -55,10 +55,10 @@ internal static class MoveCommands
     public static Command Drain(ClusterOptions common)
     {
         var node = ClusterOptions.Node("The node to empty. In a manual cluster: a primary, whose replicas stay its replicas.");
-        var to = new Option<string[]>("--to") { Description = "Who gets its slots. Repeatable; default: all other primaries, so that they end as level as can be.", HelpName = "NODE", DefaultValueFactory = _ => [] };
+        var to = new Option<string[]>("--to") { Description = "Node that receives its slots. Repeatable. Default: all other primaries, evenly.", HelpName = "NODE", DefaultValueFactory = _ => [] };
         var cancel = new Option<bool>("--cancel") { Description = "Let the node hold data again. In a manual cluster its slots do not return." };
         var (perJob, parallel) = (SlotsPerJob(), Parallel());
-        return common.Changing("drain", "Move keys, claims and points off a node, which 'remove' can then take out.", [node, to, cancel, perJob, parallel], RunAsync);
+        return common.Changing("drain", "Move keys, claims and points off a node, in preparation for 'remove'.", [node, to, cancel, perJob, parallel], RunAsync);
 
         async Task<CliFailure?> RunAsync(ParseResult parsed, ClusterSession session, CancellationToken cancellation)
         {
@@ -82,12 +82,12 @@ internal static class MoveCommands
     {
         if (to is null)
         {
-            return (null, "--to is required: who gets the slots");
+            return (null, "--to is required: the node that receives the slots");
         }
 
         if (slots is null == ranges is null)
         {
-            return (null, "say either --slots, how many, or --ranges, which");
+            return (null, "pass exactly one of --slots and --ranges");
         }
 
         if (slots is < 1 or > HashSlot.Count)
@@ -111,10 +111,10 @@ internal static class MoveCommands
             : null;
 
     private static Option<int> SlotsPerJob() => Positive(
-        "--slots-per-job", $"Slots of one migration: what begins again when a primary dies meanwhile. Default: {MoveLimits.DefaultSlotsPerJob}.", MoveLimits.DefaultSlotsPerJob);
+        "--slots-per-job", $"Slots per migration. A migration restarts if one of its primaries fails. Default: {MoveLimits.DefaultSlotsPerJob}.", MoveLimits.DefaultSlotsPerJob);
 
     private static Option<int> Parallel() => Positive(
-        "--parallel", $"Migrations at once, each between another pair of nodes. Default: {MoveLimits.DefaultParallel}.", MoveLimits.DefaultParallel);
+        "--parallel", $"Concurrent migrations, each between a different pair of nodes. Default: {MoveLimits.DefaultParallel}.", MoveLimits.DefaultParallel);
 
     private static Option<int> Positive(string name, string description, int value) => new(name)
     {
@@ -127,7 +127,7 @@ internal static class MoveCommands
                 return number;
             }
 
-            result.AddError($"'{result.Tokens[0].Value}' is no number from 1 to {HashSlot.Count} for {name}.");
+            result.AddError($"{name} must be from 1 to {HashSlot.Count}, not '{result.Tokens[0].Value}'.");
             return value;
         },
     };

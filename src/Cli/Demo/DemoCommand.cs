@@ -9,7 +9,7 @@ internal static class DemoCommand
 
     public static Command Build(TimeProvider time)
     {
-        var nodes = new Option<int>("--nodes") { Description = "How many nodes (1 to 99).", HelpName = "N", DefaultValueFactory = _ => DefaultNodes };
+        var nodes = new Option<int>("--nodes") { Description = "Number of nodes (1 to 99).", HelpName = "N", DefaultValueFactory = _ => DefaultNodes };
         var check = new Option<bool>("--check") { Description = "Test all three data models, before and after a kill -9 of the primary, then stop. Exits 0 if all passed." };
         var command = new Command("demo", "Start a managed cluster with sample data, on the default ports if free, and follow it until Ctrl-C.") { nodes, check };
         command.Does((parsed, cancellation) => DemoRun.RunAsync(

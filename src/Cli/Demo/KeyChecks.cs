@@ -10,7 +10,7 @@ internal sealed class KeyChecks(ClusterClient client, IReadOnlyList<HostPort> no
 
     public IEnumerable<(string Name, Func<Task<string?>> Step)> Steps =>
     [
-        ("every node says the cluster is ok", EveryNodeIsOkAsync),
+        ("every node reports that the cluster is ok", EveryNodeIsOkAsync),
         ("a MOVED is followed", MovedIsFollowedAsync),
         ("keys of two slots in one command are refused", CrossSlotIsRefusedAsync),
         ("INCR counts", IncrementCountsAsync),

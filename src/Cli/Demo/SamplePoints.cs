@@ -43,7 +43,7 @@ internal static class SamplePoints
         }
 
         await output.WriteLineAsync();
-        await output.WriteLineAsync($"loaded {Count} points through node 1; the last hour's temperatures, of two minutes each:");
+        await output.WriteLineAsync($"loaded {Count} points through node 1; the last hour's temperatures in two-minute intervals:");
         await output.WriteLineAsync();
         await output.WriteAsync(TextTable.Format(["HOUSE", "LEAST", "MOST", "COURSE"], [.. QueryVerb.SeriesOf(answer).Select(Row)]));
         return null;

@@ -42,15 +42,15 @@ internal sealed class SelfTest(
             yield return step;
         }
 
-        yield return ("every node takes a key, a claim and a point", () => WriteAsync("before"));
+        yield return ("every node accepts a key, a claim and a point", () => WriteAsync("before"));
         if (_live.Count >= PlacementSettings.Copies)
         {
             yield return ("the primary is killed (kill -9) and its data deleted", DestroyPrimaryAsync);
             yield return ("every survivor has everything that was acknowledged", () => EachAsync(ReadAllAsync));
-            yield return ("every survivor takes a key, a claim and a point", () => WriteAsync("after"));
+            yield return ("every survivor accepts a key, a claim and a point", () => WriteAsync("after"));
         }
 
-        yield return ("what one node took is read through the others", () => EachAsync(ReadAllAsync));
+        yield return ("writes to one node are readable through the others", () => EachAsync(ReadAllAsync));
     }
 
     private Task<string?> WriteAsync(string phase) => EachAsync(async (node, probes) =>

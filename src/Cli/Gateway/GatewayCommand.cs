@@ -12,7 +12,7 @@ internal static class GatewayCommand
     public static Command Build(TimeProvider time)
     {
         var stopWithStdin = new Option<bool>("--stop-with-stdin") { Description = "Stop when stdin closes.", Hidden = true };
-        var command = new Command("gateway", "Run a gateway: one address for Redis clients that know nothing of clusters, and for HTTP. It keeps nothing; run as many as you like.");
+        var command = new Command("gateway", "Run a stateless gateway: one address for HTTP and for Redis clients without cluster support.");
         var flags = new ConfigFlags(command, ConfigKeys.OfGateway);
         command.Options.Add(stopWithStdin);
         command.Does((parsed, cancellation) => flags.Load(parsed, out var failure) is { } config
@@ -26,7 +26,7 @@ internal static class GatewayCommand
     {
         if (config.Seeds.Count == 0)
         {
-            return CliFailure.Usage("gateway: --seeds is missing: the RESP address of a node, as 127.0.0.1:6379. See `trefoil gateway --help`.");
+            return CliFailure.Usage("gateway: --seeds is missing: pass the RESP address of a node, such as 127.0.0.1:6379. See `trefoil gateway --help`.");
         }
 
         if (!IPAddress.TryParse(config.Bind, out var bind))

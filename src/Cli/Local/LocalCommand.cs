@@ -6,20 +6,20 @@ namespace Trefoil.Cli.Local;
 internal static class LocalCommand
 {
     public static Command Build(TimeProvider time) =>
-        new("local", "Run a cluster of real processes on this machine, for trying things and faults.")
+        new("local", "Run a multi-process cluster on this machine, for development and fault testing.")
         {
             Up(time), Status(time), Down(time), Kill(time), Restart(time),
         };
 
     private static Command Up(TimeProvider time)
     {
-        var nodes = new Option<int?>("--nodes") { Description = "How many processes (1 to 99). Default: 3, or those that the directory has.", HelpName = "N" };
-        var replicas = new Option<int?>("--replicas") { Description = "Replicas per primary: of N nodes N/(R+1) own slots, the rest are their replicas in turn. Default: 0.", HelpName = "R" };
-        var alone = new Option<bool>("--alone") { Description = "Leave the nodes alone: they know no one and own no slots." };
+        var nodes = new Option<int?>("--nodes") { Description = "Number of nodes (1 to 99). Default: 3, or the directory's existing nodes.", HelpName = "N" };
+        var replicas = new Option<int?>("--replicas") { Description = "Replicas per primary. N nodes give N/(R+1) primaries. Default: 0.", HelpName = "R" };
+        var alone = new Option<bool>("--alone") { Description = "Start standalone nodes without forming a cluster or assigning slots." };
         var directory = Dir();
         var basePort = new Option<int?>("--base-port") { Description = "Node i listens on B+i (RESP), B+300+i (RPC), B+400+i (SWIM). Default: a free one, printed.", HelpName = "B" };
-        var set = new Option<string[]>("--set") { Description = "Set a top-level key in every node's TOML, or in the whole cluster: replication_mode, replication_ack. Repeatable.", HelpName = "key=value" };
-        var command = new Command("up", "Start a cluster and return when it is ready; start again the nodes that a directory has.")
+        var set = new Option<string[]>("--set") { Description = "Set a key in every node's TOML file. replication_mode and replication_ack also change an existing cluster. Repeatable.", HelpName = "key=value" };
+        var command = new Command("up", "Start a new cluster, or the directory's existing one, and wait until it is ready.")
         {
             nodes, replicas, alone, directory, basePort, set,
         };
@@ -34,7 +34,7 @@ internal static class LocalCommand
     private static Command Status(TimeProvider time)
     {
         var directory = Dir();
-        var command = new Command("status", "Show every node: whether it runs, and what it says. Exits 3 if one does not answer.") { directory };
+        var command = new Command("status", "Show the state of every node. Exits 3 if one does not respond.") { directory };
         command.Does((parsed, cancellation) => WithClusterAsync(
             parsed.GetRequiredValue(directory), false, time, cluster => LocalVerbs.StatusAsync(cluster, parsed.InvocationConfiguration.Output, time, cancellation)));
         return command;
@@ -43,7 +43,7 @@ internal static class LocalCommand
     private static Command Down(TimeProvider time)
     {
         var directory = Dir();
-        var command = new Command("down", "Stop every node in good order (SIGTERM, after 10 s SIGKILL). The data stays.") { directory };
+        var command = new Command("down", "Stop all nodes gracefully (SIGTERM, then SIGKILL after 10 s). Data is kept.") { directory };
         command.Does((parsed, cancellation) => WithClusterAsync(
             parsed.GetRequiredValue(directory), true, time, cluster => LocalVerbs.DownAsync(cluster, parsed.InvocationConfiguration.Output, cancellation)));
         return command;
@@ -52,7 +52,7 @@ internal static class LocalCommand
     private static Command Kill(TimeProvider time)
     {
         var (directory, index) = (Dir(), Index());
-        var command = new Command("kill", "Kill one node (SIGKILL), as a crash would.") { index, directory };
+        var command = new Command("kill", "Kill one node with SIGKILL to simulate a crash.") { index, directory };
         command.Does((parsed, cancellation) => WithClusterAsync(
             parsed.GetRequiredValue(directory), true, time, cluster => LocalVerbs.KillAsync(cluster, parsed.GetValue(index), parsed.InvocationConfiguration.Output, cancellation)));
         return command;
@@ -61,7 +61,7 @@ internal static class LocalCommand
     private static Command Restart(TimeProvider time)
     {
         var (directory, index) = (Dir(), Index());
-        var command = new Command("restart", "Stop one node if it runs, start it, and return when it answers.") { index, directory };
+        var command = new Command("restart", "Restart one node and wait until it responds.") { index, directory };
         command.Does((parsed, cancellation) => WithClusterAsync(
             parsed.GetRequiredValue(directory), true, time, cluster => LocalVerbs.RestartAsync(cluster, parsed.GetValue(index), parsed.InvocationConfiguration.Output, cancellation)));
         return command;

@@ -90,7 +90,7 @@ internal sealed record LocalDirectory(string Path, int Nodes, int Replicas, int 
     }
 
     public static CliFailure Busy(string path) =>
-        CliFailure.Failed($"another `trefoil local` is at work on {path}. Wait for it to end.");
+        CliFailure.Failed($"another `trefoil local` is using {path}. Wait for it to finish.");
 
     private static LocalDirectory? Parse(string path)
     {

@@ -35,7 +35,7 @@ internal static class Readiness
             {
                 return views[i].IsReplica
                     ? $"node {i + 1} has not copied the data of node {primary} yet"
-                    : $"node {i + 1} is no replica of node {primary} yet";
+                    : $"node {i + 1} is not a replica of node {primary} yet";
             }
 
             // One that follows and does not count yet cannot take over.
@@ -72,12 +72,12 @@ internal static class Readiness
         {
             if (view.SlotsAssigned != HashSlot.Count)
             {
-                return $"{view.SlotsAssigned} of {HashSlot.Count} slots are owned, says {view.Id}";
+                return $"{view.Id} reports that {view.SlotsAssigned} of {HashSlot.Count} slots are owned";
             }
 
             if (!view.StateOk)
             {
-                return $"the cluster is not ok, says {view.Id}";
+                return $"{view.Id} reports that the cluster is not ok";
             }
         }
 

@@ -8,7 +8,7 @@ internal static class RecoverCommand
 {
     private static readonly Option<bool> Unsafe = new("--unsafe")
     {
-        Description = "Required: acknowledged writes and agreed changes may be lost, and a majority that is not gone after all would be a second cluster.",
+        Description = "Required: acknowledged writes and committed topology changes may be lost, and a majority that comes back would form a second cluster.",
     };
 
     private static readonly Option<string> DataDir = new("--data-dir") { Description = "A survivor's data directory. Its node must be down.", Required = true };
@@ -19,13 +19,13 @@ internal static class RecoverCommand
         DefaultValueFactory = _ => [],
     };
 
-    private static readonly Option<string?> WritePlan = new("--write-plan") { Description = "Where to write what the other survivors need." };
+    private static readonly Option<string?> WritePlan = new("--write-plan") { Description = "File to write the recovery plan to, for the other survivors." };
 
     private static readonly Option<string?> Plan = new("--plan") { Description = "The first survivor's plan: this directory joins its new cluster." };
 
     public static Command Build()
     {
-        var recover = new Command("recover", "Make a new cluster of the survivors of one whose majority is gone for good.")
+        var recover = new Command("recover", "Form a new cluster from the survivors after the permanent loss of a majority.")
         {
             Unsafe, DataDir, Keep, WritePlan, Plan,
         };
@@ -35,12 +35,12 @@ internal static class RecoverCommand
             if (!parsed.GetValue(Unsafe))
             {
                 return CliFailure.Usage(
-                    "cluster recover: this gives up whatever the lost nodes acknowledged and the survivors do not hold. If no node that is away will ever come back, say --unsafe.");
+                    "cluster recover: this loses acknowledged writes that the survivors lack. Pass --unsafe if the unreachable nodes will never return.");
             }
 
             if (plan is not null ? kept.Length > 0 || output is not null : kept.Length > 0 != output is not null)
             {
-                return CliFailure.Usage("cluster recover: --keep and --write-plan go together, on the first survivor; --plan stands alone, on the others.");
+                return CliFailure.Usage("cluster recover: use --keep with --write-plan on the first survivor, and only --plan on the others.");
             }
 
             try

@@ -7,12 +7,12 @@ namespace Trefoil.Cli.Serve;
 internal static class ServeCommand
 {
     public static Command Start(TimeProvider time) => Build(
-        new Command("start", "Run a managed node in the foreground: it joins its seeds and replicates by itself."),
+        new Command("start", "Run a node with automatic placement: it joins its seeds and replicates without further setup."),
         new NodeConfig { Placement = "auto" },
         time);
 
     public static Command Serve(TimeProvider time) => Build(
-        new Command("serve", "Run a node in the foreground whose slots and replicas you assign yourself."),
+        new Command("serve", "Run a node with manual placement: you assign its slots and replicas."),
         new NodeConfig(),
         time);
 

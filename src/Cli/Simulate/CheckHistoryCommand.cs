@@ -13,12 +13,12 @@ internal static class CheckHistoryCommand
 
     private static readonly Argument<string> Folder = new("DIR")
     {
-        Description = "Where the histories are: *.log as Jepsen writes them for one register; verdicts.csv (file,linearizable) says what is known of each.",
+        Description = "Directory of Jepsen single-register histories (*.log), with optional expected results in verdicts.csv (file,linearizable).",
     };
 
     public static Command Build()
     {
-        var command = new Command("check-history", "Judge recorded histories of a register: is there an order that explains every answer?") { Folder };
+        var command = new Command("check-history", "Check recorded register histories for linearizability.") { Folder };
         command.Does((parsed, cancellation) => Task.Run(() => Run(parsed.GetValue(Folder)!, parsed.InvocationConfiguration.Output, cancellation), cancellation));
         return command;
     }
@@ -69,7 +69,7 @@ internal static class CheckHistoryCommand
 
             if (!files.Contains(file))
             {
-                return CliFailure.Usage($"sim check-history: {path}, line {i + 1}: there is no '{file}' in '{folder}': add the file or take out the line.");
+                return CliFailure.Usage($"sim check-history: {path}, line {i + 1}: there is no '{file}' in '{folder}': add the file or remove the line.");
             }
         }
 
@@ -88,7 +88,7 @@ internal static class CheckHistoryCommand
             switch (JepsenLog.Read(File.ReadLines(path)))
             {
                 case JepsenLogResult.Unreadable bad:
-                    return CliFailure.Usage($"sim check-history: {path}, line {bad.Line}: {bad.Problem}. Correct the line or take the file away.");
+                    return CliFailure.Usage($"sim check-history: {path}, line {bad.Line}: {bad.Problem}. Correct the line or remove the file.");
                 case JepsenLogResult.History read:
                     histories.Add(read.Operations);
                     break;

@@ -17,7 +17,7 @@ internal static class ScenarioOption
 
         if (!File.Exists(name))
         {
-            failure = CliFailure.Usage($"sim: '{name}' is no file and no scenario: there are {string.Join(", ", ScenarioCatalog.Names)}.");
+            failure = CliFailure.Usage($"sim: '{name}' is neither a file nor a scenario. Scenarios: {string.Join(", ", ScenarioCatalog.Names)}.");
             return null;
         }
 
@@ -43,7 +43,7 @@ internal static class ScenarioOption
     /// <summary><c>trefoil sim scenarios</c>.</summary>
     public static Command BuildList()
     {
-        var command = new Command("scenarios", "List the scenarios that --scenario knows by name.");
+        var command = new Command("scenarios", "List the built-in scenarios.");
         command.Does((parsed, _) =>
         {
             var rows = ScenarioCatalog.Names.Select(name => (IReadOnlyList<string>)[name, ScenarioCatalog.Find(name)!.About]).ToList();

@@ -96,6 +96,6 @@ internal sealed record SeedOutcome(SimulationResult Result, ulong? SecondHash)
     /// <summary>What was wrong with it; null for nothing.</summary>
     public string? Failure => Result.Failure
         ?? (SecondHash is { } second && second != Result.TraceHash
-            ? $"seed {Result.Seed}: its trace was {Result.TraceHash:x16} and, when it ran again, {second:x16}: something draws from the world outside."
+            ? $"seed {Result.Seed}: its trace was {Result.TraceHash:x16} and, when it ran again, {second:x16}: the run is not deterministic."
             : null);
 }

@@ -20,44 +20,44 @@ internal static class SimulateCommand
 
     private static readonly Option<ulong?> Seed = new("--seed")
     {
-        Description = "Run this seed alone (or, with --seeds, that many from this one on).",
+        Description = "Seed to run, or the first seed with --seeds.",
         HelpName = "S",
     };
 
     private static readonly Option<int?> Seeds = new("--seeds")
     {
-        Description = $"How many seeds to run, from --seed or 1 on. Default: {DefaultSeeds}, with --seed 1.",
+        Description = $"Number of seeds to run. Default: {DefaultSeeds}, or 1 with --seed.",
         HelpName = "N",
     };
 
     private static readonly Option<string> ScenarioName = new("--scenario")
     {
-        Description = "What the seeds have in common: a name that 'trefoil sim scenarios' lists, or a TOML file.",
+        Description = "Scenario: a name from 'trefoil sim scenarios', or a TOML file.",
         HelpName = "NAME|FILE",
         DefaultValueFactory = _ => ScenarioCatalog.Default,
     };
 
     private static readonly Option<int> Nodes = new("--nodes")
     {
-        Description = $"Nodes of each cluster, 1 to {Scenario.MostNodes}. Default: as the scenario says, or 3 to 7 as each seed draws.",
+        Description = $"Nodes per cluster, 1 to {Scenario.MostNodes}. Default: from the scenario, or 3 to 7 depending on the seed.",
         HelpName = "N",
     };
 
     private static readonly Option<double> Hours = new("--hours")
     {
-        Description = "Virtual hours of faults per seed; healing comes on top. Default: as the scenario says.",
+        Description = "Virtual hours of faults per seed, not counting recovery. Default: from the scenario.",
         HelpName = "H",
     };
 
     private static readonly Option<int> Threads = new("--threads")
     {
-        Description = "Seeds that run at once, each as a whole on one thread. Default: one per processor.",
+        Description = "Seeds to run in parallel, one per thread. Default: one per processor.",
         HelpName = "T",
     };
 
     private static readonly Option<string?> Plant = new("--plant")
     {
-        Description = "Plant this mistake around the code under test: one of docs/testing.md's, to see it found.",
+        Description = "Inject a known bug to verify that the simulator detects it. See docs/testing.md.",
         HelpName = "BUG",
     };
 
@@ -65,7 +65,7 @@ internal static class SimulateCommand
 
     private static readonly Option<bool> Trace = new("--trace")
     {
-        Description = "Print every event of the one seed, a line each: time in seconds, node (n1>n2: from n1 to n2), layer, event, detail.",
+        Description = "Print one line per event of a single seed: time in seconds, node (n1>n2: from n1 to n2), layer, event, detail.",
     };
 
     /// <summary>The version with the commit it was built from.</summary>
@@ -94,7 +94,7 @@ internal static class SimulateCommand
 
         if (parsed.GetValue(Trace) && (seeds > 1 || parsed.GetValue(Twice)))
         {
-            return CliFailure.Usage("sim: --trace tells of one seed and one run: name it with --seed, without --seeds and --twice.");
+            return CliFailure.Usage("sim: --trace needs --seed and cannot be combined with --seeds or --twice.");
         }
 
         if (ScenarioOption.Find(parsed.GetValue(ScenarioName)!, out var failure) is not { } scenario)
@@ -104,7 +104,7 @@ internal static class SimulateCommand
 
         if (parsed.GetValue(Plant) is { } bug && PlantedBugs.Find(bug) is null)
         {
-            return CliFailure.Usage($"sim: there is no bug '{bug}' to plant: there are {string.Join(", ", PlantedBugs.All.Select(each => each.Name))}.");
+            return CliFailure.Usage($"sim: unknown bug '{bug}'. Known bugs: {string.Join(", ", PlantedBugs.All.Select(each => each.Name))}.");
         }
 
         var request = new SimulateRequest

@@ -37,7 +37,7 @@ internal sealed class SimulateReport(SimulateRequest request, TextWriter output)
         }
         else if (request.Seeds == 1)
         {
-            output.WriteLine($"seed {outcome.Result.Seed}: no objection; trace hash {outcome.Result.TraceHash:x16}{(outcome.SecondHash is null ? "" : ", and the same again")}");
+            output.WriteLine($"seed {outcome.Result.Seed}: passed; trace hash {outcome.Result.TraceHash:x16}{(outcome.SecondHash is null ? "" : ", same on the second run")}");
         }
     }
 

@@ -26,7 +26,7 @@ internal static class ConfigVerb
                 return null;
             case ClusterFileResult.Failed { Errors: var errors }:
                 var count = errors.Count == 1 ? "an error" : $"{errors.Count} errors";
-                return CliFailure.Usage($"'{path}' has {count}; no node starts with it.\n{string.Join('\n', errors.Select(Screen.Safe))}");
+                return CliFailure.Usage($"'{path}' has {count}, so nodes will refuse to start.\n{string.Join('\n', errors.Select(Screen.Safe))}");
             default:
                 throw new InvalidOperationException("ClusterFileResult has two cases.");
         }

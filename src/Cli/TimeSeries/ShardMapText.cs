@@ -46,7 +46,7 @@ internal static class ShardMapText
     };
 
     private static string AcknowledgedBy(ShardRouter map, Shard shard) =>
-        shard.Owners.Count == 0 ? "nobody: all owners have left" : $"{ShardRecord.Required(map.Mode, shard.Owners.Count)} of {shard.Owners.Count}";
+        shard.Owners.Count == 0 ? "none: all owners have left" : $"{ShardRecord.Required(map.Mode, shard.Owners.Count)} of {shard.Owners.Count}";
 
     /// <summary>Neighbours that the same nodes keep.</summary>
     private static IEnumerable<(Shard First, int Count)> Runs(IReadOnlyList<Shard> shards)

@@ -26,7 +26,7 @@ internal static class ShardsVerb
 
         if (ShardRouter.Of(topology, NodeId.None) is not { } map)
         {
-            return CliFailure.Failed($"{session.Seed} knows of no shards: its cluster has a cluster file (`trefoil ts config check`), or nobody has used time series yet.");
+            return CliFailure.Failed($"{session.Seed} has no time-series shards: it uses a cluster file (see `trefoil ts config check`), or time series are not in use yet.");
         }
 
         await session.Output.WriteAsync(session.IsJson ? Json(map) + "\n" : $"{ShardMapText.Of(map.Placement.Strategy)}, {map.Mode}\n\n{ShardMapText.Of(map, isRunning: true)}");

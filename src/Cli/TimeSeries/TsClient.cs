@@ -73,7 +73,7 @@ internal sealed class TsClient : IDisposable
         catch (Exception error) when (error is HttpRequestException or IOException || (error is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             return (default, [], CliFailure.Unreachable(
-                $"no node answers at {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Is one running there, with time series on (its log says so)? --url names another."));
+                $"cannot connect to {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Check that a node with time series runs there, or set --url."));
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class TsClient : IDisposable
     private CliFailure Strange => CliFailure.Failed($"{Shown} answered something that is not JSON: is it the line_protocol_port of a trefoil node?");
 
     private static string ErrorOf(byte[] answer, HttpStatusCode status) =>
-        Read(answer)?.Said("error") is { Length: > 0 } error ? error : $"the node answered with status {(int)status} and did not say why";
+        Read(answer)?.Said("error") is { Length: > 0 } error ? error : $"the node answered with status {(int)status} and no error message";
 
     private static JsonElement? Read(byte[] json)
     {

@@ -12,28 +12,28 @@ internal static class TsCommand
     private delegate Task<CliFailure?> Work(ParseResult parsed, TsClient client, CancellationToken cancellation);
 
     public static Command Build(TimeProvider time, Terminal terminal) =>
-        new("ts", "Write points of time series to a node, and ask for them in InfluxQL. Any client of InfluxDB 1.x does both too.")
+        new("ts", "Write and query time series. InfluxDB 1.x clients work too.")
         {
             Write(time, terminal),
             Query(time),
             Databases(time),
-            new ClusterOptions(time, terminal).Looking("shards", "Show who keeps which points, in a cluster without a cluster file. A password is taken from REDISCLI_AUTH.", ShardsVerb.RunAsync),
-            new Command("config", "Look at cluster files: maps of who keeps which points, for clusters without consensus.") { CheckConfig() },
+            new ClusterOptions(time, terminal).Looking("shards", "Show the owners of each shard, in a cluster without a cluster file. Reads the password from REDISCLI_AUTH.", ShardsVerb.RunAsync),
+            new Command("config", "Inspect static cluster files.") { CheckConfig() },
         };
 
     private static Command Write(TimeProvider time, Terminal terminal)
     {
         var file = new Argument<string>("file") { Description = "Points in line protocol; '-' is stdin." };
         var database = Database();
-        var precision = new Option<string>("--precision") { Description = $"The unit of the times: {TimePrecisions.Names}.", HelpName = "UNIT", DefaultValueFactory = _ => "ns" };
+        var precision = new Option<string>("--precision") { Description = $"Timestamp unit: {TimePrecisions.Names}.", HelpName = "UNIT", DefaultValueFactory = _ => "ns" };
         precision.Validators.Add(result =>
         {
             if (result.Tokens.FirstOrDefault(token => TimePrecisions.Find(token.Value) is null) is { } wrong)
             {
-                result.AddError($"'{wrong.Value}' is none of {TimePrecisions.Names}.");
+                result.AddError($"--precision must be {TimePrecisions.Names}, not '{wrong.Value}'.");
             }
         });
-        return Make(time, "write", "Write every point of a file. Lines that are refused are named on stderr, and it exits 1; the others are stored.", [file, database, precision], (parsed, client, cancellation) =>
+        return Make(time, "write", "Write points from a file. Rejected lines go to stderr and cause exit code 1; the rest are stored.", [file, database, precision], (parsed, client, cancellation) =>
             WriteVerb.RunAsync(
                 client, parsed.GetRequiredValue(file), parsed.GetRequiredValue(database), parsed.GetRequiredValue(precision), terminal,
                 parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
@@ -43,12 +43,12 @@ internal static class TsCommand
     {
         var query = new Argument<string>("query") { Description = "InfluxQL: \"SELECT mean(v) FROM m GROUP BY time(1m)\"." };
         var database = Database();
-        var json = new Option<bool>("--json") { Description = "Print the node's answer as it is." };
-        return Make(time, "query", "Ask a question. Prints a table per series, and the course of its numbers.", [query, database, json], (parsed, client, cancellation) =>
+        var json = new Option<bool>("--json") { Description = "Print the raw JSON response." };
+        return Make(time, "query", "Run an InfluxQL query. Prints a table and sparklines for each series.", [query, database, json], (parsed, client, cancellation) =>
             QueryVerb.RunAsync(client, parsed.GetRequiredValue(query), parsed.GetRequiredValue(database), parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation));
     }
 
-    private static Command Databases(TimeProvider time) => Make(time, "databases", "Print the names of the databases.", [], async (parsed, client, cancellation) =>
+    private static Command Databases(TimeProvider time) => Make(time, "databases", "List the databases.", [], async (parsed, client, cancellation) =>
     {
         var (answer, failure) = await client.QueryAsync("SHOW DATABASES", "", cancellation);
         if (failure is null)
@@ -64,19 +64,19 @@ internal static class TsCommand
 
     private static Command CheckConfig()
     {
-        var file = new Argument<string>("file") { Description = "A cluster file, as serve --cluster-file takes it." };
-        var command = new Command("check", "Read a cluster file as a node would, and print who keeps which shards. With errors it names them all, with their places, and exits 2.") { file };
+        var file = new Argument<string>("file") { Description = "A file for serve --cluster-file." };
+        var command = new Command("check", "Validate a cluster file and print the owners of each shard. Lists all errors and exits 2 if it is invalid.") { file };
         command.Does((parsed, cancellation) => ConfigVerb.CheckAsync(parsed.GetRequiredValue(file), parsed.InvocationConfiguration.Output, cancellation));
         return command;
     }
 
-    private static Option<string> Database() => new("--db") { Description = "The database; writing creates it if there is none.", HelpName = "NAME", DefaultValueFactory = _ => "trefoil" };
+    private static Option<string> Database() => new("--db") { Description = "Database name. A write creates it if needed.", HelpName = "NAME", DefaultValueFactory = _ => "trefoil" };
 
     private static Command Make(TimeProvider time, string name, string description, IReadOnlyList<Symbol> own, Work work)
     {
         var url = new Option<Uri>("--url")
         {
-            Description = $"A node's line_protocol_port. Default: {DefaultUrl}.",
+            Description = $"URL of a node's line_protocol_port. Default: {DefaultUrl}.",
             HelpName = "URL",
             CustomParser = result =>
             {
@@ -86,7 +86,7 @@ internal static class TsCommand
                     return given;
                 }
 
-                result.AddError($"'{text}' is no URL of a node, as {DefaultUrl}.");
+                result.AddError($"--url must be a URL such as {DefaultUrl}, not '{text}'.");
                 return null;
             },
         };

@@ -41,7 +41,7 @@ internal static class WriteVerb
                 await error.WriteLineAsync($"{name}: {Screen.Safe(refusal)}");
             }
 
-            await output.WriteLineAsync($"{Say.Bytes(bytes)} of points written to {Screen.Safe(database)}{(refusals.Count == 0 ? "" : ", but for those that were refused")}");
+            await output.WriteLineAsync($"{Say.Bytes(bytes)} of points written to {Screen.Safe(database)}{(refusals.Count == 0 ? "" : ", except those that were refused")}");
             return failure ?? (refusals.Count == 0 ? null : CliFailure.Failed($"{name}: some points were refused; the others are stored."));
         }
     }
@@ -85,7 +85,7 @@ internal static class WriteVerb
             var (refused, failure) = await client.WriteAsync($"{target}&first_line={points.Line}", part, cancellation);
             if (failure is not null)
             {
-                return (points.Bytes - part.Length, failure with { Message = $"{failure.Message} Points from line {points.Line} on are not stored for certain: run it again, a point that is written twice is one." });
+                return (points.Bytes - part.Length, failure with { Message = $"{failure.Message} Points from line {points.Line} on may not be stored. Run the command again; duplicates are harmless." });
             }
 
             if (refused is not null)

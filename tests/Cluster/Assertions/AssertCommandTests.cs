@@ -50,7 +50,7 @@ public sealed class AssertCommandTests
 
         var nothing = await Tool.TrefoilAsync("assert", "import", "", "--url", url);
         Assert.Equal(2, nothing.ExitCode);
-        Assert.Equal("trefoil: assert import: the file has no name; '-' is stdin.\n", nothing.Error);
+        Assert.Equal("trefoil: assert import: the file name is empty; '-' is stdin.\n", nothing.Error);
         using var other = await ApiNode.StartAsync();
         var otherUrl = $"http://127.0.0.1:{other.Port}";
         var moved = (await Tool.RunWithInputAsync(exported, Tool.Trefoil, "assert", "import", "-", "--url", otherUrl)).Ok();
@@ -76,7 +76,7 @@ public sealed class AssertCommandTests
                 "watch opens its feed", "a feed in the metrics", () => node.SendAsync("GET", "/metrics", null),
                 metrics => metrics.Contains("trefoil_assertions_feeds 1\n", StringComparison.Ordinal), TimeSpan.FromSeconds(30));
             await node.Node.KillAsync();
-            Assert.Contains("The feed is opened again after arrival 0, every 2 s.", await watch.StandardError.ReadLineAsync(cancellation), StringComparison.Ordinal);
+            Assert.Contains("Reconnecting from position 0 every 2 s.", await watch.StandardError.ReadLineAsync(cancellation), StringComparison.Ordinal);
             await node.Node.StartAsync();
             (await Tool.TrefoilAsync("assert", "put", "--subject", "drug/aspirin", "--predicate", "treats", "--value", "pain", "--confidence", "0.9", "--url", url)).Ok();
 

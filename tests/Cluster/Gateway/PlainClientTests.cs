@@ -29,7 +29,7 @@ public sealed class PlainClientTests(PlainClientTests.Behind behind) : IClassFix
         Assert.EndsWith("connect to a node", await behind.Gateway.CallAsync("cluster", "nodes"), StringComparison.Ordinal);
         Assert.StartsWith("ERR wrong number of arguments for 'get' command", await behind.Gateway.CallAsync("get"), StringComparison.Ordinal);
         var ended = await Tool.TrefoilAsync("gateway", "--resp-port", "1");
-        Assert.Equal((2, "trefoil: gateway: --seeds is missing: the RESP address of a node, as 127.0.0.1:6379. See `trefoil gateway --help`.\n"), (ended.ExitCode, ended.Error));
+        Assert.Equal((2, "trefoil: gateway: --seeds is missing: pass the RESP address of a node, such as 127.0.0.1:6379. See `trefoil gateway --help`.\n"), (ended.ExitCode, ended.Error));
     }
 
     [Fact]

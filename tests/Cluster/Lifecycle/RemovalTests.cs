@@ -90,7 +90,7 @@ public sealed class RemovalTests
         Assert.Equal("OK", await primary.CallAsync("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
         await EmptyAsync(primary, asked);
 
-        Assert.Contains("what only it holds is lost", (await asked.ClusterAsync("replace", primary.Address)).Error);
+        Assert.Contains("data without another copy is lost", (await asked.ClusterAsync("replace", primary.Address)).Error);
         (await asked.ClusterAsync("replace", primary.Address, "--yes")).Ok();
 
         await Eventually.Equals("a write", "OK", () => asked.CallAsync("SET", "a", "1"), Deadline);

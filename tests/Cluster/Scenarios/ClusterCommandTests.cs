@@ -39,9 +39,9 @@ public sealed class ClusterCommandTests
         await ChecksOutAsync(cluster);
 
         await RefusedAsync(cluster, 1, $"{At(cluster, 4)} owns", "remove", At(cluster, 4));
-        await RefusedAsync(cluster, 2, "'127.0.0.1:1' is no member of this cluster", "reshard", "--to", "127.0.0.1:1", "--slots", "1");
+        await RefusedAsync(cluster, 2, "'127.0.0.1:1' is not a member of this cluster", "reshard", "--to", "127.0.0.1:1", "--slots", "1");
         await RefusedAsync(cluster, 1, "is in a cluster of 4 nodes already", "create", At(cluster, 1));
-        await RefusedAsync(cluster, 2, "say --yes if you mean it", "forget", At(cluster, 4));
+        await RefusedAsync(cluster, 2, "Pass --yes to confirm", "forget", At(cluster, 4));
 
         (await ClusterCommandAsync(cluster, "drain", At(cluster, 4))).Ok();
         Assert.Equal("0", (await SlotsAsync(cluster))[3]);

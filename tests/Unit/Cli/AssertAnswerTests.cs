@@ -13,6 +13,6 @@ public class AssertAnswerTests
 
         var row = Assert.Single(AnswerText.Rows(answer.RootElement));
         Assert.Equal(("a", "p", "too many claims"), (row[0], row[1], row[7]));
-        Assert.Equal("a p: more claims than one answer is made over\n", ExplainText.Of(answer.RootElement));
+        Assert.Equal("a p: too many claims to resolve\n", ExplainText.Of(answer.RootElement));
     }
 }

@@ -116,8 +116,8 @@ public sealed class AssertCommandTests
             var code = await CommandLine.RunAsync(["assert", .. verb.Split(' '), "--url", url], output, error);
 
             Assert.Equal((3, ""), (code, output.ToString()));
-            Assert.StartsWith($"trefoil: no node answers at {url}: Connection refused.", error.ToString(), StringComparison.Ordinal);
-            Assert.Contains("--url names another", error.ToString(), StringComparison.Ordinal);
+            Assert.StartsWith($"trefoil: cannot connect to {url}: Connection refused.", error.ToString(), StringComparison.Ordinal);
+            Assert.Contains("or set --url", error.ToString(), StringComparison.Ordinal);
         }
     }
 

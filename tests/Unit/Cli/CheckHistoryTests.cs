@@ -79,13 +79,13 @@ public sealed class CheckHistoryTests : IDisposable
 
         Write("verdicts.csv", "a.log,true\nb.log,true\n");
         Assert.Equal(
-            (2, "", $"trefoil: sim check-history: {_folder}/verdicts.csv, line 2: there is no 'b.log' in '{_folder}': add the file or take out the line.\n"),
+            (2, "", $"trefoil: sim check-history: {_folder}/verdicts.csv, line 2: there is no 'b.log' in '{_folder}': add the file or remove the line.\n"),
             await RunAsync(_folder));
 
         Write("verdicts.csv", "a.log,true\n");
         Write("a.log", Good + "INFO  jepsen.util - 9\t:ok\t:read\t1\n");
         Assert.Equal(
-            (2, "", $"trefoil: sim check-history: {_folder}/a.log, line 5: process 9 has no such call open. Correct the line or take the file away.\n"),
+            (2, "", $"trefoil: sim check-history: {_folder}/a.log, line 5: process 9 has no such call open. Correct the line or remove the file.\n"),
             await RunAsync(_folder));
     }
 

@@ -78,8 +78,8 @@ public sealed class LocalTests
     {
         Assert.Null(Readiness.MissingToForm([View(), View(), View()]));
         Assert.Equal("node 2 knows 1 of 3 nodes", Readiness.MissingToForm([View(), View(known: 1), View()]));
-        Assert.Equal("5461 of 16384 slots are owned, says id", Readiness.MissingToForm([View(slots: 5461), View(), View()]));
-        Assert.Equal("the cluster is not ok, says id", Readiness.MissingToForm([View(), View(), View(state: "fail")]));
+        Assert.Equal("id reports that 5461 of 16384 slots are owned", Readiness.MissingToForm([View(slots: 5461), View(), View()]));
+        Assert.Equal("id reports that the cluster is not ok", Readiness.MissingToForm([View(), View(), View(state: "fail")]));
         Assert.Equal("the nodes show topology versions 9, 8", Readiness.MissingToForm([View(), View(version: 8), View()]));
         Assert.Equal("1 of 3 Raft voters are in place", Readiness.MissingToForm([View(voters: 1), View(), View()]));
     }
@@ -104,7 +104,7 @@ public sealed class LocalTests
 
         Assert.Null(Readiness.MissingReplicas([View(), View(role: "slave", link: "up")], plan));
         Assert.Equal("the replica set of node 1 has 1 of 2 members", Readiness.MissingReplicas([View(set: 1), View(role: "slave", link: "up")], plan));
-        Assert.Equal("node 2 is no replica of node 1 yet", Readiness.MissingReplicas([View(), View()], plan));
+        Assert.Equal("node 2 is not a replica of node 1 yet", Readiness.MissingReplicas([View(), View()], plan));
         Assert.Equal("node 2 has not copied the data of node 1 yet", Readiness.MissingReplicas([View(), View(role: "slave", link: "down")], plan));
     }
 

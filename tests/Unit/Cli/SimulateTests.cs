@@ -13,8 +13,8 @@ public sealed class SimulateTests
     [Theory]
     [InlineData("sim --seeds 0", "sim: --seeds must be 1 to 10000000, --nodes 1 to 32, --hours 0 to 10000, --threads 1 to 256.")]
     [InlineData("sim --nodes 33", "sim: --seeds must be 1 to 10000000, --nodes 1 to 32, --hours 0 to 10000, --threads 1 to 256.")]
-    [InlineData("sim --seeds 2 --trace", "sim: --trace tells of one seed and one run: name it with --seed, without --seeds and --twice.")]
-    [InlineData("sim --scenario clam", "sim: 'clam' is no file and no scenario: there are all-layers, calm, churn, clocks, disks, founding, moves, operations, partitions, ranges, scaling, time-series.")]
+    [InlineData("sim --seeds 2 --trace", "sim: --trace needs --seed and cannot be combined with --seeds or --twice.")]
+    [InlineData("sim --scenario clam", "sim: 'clam' is neither a file nor a scenario. Scenarios: all-layers, calm, churn, clocks, disks, founding, moves, operations, partitions, ranges, scaling, time-series.")]
     public async Task A_wrong_command_line_is_refused_and_runs_nothing(string line, string expected) =>
         Assert.Equal((2, "", $"trefoil: {expected}\n"), await RunAsync(line));
 
@@ -24,7 +24,7 @@ public sealed class SimulateTests
         var (exitCode, output, error) = await RunAsync("sim --seed 1 --plant nonsense");
 
         Assert.Equal((2, ""), (exitCode, output));
-        Assert.StartsWith("trefoil: sim: there is no bug 'nonsense' to plant: there are ", error, StringComparison.Ordinal);
+        Assert.StartsWith("trefoil: sim: unknown bug 'nonsense'. Known bugs: ", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class SimulateTests
         var (exitCode, output, _) = await RunAsync("sim --seed 7 --nodes 3 --hours 0.001 --twice");
 
         Assert.Equal(0, exitCode);
-        Assert.Matches(@"^seed 7: no objection; trace hash [0-9a-f]{16}, and the same again\n", output);
+        Assert.Matches(@"^seed 7: passed; trace hash [0-9a-f]{16}, same on the second run\n", output);
         Assert.Contains("1  of 1 seeds passed, each with the same trace twice\n", output, StringComparison.Ordinal);
     }
 

@@ -62,8 +62,8 @@ public sealed class ReleaseDataTests : IDisposable
         await AssertClaimsAsync();
         await AssertPointsAsync();
         AssertLogged("recovered 14 keys .* 8 from the snapshot .* torn bytes dropped 0");
-        AssertLogged("assertions: .* 16 records back .* [1-9][0-9]* of them from the log, torn bytes dropped 0");
-        AssertLogged("time series: .* 2 records replayed from the log, torn bytes dropped 0");
+        AssertLogged("assertions: .* 16 records recovered .* [1-9][0-9]* of them from the WAL, torn bytes dropped 0");
+        AssertLogged("time series: .* 2 records replayed from the WAL, torn bytes dropped 0");
     }
 
     [Fact]

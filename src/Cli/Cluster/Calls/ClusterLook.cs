@@ -13,7 +13,7 @@ internal static class ClusterLook
         if (first is null)
         {
             return (null, failure!.ExitCode == ExitCodes.Unreachable
-                ? failure with { Message = $"{failure.Message} Another node of the cluster will do as well: --node host:port." }
+                ? failure with { Message = $"{failure.Message} Try another node with --node host:port." }
                 : failure);
         }
 
@@ -53,6 +53,6 @@ internal static class ClusterLook
         }
 
         var (report, problem) = NodeReport.Read(node, replies);
-        return report is null ? (null, CliFailure.Failed($"{node} is no node of a cluster: {problem}.")) : (report, null);
+        return report is null ? (null, CliFailure.Failed($"{node} is not a cluster node: {problem}.")) : (report, null);
     }
 }

@@ -28,32 +28,32 @@ internal static class Check
             if (member.IsSuperseded)
             {
                 yield return new Finding(
-                    Severity.Error, "node-failed", $"{who} is gone: {member.Failure}",
+                    Severity.Error, "node-failed", $"{who} is missing: {member.Failure}",
                     "If it still has its disk, start it at another address. "
                     + $"Otherwise `trefoil cluster replace {member.Address}` lets the new node take its place.");
             }
             else if (member.Line.IsDead)
             {
                 yield return new Finding(
-                    Severity.Error, "node-failed", $"{who} is given up by the cluster: {member.Failure ?? "it answers here."}",
+                    Severity.Error, "node-failed", $"{who} is marked as failed: {member.Failure ?? "it is reachable from here."}",
                     member.SlotCount > 0 && !view.ReplicasOf(member).Any()
                         ? "Start it again: its slots have no other copy."
-                        : $"Start it again, or take it out with `trefoil cluster forget {member.Address}`.");
+                        : $"Start it again, or remove it with `trefoil cluster forget {member.Address}`.");
             }
             else if (member.Report is null)
             {
                 yield return new Finding(
-                    Severity.Error, "node-silent", $"{who} does not answer here: {member.Failure}",
-                    member.Line.IsSuspect ? "Others did not hear from it lately either." : "See that it runs, and that this machine can reach it under the address that it announces.");
+                    Severity.Error, "node-silent", $"{who} is unreachable from here: {member.Failure}",
+                    member.Line.IsSuspect ? "Other nodes cannot reach it either." : "Check that it is running and that its advertised address is reachable from this machine.");
             }
             else if (member.Line.IsSuspect)
             {
-                yield return new Finding(Severity.Warning, "node-suspected", $"{who} is suspected by others: they did not hear from it lately.");
+                yield return new Finding(Severity.Warning, "node-suspected", $"{who} is suspected: other nodes have not heard from it recently.");
             }
 
             if (member.Report is { IsClusterOk: false })
             {
-                yield return new Finding(Severity.Error, "cluster-state", $"{member.Address} says cluster_state:fail.");
+                yield return new Finding(Severity.Error, "cluster-state", $"{member.Address} reports cluster_state:fail.");
             }
         }
     }
@@ -63,8 +63,8 @@ internal static class Check
         foreach (var report in view.Reports.Where(report => report.Signature != view.Best.Signature))
         {
             yield return new Finding(
-                Severity.Error, "map-differs", $"{report.Asked} shows another slot map (topology version {report.TopologyVersion}) than {view.Best.Asked} ({view.Best.TopologyVersion}).",
-                "If it stays so, the node is cut off from the cluster: see its log.");
+                Severity.Error, "map-differs", $"{report.Asked} has a different slot map (topology version {report.TopologyVersion}) than {view.Best.Asked} ({view.Best.TopologyVersion}).",
+                "If this persists, the node is partitioned from the cluster. Check its log.");
         }
 
         foreach (var report in view.Reports.Where(report => report.TopologyVersion < view.Best.TopologyVersion && report.Signature == view.Best.Signature))
@@ -76,8 +76,8 @@ internal static class Check
         if (view.Reports.All(report => report.RaftLeader.Length == 0) && view.Best.Info.ContainsKey("raft_leader"))
         {
             yield return new Finding(
-                Severity.Error, "no-leader", "Nobody leads: no change can be agreed on, and nobody fails over.",
-                "Bring back a majority of the voters; if they are gone for good: `trefoil cluster recover`.");
+                Severity.Error, "no-leader", "There is no Raft leader, so topology changes and failovers are blocked.",
+                "Restart a majority of the voters. If they are permanently lost, run `trefoil cluster recover`.");
         }
     }
 
@@ -87,7 +87,7 @@ internal static class Check
         {
             yield return new Finding(
                 Severity.Error, "slots-uncovered", $"{Say.Slots(SlotRanges.Count(free))} have no owner: {SlotRanges.Show(free, MostRanges)}.",
-                "Give them to a node with CLUSTER ADDSLOTSRANGE, or let `redis-cli --cluster fix` deal them out.");
+                "Assign them with CLUSTER ADDSLOTSRANGE or `redis-cli --cluster fix`.");
         }
 
         foreach (var member in view.Members)
@@ -103,8 +103,8 @@ internal static class Check
             {
                 var open = SlotRanges.Normal(marks.Select(mark => SlotRanges.ReadOne(mark.TrimStart('[').Split('-')[0])).OfType<Sharding.SlotRange>());
                 yield return new Finding(
-                    Severity.Warning, "slots-open", $"{member.Address} has {Say.Slots(SlotRanges.Count(open))} half moved, key by key: {SlotRanges.Show(open, MostRanges)}.",
-                    "If no move runs: `redis-cli --cluster fix`, or CLUSTER SETSLOT ... STABLE.");
+                    Severity.Warning, "slots-open", $"{member.Address} has {Say.Slots(SlotRanges.Count(open))} marked as migrating or importing: {SlotRanges.Show(open, MostRanges)}.",
+                    "If no migration is running, use `redis-cli --cluster fix` or CLUSTER SETSLOT ... STABLE.");
             }
         }
     }

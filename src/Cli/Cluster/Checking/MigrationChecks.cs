@@ -12,15 +12,15 @@ internal static class MigrationChecks
         {
             yield return new Finding(
                 Severity.Note, "migration-runs",
-                $"{Describe(view, row)} runs{(row.Phase.Length > 0 ? $" ({row.Phase}, {row.SlotsCopied} copied{(row.Attempt > 1 ? $", attempt {row.Attempt}{(row.Message.Length > 0 ? $": {row.Message}" : "")}" : "")})" : "")}.",
-                "Look with `trefoil cluster status`; stop it with `trefoil cluster reshard --cancel`.");
+                $"{Describe(view, row)} is running{(row.Phase.Length > 0 ? $" ({row.Phase}, {row.SlotsCopied} copied{(row.Attempt > 1 ? $", attempt {row.Attempt}{(row.Message.Length > 0 ? $": {row.Message}" : "")}" : "")})" : "")}.",
+                "Follow it with `trefoil cluster status`, or stop it with `trefoil cluster reshard --cancel`.");
         }
 
         foreach (var row in all.Where(row => row.State == "failed" && !IsPast(view, all, row)))
         {
             yield return new Finding(
                 Severity.Warning, "migration-failed", $"{Describe(view, row)} failed: {row.Message.TrimEnd('.')}.",
-                "Nothing was lost: the source has kept its slots. Mend the cause, then move them again.");
+                "Nothing was lost: the source has kept its slots. Fix the cause and retry.");
         }
     }
 

@@ -20,7 +20,7 @@ internal static class ModelChecks
                 yield return new Finding(
                     Severity.Error, $"{model.Name}-unavailable",
                     $"{model.Unavailable} of {model.Copies.Count} ranges of {model.Name} have no copy on a running node.",
-                    "Start the nodes that are down. Forgetting them loses what only they hold.");
+                    "Start the nodes that are down. Forgetting them loses data that has no other copy.");
             }
 
             if (model.UnderReplicated > 0)

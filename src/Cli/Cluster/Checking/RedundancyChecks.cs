@@ -30,7 +30,7 @@ internal static class RedundancyChecks
         {
             yield return new Finding(
                 Severity.Note, "draining", $"{member.Address} is being drained.",
-                $"`trefoil cluster drain {member.Address}` waits for that; with --cancel it ends it.");
+                $"`trefoil cluster drain {member.Address}` waits for the drain; --cancel stops it.");
         }
     }
 
@@ -61,8 +61,8 @@ internal static class RedundancyChecks
             foreach (var zone in zones)
             {
                 yield return new Finding(
-                    Severity.Warning, "same-zone", $"{string.Join(" and ", zone.Select(member => member.Address))} are of one shard and in one zone, {zone.Key}.",
-                    "The loss of that zone takes more than one copy: "
+                    Severity.Warning, "same-zone", $"{string.Join(" and ", zone.Select(member => member.Address))} share a shard and are in the same zone, {zone.Key}.",
+                    "Losing that zone would lose several copies: "
                     + (view.IsManaged ? "add a node in another zone." : "let one of them replicate another primary (CLUSTER REPLICATE)."));
             }
         }
@@ -80,13 +80,13 @@ internal static class RedundancyChecks
         if (away.Count > 0)
         {
             yield return new Finding(
-                Severity.Warning, "voters-away", $"{away.Count} of {voters.Count} voters do not answer: {string.Join(", ", away.Select(view.NameOf))}.",
-                "Without more than half of them nothing can be changed and nobody fails over.");
+                Severity.Warning, "voters-away", $"{away.Count} of {voters.Count} voters are unreachable: {string.Join(", ", away.Select(view.NameOf))}.",
+                "Topology changes and failovers need a majority of them.");
         }
         else if (voters.Count < VoterController.TargetCount(view.Members.Count))
         {
             yield return new Finding(
-                Severity.Warning, "few-voters", $"{voters.Count} of {VoterController.TargetCount(view.Members.Count)} voters are in place.", "The cluster adds them by itself.");
+                Severity.Warning, "few-voters", $"{voters.Count} of {VoterController.TargetCount(view.Members.Count)} voters are in place.", "The cluster adds the rest automatically.");
         }
     }
 
@@ -99,7 +99,7 @@ internal static class RedundancyChecks
         {
             yield return new Finding(
                 Severity.Note, "uneven", $"The primaries own between {primaries.Min(primary => primary.SlotCount)} and {Say.Slots(primaries.Max(primary => primary.SlotCount))}.",
-                "`trefoil cluster rebalance` levels them.");
+                "Run `trefoil cluster rebalance`.");
         }
     }
 }

@@ -110,7 +110,7 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
         }
 
         return (null, failure ?? CliFailure.Failed(
-            $"{source} took the migration of {Say.Slots(job.Move.Count)} to {view.NameOf(job.Move.Target)} and does not show it. Look with `trefoil cluster status`."), false);
+            $"{source} accepted the migration of {Say.Slots(job.Move.Count)} to {view.NameOf(job.Move.Target)} but does not list it. Run `trefoil cluster status`."), false);
     }
 
     /// <summary>The job between those who lead its two shards now; the text says why there are none any more.</summary>
@@ -124,8 +124,8 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
         _now = now;
         var source = now.Primaries.FirstOrDefault(primary => SlotRanges.Except(job.Move.Ranges, primary.Ranges).Count == 0);
         var target = now.Find(job.Move.Target) is { IsPrimary: false } former ? now.Find(former.PrimaryId) : now.Find(job.Move.Target);
-        return source is null || source.Id == target?.Id ? (null, $"{SlotRanges.Show(job.Move.Ranges, Checking.Check.MostRanges)}: these slots were moved meanwhile by somebody else.")
-            : target is null ? (null, $"{view.NameOf(job.Move.Target)} has left the cluster meanwhile.")
+        return source is null || source.Id == target?.Id ? (null, $"{SlotRanges.Show(job.Move.Ranges, Checking.Check.MostRanges)}: another operation has moved these slots.")
+            : target is null ? (null, $"{view.NameOf(job.Move.Target)} has left the cluster.")
             : (job with { Move = job.Move with { Source = source.Id, Target = target.Id } }, null);
     }
 

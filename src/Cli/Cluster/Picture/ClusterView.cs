@@ -45,7 +45,7 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
         var members = best.Nodes.Select(line =>
         {
             var report = reports.FirstOrDefault(candidate => candidate.Id == line.Id);
-            return new MemberView(line, report, report is null ? failures.GetValueOrDefault(line.Id, "it was not asked") : null);
+            return new MemberView(line, report, report is null ? failures.GetValueOrDefault(line.Id, "it was not queried") : null);
         }).ToList();
         var primaries = members.Where(member => member.IsPrimary || members.All(other => other.Id != member.PrimaryId))
             .OrderBy(member => member.Ranges.Count == 0 ? HashSlot.Count : member.Ranges[0].Start)
@@ -91,8 +91,8 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
         return found.Count switch
         {
             1 => (found[0], null),
-            0 => (null, $"'{name}' is no member of this cluster. Its members are {string.Join(", ", Members.Select(member => member.Address))}; an id, or its first {ShortestPrefix} digits or more, will do too."),
-            _ => (null, $"'{name}' could be {string.Join(" or ", found.Select(member => $"{member.Address} ({member.Id})"))}: say more of the id."),
+            0 => (null, $"'{name}' is not a member of this cluster. Its members are {string.Join(", ", Members.Select(member => member.Address))}; an id or an id prefix of at least {ShortestPrefix} digits also works."),
+            _ => (null, $"'{name}' could be {string.Join(" or ", found.Select(member => $"{member.Address} ({member.Id})"))}: use a longer id prefix."),
         };
     }
 

@@ -115,7 +115,7 @@ internal static class SlotRanges
         {
             if (ReadOne(word) is not { } range)
             {
-                return (null, $"'{word}' is no slot and no range of slots (0 to {HashSlot.Count - 1}, as in 0-99,200)");
+                return (null, $"'{word}' is not a slot or slot range (0 to {HashSlot.Count - 1}, such as 0-99,200)");
             }
 
             if (ranges.FindIndex(other => other.Start <= range.End && range.Start <= other.End) is var twice and >= 0)

@@ -22,7 +22,7 @@ internal static class ClusterText
             .Append($"topology version {view.Best.TopologyVersion}");
         if (view.Best.Info.ContainsKey("raft_leader"))
         {
-            text.Append(view.Best.RaftLeader.Length == 0 ? ", nobody leads" : $", led by {view.NameOf(view.Best.RaftLeader)}")
+            text.Append(view.Best.RaftLeader.Length == 0 ? ", no leader" : $", led by {view.NameOf(view.Best.RaftLeader)}")
                 .Append($", {Say.Some(view.Best.Voters.Count, "voter", "voters")}");
         }
 
@@ -36,7 +36,7 @@ internal static class ClusterText
 
         if (view.RunningMigrations.ToList() is { Count: > 0 } running)
         {
-            text.Append($"\n{Say.Some(running.Count, "migration runs", "migrations run")}:\n").Append(Migrations(view, running));
+            text.Append($"\n{Say.Some(running.Count, "migration is running", "migrations are running")}:\n").Append(Migrations(view, running));
         }
 
         var (errors, warnings) = (findings.Count(f => f.Severity == Severity.Error), findings.Count(f => f.Severity == Severity.Warning));
@@ -70,12 +70,12 @@ internal static class ClusterText
             [
                 .. SlotRows.Of(view).Select(row => new[]
                 {
-                    row.Range.ToString(), Say.Number(row.Range.Count), row.Owner?.Address.ToString() ?? "nobody", row.Owner is { } owner ? Replicas(view, owner) : "-",
+                    row.Range.ToString(), Say.Number(row.Range.Count), row.Owner?.Address.ToString() ?? "unassigned", row.Owner is { } owner ? Replicas(view, owner) : "-",
                 }),
             ]));
         foreach (var mark in view.Members.SelectMany(member => (member.Report?.Self.Marks ?? []).Select(mark => $"{member.Address} {mark}")))
         {
-            text.Append($"half moved, key by key: {mark}\n");
+            text.Append($"migrating or importing: {mark}\n");
         }
 
         if (view.RunningMigrations.ToList() is { Count: > 0 } running)

@@ -61,7 +61,7 @@ internal static class AddVerb
 
         if (view.IsManaged)
         {
-            return await ResultAsync(session, "add", node.Id, address, $"done: the cluster places {address} by itself");
+            return await ResultAsync(session, "add", node.Id, address, $"done: the cluster places {address} automatically");
         }
 
         return primary is null
@@ -84,7 +84,7 @@ internal static class AddVerb
         }
 
         return await session.TellAsync(session.Seed, cancellation, "CLUSTER", "MEET", address.Host, Say.Number(address.Port))
-            ?? (await session.UntilAsync($"that {session.Seed} meets {address}", Patience.Progress, seen => Joining.MissingMember(seen, node.Id), cancellation)).Failure
+            ?? (await session.UntilAsync($"{session.Seed} to meet {address}", Patience.Progress, seen => Joining.MissingMember(seen, node.Id), cancellation)).Failure
             ?? await ResultAsync(session, "meet", node.Id, address, $"{address} and {session.Seed} are in one cluster");
     }
 
@@ -106,7 +106,7 @@ internal static class AddVerb
             return refused;
         }
 
-        var (_, failure) = await session.UntilAsync($"that {address} joins", Patience.Progress, seen => Joining.MissingMember(seen, id), cancellation);
+        var (_, failure) = await session.UntilAsync($"{address} to join", Patience.Progress, seen => Joining.MissingMember(seen, id), cancellation);
         if (failure is null)
         {
             await session.SayAsync($"{address} is a member, and every node knows it");
@@ -123,7 +123,7 @@ internal static class AddVerb
         }
 
         await session.SayAsync($"{address} copies {primary.Address}");
-        return (await session.UntilAsync($"that {address} replicates {primary.Address}", ToCopy, seen => Joining.MissingReplica(seen, node.Id, primary.Id), cancellation)).Failure;
+        return (await session.UntilAsync($"{address} to replicate {primary.Address}", ToCopy, seen => Joining.MissingReplica(seen, node.Id, primary.Id), cancellation)).Failure;
     }
 
     private static (MemberView? Primary, string? Problem) PrimaryFor(ClusterView view, NodeReport node, string? replicaOf)
@@ -136,18 +136,18 @@ internal static class AddVerb
         if (replicaOf == Auto)
         {
             var domain = node.Zone.Length > 0 ? node.Zone : node.Asked.Host;
-            return NeediestPrimary(view, domain, primary => primary.Id != node.Id) is { } neediest ? (neediest, null) : (null, "there is no primary with slots that a replica could copy.");
+            return NeediestPrimary(view, domain, primary => primary.Id != node.Id) is { } neediest ? (neediest, null) : (null, "there is no primary with slots to replicate.");
         }
 
         var (member, problem) = view.Resolve(replicaOf);
         return member is null ? (null, problem)
             : member.Id == node.Id ? (null, "a node cannot be a replica of itself.")
-            : !member.IsPrimary ? (null, $"{member.Address} is itself a replica of {view.NameOf(member.PrimaryId)}: name that one. Replicas of replicas do not exist.")
+            : !member.IsPrimary ? (null, $"{member.Address} is itself a replica of {view.NameOf(member.PrimaryId)}: name that primary. Chained replicas are not supported.")
             : (member, null);
     }
 
     private static string? NotEmpty(NodeReport node) =>
-        node.KnownNodes > 1 ? $"it is in a cluster of {node.KnownNodes} nodes. Take it out there first: clusters cannot be merged."
+        node.KnownNodes > 1 ? $"it is in a cluster of {node.KnownNodes} nodes. Remove it there first: clusters cannot be merged."
         : node.IsManaged && node.Keys == 0 ? "it has founded a cluster of its own. Restart it with --seeds naming this cluster."
         : node.Self.Ranges.Count > 0 ? $"it owns {Say.Slots(SlotRanges.Count(node.Self.Ranges))}. Empty it with CLUSTER RESET HARD, or join it with its slots by `trefoil cluster meet`."
         : node.Keys > 0 ? $"it holds {node.Keys} keys. Empty it with FLUSHALL first."

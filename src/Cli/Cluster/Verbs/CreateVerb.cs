@@ -66,7 +66,7 @@ internal static class CreateVerb
             return apart;
         }
 
-        var (_, failure) = await session.UntilAsync("one cluster", Patience.Progress, view => MissingNodes(view, count), cancellation);
+        var (_, failure) = await session.UntilAsync("the nodes to join", Patience.Progress, view => MissingNodes(view, count), cancellation);
         if (failure is not null)
         {
             return failure;
@@ -94,7 +94,7 @@ internal static class CreateVerb
         view.Members.Count != count ? $"{view.Best.Asked} knows {view.Members.Count} of {count} nodes"
         : view.FreeSlots.Count > 0 ? $"{Say.Slots(SlotRanges.Count(view.FreeSlots))} are not owned yet"
         : view.Members.Select(member => Joining.MissingMember(view, member.Id)).FirstOrDefault(lack => lack is not null)
-            ?? (view.Reports.FirstOrDefault(report => !report.IsClusterOk) is { } down ? $"the cluster is not ok, says {down.Asked}" : null);
+            ?? (view.Reports.FirstOrDefault(report => !report.IsClusterOk) is { } down ? $"{down.Asked} reports that the cluster is not ok" : null);
 
     private static string? Problem(IReadOnlyList<HostPort> addresses, int replicas) =>
         addresses.Count == 0 ? "cluster create: name the nodes, as host:port ..."
@@ -104,14 +104,14 @@ internal static class CreateVerb
         : null;
 
     private static string? NotAlone(NodeReport node) =>
-        node.KnownNodes > 1 ? $"{node.Asked} is in a cluster of {node.KnownNodes} nodes already. `trefoil cluster add` adds nodes to one; CLUSTER RESET HARD makes a node alone again."
+        node.KnownNodes > 1 ? $"{node.Asked} is in a cluster of {node.KnownNodes} nodes already. `trefoil cluster add` adds nodes to one; CLUSTER RESET HARD makes a node standalone again."
         : node.Self.Ranges.Count > 0 ? $"{node.Asked} owns {Say.Slots(SlotRanges.Count(node.Self.Ranges))} already: CLUSTER RESET HARD makes it empty."
         : node.Keys > 0 ? $"{node.Asked} holds {node.Keys} keys: FLUSHALL empties it."
         : null;
 
     private static string? Twins(List<NodeReport> nodes) =>
         nodes.GroupBy(node => node.Id, StringComparer.Ordinal).FirstOrDefault(group => group.Count() > 1) is { } twins
-            ? $"{string.Join(" and ", twins.Select(node => node.Asked))} are one node."
+            ? $"{string.Join(" and ", twins.Select(node => node.Asked))} are the same node."
             : null;
 
     private static string Table(List<List<NodeReport>> shards) => TextTable.Format(

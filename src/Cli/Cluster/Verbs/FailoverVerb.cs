@@ -34,7 +34,7 @@ internal static class FailoverVerb
                 : $"{named.Address} does not answer: {named.Failure} Nothing was changed.");
         }
 
-        var danger = $"{replica.Address} takes over from {view.NameOf(replica.PrimaryId)} without its help: what that one acknowledged and {replica.Address} does not hold is lost.";
+        var danger = $"{replica.Address} takes over from {view.NameOf(replica.PrimaryId)} by force: acknowledged writes that {replica.Address} lacks are lost.";
         if (session.DryRun)
         {
             return await ResultAsync(session, replica, isForced ? "would be lost: " + danger : $"would let {replica.Address} take over from {view.NameOf(replica.PrimaryId)}");
@@ -53,8 +53,8 @@ internal static class FailoverVerb
         }
 
         var through = session with { Seed = replica.Address };
-        var (_, late) = await through.UntilAsync($"that {replica.Address} takes over", ToTakeOver,
-            seen => seen.Find(replica.Id) is not { IsPrimary: true } ? "it is no primary yet" : null, cancellation);
+        var (_, late) = await through.UntilAsync($"{replica.Address} to take over", ToTakeOver,
+            seen => seen.Find(replica.Id) is not { IsPrimary: true } ? "it is not a primary yet" : null, cancellation);
         return late ?? await ResultAsync(session, replica,
             $"done: {replica.Address} is the primary of {Say.Slots(view.Find(replica.PrimaryId)?.SlotCount ?? 0)}{(reply.Text is "OK" or null ? "" : $" ({reply.Text})")}");
     }

@@ -10,7 +10,7 @@ internal static class Joining
     {
         if (view.Find(id) is not { } member)
         {
-            return "the node is no member yet";
+            return "the node is not a member yet";
         }
 
         if (member.Report is null || member.Health != "ok" || member.Line.Flags.Contains("handshake"))
@@ -31,7 +31,7 @@ internal static class Joining
     {
         if (view.Find(id) is not { } replica || replica.PrimaryId != primary)
         {
-            return $"the node is no replica of {view.NameOf(primary)} yet";
+            return $"the node is not a replica of {view.NameOf(primary)} yet";
         }
 
         return replica.Report is not { IsSynced: true } ? $"{replica.Address} has not copied the data of {view.NameOf(primary)} yet"

@@ -39,13 +39,13 @@ internal static class LeaveVerbs
         var homes = orphans.ToDictionary(orphan => orphan.Id, orphan => AddVerb.NeediestPrimary(view, orphan.Domain, primary => primary.Id != node.Id), StringComparer.Ordinal);
         if (orphans.Find(orphan => homes[orphan.Id] is null) is { } homeless)
         {
-            return CliFailure.Failed($"{node.Address} cannot be removed: its replica {homeless.Address} has no other primary to copy. Remove that one first. Nothing was changed.");
+            return CliFailure.Failed($"{node.Address} cannot be removed: its replica {homeless.Address} has no other primary to replicate. Remove the replica first. Nothing was changed.");
         }
 
         if (session.DryRun)
         {
             return await ResultAsync(session, "remove", node, string.Join('\n',
-                [.. orphans.Select(orphan => $"would make {orphan.Address} a replica of {homes[orphan.Id]!.Address}"), $"would take {node.Address} out of the cluster and reset it"]));
+                [.. orphans.Select(orphan => $"would make {orphan.Address} a replica of {homes[orphan.Id]!.Address}"), $"would remove {node.Address} from the cluster and reset it"]));
         }
 
         foreach (var orphan in orphans)
@@ -58,11 +58,11 @@ internal static class LeaveVerbs
 
         // Asked through another member, should the seed be the one that leaves.
         var through = session with { Seed = Other(view, node, session.Seed) };
-        return (await session.UntilAsync($"that {node.Address} is empty", ToLeave, seen => StillEmptying(seen, node), cancellation)).Failure
+        return (await session.UntilAsync($"{node.Address} to be emptied", ToLeave, seen => StillEmptying(seen, node), cancellation)).Failure
             ?? await RangeVerbs.HandOverAsync(through, view, node, cancellation)
             ?? await StrikeAsync(through, node, cancellation)
             ?? await ResetAsync(session, node, cancellation)
-            ?? await ResultAsync(session, "remove", node, $"done: {node.Address} is out of the cluster, empty and alone");
+            ?? await ResultAsync(session, "remove", node, $"done: {node.Address} is removed from the cluster and reset");
     }
 
     public static async Task<CliFailure?> ForgetAsync(ClusterSession session, string name, CancellationToken cancellation)
@@ -93,12 +93,12 @@ internal static class LeaveVerbs
         if (session.DryRun)
         {
             var slots = node.SlotCount > 0 ? $", and leave {Say.Slots(node.SlotCount)} without owner" : "";
-            return await ResultAsync(session, "forget", node, $"would strike {node.Address} off the members{slots}", lost);
+            return await ResultAsync(session, "forget", node, $"would remove {node.Address} from the members{slots}", lost);
         }
 
         var through = session with { Seed = Other(view, node, session.Seed) };
         return await StrikeAsync(through, node, cancellation)
-            ?? await ResultAsync(session, "forget", node, $"done: {node.Address} is no member any more", lost);
+            ?? await ResultAsync(session, "forget", node, $"done: {node.Address} is no longer a member", lost);
     }
 
     /// <summary>Says what the cluster loses without a member. Losing slots needs confirmation.</summary>
@@ -107,15 +107,15 @@ internal static class LeaveVerbs
         if (node.SlotCount > 0 && view.ReplicasOf(node).FirstOrDefault() is { } heir)
         {
             return CliFailure.Failed(
-                $"{node.Address} owns {Say.Slots(node.SlotCount)} and has replicas. If it is dead one of them takes over within seconds: look again. If not: `trefoil cluster failover {heir.Address}`. Nothing was changed.");
+                $"{node.Address} owns {Say.Slots(node.SlotCount)} and has replicas. If it is dead, one of them takes over within seconds. Otherwise run `trefoil cluster failover {heir.Address}`. Nothing was changed.");
         }
 
         if (RangeVerbs.OnlyOn(view, node) is { } only)
         {
-            await session.SayAsync($"{only} What they hold is lost without it.");
+            await session.SayAsync($"{only} That data is lost without it.");
         }
 
-        var danger = $"{node.Address} owns {Say.Slots(node.SlotCount)}: without it they have no owner, and what only it holds is lost.";
+        var danger = $"{node.Address} owns {Say.Slots(node.SlotCount)}: they become unassigned, and data without another copy is lost.";
         return node.SlotCount == 0 || session.DryRun ? null : await session.ConfirmAsync(danger, node.Address.ToString());
     }
 
@@ -123,16 +123,16 @@ internal static class LeaveVerbs
     public static async Task<CliFailure?> StrikeAsync(ClusterSession session, MemberView node, CancellationToken cancellation) =>
         await session.TellAsync(session.Seed, cancellation, "CLUSTER", "FORGET", node.Id)
         ?? (await session.UntilAsync(
-            $"that {node.Address} leaves", ToLeave, seen => Joining.StillMember(seen, node.Id), cancellation)).Failure;
+            $"{node.Address} to leave", ToLeave, seen => Joining.StillMember(seen, node.Id), cancellation)).Failure;
 
     private static CliFailure? CannotLeave(ClusterView view, MemberView node) =>
         view.Members.Count == 1 ? CliFailure.Failed($"{node.Address} is the only node of its cluster. Nothing was changed.")
         : node.SlotCount > 0
             ? CliFailure.Failed($"{node.Address} owns {Say.Slots(node.SlotCount)}. First `trefoil cluster drain {node.Address}`, then remove it. Nothing was changed.")
         : view.RunningMigrations.FirstOrDefault(row => row.Source == node.Id || row.Target == node.Id) is { } row
-            ? CliFailure.Failed($"a migration of {Say.Slots(row.SlotCount)} from {view.NameOf(row.Source)} to {view.NameOf(row.Target)} runs. Wait for it, or stop it with `trefoil cluster reshard --cancel`. Nothing was changed.")
+            ? CliFailure.Failed($"a migration of {Say.Slots(row.SlotCount)} from {view.NameOf(row.Source)} to {view.NameOf(row.Target)} is running. Wait for it, or stop it with `trefoil cluster reshard --cancel`. Nothing was changed.")
         : node.Report is null
-            ? CliFailure.Unreachable($"{node.Address} does not answer, so it cannot be reset: {node.Failure} If it is gone for good: `trefoil cluster forget {node.Address}`. Nothing was changed.")
+            ? CliFailure.Unreachable($"{node.Address} does not answer, so it cannot be reset: {node.Failure} If it is permanently lost, run `trefoil cluster forget {node.Address}`. Nothing was changed.")
         : null;
 
     /// <summary>What has moved away is removed at its source after the move.</summary>
@@ -145,7 +145,7 @@ internal static class LeaveVerbs
     {
         await session.SayAsync($"{orphan.Address} becomes a replica of {primary.Address}");
         return await session.TellAsync(orphan.Address, cancellation, "CLUSTER", "REPLICATE", primary.Id)
-            ?? (await session.UntilAsync($"that {orphan.Address} replicates {primary.Address}", ToCopy, seen => Joining.MissingReplica(seen, orphan.Id, primary.Id), cancellation)).Failure;
+            ?? (await session.UntilAsync($"{orphan.Address} to replicate {primary.Address}", ToCopy, seen => Joining.MissingReplica(seen, orphan.Id, primary.Id), cancellation)).Failure;
     }
 
     /// <summary>As redis-cli does it: SOFT keeps the node's id. One that is still emptying slots that moved away is asked again.</summary>

@@ -31,7 +31,7 @@ internal static class LevelVerbs
 
         if (weight.Values.Sum() <= 0)
         {
-            return (null, CliFailure.Usage("cluster rebalance: all weights are 0, so nobody could own a slot."));
+            return (null, CliFailure.Usage("cluster rebalance: all weights are 0, so no node could own a slot."));
         }
 
         return MoveVerbs.Busy(view, "rebalance") is { } busy ? (null, busy)
@@ -48,7 +48,7 @@ internal static class LevelVerbs
 
         if (!leaving.IsPrimary)
         {
-            return (null, CliFailure.Failed($"{leaving.Address} is a replica of {view.NameOf(leaving.PrimaryId)} and owns no slots: `trefoil cluster remove {leaving.Address}` takes it out as it is."));
+            return (null, CliFailure.Failed($"{leaving.Address} is a replica of {view.NameOf(leaving.PrimaryId)} and owns no slots: `trefoil cluster remove {leaving.Address}` removes it directly."));
         }
 
         var receivers = new List<string>();

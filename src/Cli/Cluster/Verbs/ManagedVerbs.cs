@@ -11,8 +11,8 @@ internal static class ManagedVerbs
 {
     /// <summary>Refuses something that the placement controller would undo.</summary>
     public static CliFailure Automatic(string what) => CliFailure.Failed(
-        $"this cluster places slots and replicas by itself, so {what} does not apply. "
-        + "`CONFIG SET placement manual` on any node hands that to you. Nothing was changed.");
+        $"this cluster uses automatic placement, so {what} does not apply. "
+        + "`CONFIG SET placement manual` on any node turns that off. Nothing was changed.");
 
     /// <summary>Turns on automatic placement. Where <paramref name="sharded"/> is null, that setting is kept.</summary>
     public static async Task<CliFailure?> ManageAsync(
@@ -62,7 +62,7 @@ internal static class ManagedVerbs
         var (node, problem) = view.Resolve(name);
         if (node is null || !NodeId.TryParse(node.Id.AsSpan(0, 32), out var id))
         {
-            return CliFailure.Usage(problem ?? $"'{node!.Id}' is no node id.");
+            return CliFailure.Usage(problem ?? $"'{node!.Id}' is not a node id.");
         }
 
         if (!cancels && view.Members.All(member => member == node || view.IsDraining(member)))
@@ -75,7 +75,7 @@ internal static class ManagedVerbs
             ? new Goal("drain", mark, [["TREFOIL.DRAIN", node.Id, "CANCEL"]], $"{node.Address} stays", (_, _) => null)
             : new Goal(
                 "drain", mark, [["TREFOIL.DRAIN", node.Id]],
-                $"{node.Address} is drained. `trefoil cluster remove {node.Address}` takes it out",
+                $"{node.Address} is drained. `trefoil cluster remove {node.Address}` removes it",
                 (topology, _) => Undrained(topology, id));
         return await ReachAsync(session, view, goal, cancellation);
     }

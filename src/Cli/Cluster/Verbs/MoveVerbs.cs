@@ -54,7 +54,7 @@ internal static class MoveVerbs
     /// <summary>Refused while migrations run: their slots would be counted where they are, not where they will be.</summary>
     public static CliFailure? Busy(ClusterView view, string verb) =>
         view.RunningMigrations.ToList() is { Count: > 0 } running
-            ? CliFailure.Failed($"{Say.Some(running.Count, "migration runs", "migrations run")}, so {verb} cannot tell who will own what. Wait (`trefoil cluster status`) or stop them (`trefoil cluster reshard --cancel`).")
+            ? CliFailure.Failed($"{Say.Some(running.Count, "migration is running", "migrations are running")}, so {verb} cannot plan its moves. Wait (`trefoil cluster status`) or stop them (`trefoil cluster reshard --cancel`).")
             : null;
 
     private static CliFailure? Unfit(ClusterView view) =>
@@ -87,8 +87,8 @@ internal static class MoveVerbs
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             return CliFailure.Failed(
-                $"interrupted after {Say.Slots(run?.Moved.Sum() ?? 0)}. Migrations that have begun go on in the cluster: look with `trefoil cluster status`, stop them with `trefoil cluster reshard --cancel`. "
-                + "The same command, given again when they are done, moves the rest.");
+                $"interrupted after {Say.Slots(run?.Moved.Sum() ?? 0)}. Started migrations continue: follow them with `trefoil cluster status` or stop them with `trefoil cluster reshard --cancel`. "
+                + "When they are done, repeat this command to move the rest.");
         }
 
         var seconds = session.Calls.Time.GetElapsedTime(start).TotalSeconds;
@@ -110,6 +110,6 @@ internal static class MoveVerbs
             })
             : moves.Count == 0 ? "nothing to move"
             : FormattableString.Invariant($"{(failure is null ? "done" : "stopped")}: {moved.Sum()} of {Say.Slots(moves.Sum(move => move.Count))} moved{(bytes.Sum() > 0 ? $", {Say.Bytes(bytes.Sum())}" : "")} in {seconds:0.0} s{(run is { LongestPauseMs: > 0 and var pause } ? $", longest pause of a slot {pause} ms" : "")}"));
-        return failure is null ? null : failure with { Message = $"{failure.Message} Give the same command again: it goes on from where the cluster is." };
+        return failure is null ? null : failure with { Message = $"{failure.Message} Repeat the command to resume." };
     }
 }

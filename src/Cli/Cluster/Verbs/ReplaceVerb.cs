@@ -53,7 +53,7 @@ internal static class ReplaceVerb
             ?? await TakeRoleAsync(through, view, old, fresh, cancellation)
             ?? await LeaveVerbs.ResultAsync(
                 session, "replace", old,
-                $"done: the new node at {old.Address} is {role}; it fetches claims and points by itself", lost);
+                $"done: the new node at {old.Address} is {role}; it fetches claims and points automatically", lost);
     }
 
     private static async Task<CliFailure?> JoinAsync(
@@ -61,7 +61,7 @@ internal static class ReplaceVerb
         view.Find(fresh.Id) is not null ? null
         : await session.TellAsync(session.Seed, cancellation, "CLUSTER", "MEET", fresh.Asked.Host, Say.Number(fresh.Asked.Port))
         ?? (await session.UntilAsync(
-            $"that {fresh.Asked} joins", Patience.Progress, seen => Joining.MissingMember(seen, fresh.Id), cancellation)).Failure;
+            $"{fresh.Asked} to join", Patience.Progress, seen => Joining.MissingMember(seen, fresh.Id), cancellation)).Failure;
 
     private static async Task<CliFailure?> TakeRoleAsync(
         ClusterSession session, ClusterView view, MemberView old, NodeReport fresh, CancellationToken cancellation)

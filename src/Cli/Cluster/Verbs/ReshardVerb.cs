@@ -70,8 +70,8 @@ internal static class ReshardVerb
                 }
             }
 
-            (_, failure) = await session.UntilAsync("that all migrations stop", ToStop,
-                seen => seen.RunningMigrations.Any(row => running.Exists(other => other.Name == row.Name)) ? "some still run" : null, cancellation);
+            (_, failure) = await session.UntilAsync("all migrations to stop", ToStop,
+                seen => seen.RunningMigrations.Any(row => running.Exists(other => other.Name == row.Name)) ? "some are still running" : null, cancellation);
             if (failure is not null)
             {
                 return failure;
@@ -80,9 +80,9 @@ internal static class ReshardVerb
 
         await session.Output.WriteLineAsync(session.IsJson
             ? VerbJson.Of(session, "cancel", json => json.Strings("migrations", running.Select(row => row.Name)))
-            : running.Count == 0 ? "no migration runs"
+            : running.Count == 0 ? "no migration is running"
             : session.DryRun ? $"would stop {Say.Some(running.Count, "migration", "migrations")}"
-            : $"done: {Say.Some(running.Count, "migration has", "migrations have")} stopped; the slots that had not moved are where they were");
+            : $"done: {Say.Some(running.Count, "migration has", "migrations have")} stopped; unfinished slots stay on their sources");
         return null;
     }
 
@@ -98,7 +98,7 @@ internal static class ReshardVerb
         var free = SlotRanges.Common(strange, view.FreeSlots);
         var moving = SlotRanges.Common(strange, SlotRanges.Normal(view.RunningMigrations.SelectMany(row => row.Ranges)));
         return (null, CliFailure.Failed(
-            free.Count > 0 ? $"{SlotRanges.Show(free)}: nobody owns {(SlotRanges.Count(free) == 1 ? "this slot" : "these slots")}, so there is nothing to move. CLUSTER ADDSLOTSRANGE on a node gives them to it. Nothing was changed."
+            free.Count > 0 ? $"{SlotRanges.Show(free)}: no node owns {(SlotRanges.Count(free) == 1 ? "this slot" : "these slots")}, so there is nothing to move. Assign slots with CLUSTER ADDSLOTSRANGE. Nothing was changed."
             : moving.Count > 0 ? $"{SlotRanges.Show(moving)}: a migration is moving {(SlotRanges.Count(moving) == 1 ? "this slot" : "these slots")} already. Nothing was changed."
             : $"{SlotRanges.Show(strange)}: not owned by the nodes that --from names. Nothing was changed."));
     }
@@ -107,7 +107,7 @@ internal static class ReshardVerb
     {
         var available = holders.Sum(holder => holder.Count);
         return count > available
-            ? (null, CliFailure.Failed($"{Say.Slots(count)} are wanted for {target.Address}, but {string.Join(", ", holders.Select(holder => view.NameOf(holder.Id)))} own {available} that can be moved. Nothing was changed."))
+            ? (null, CliFailure.Failed($"{Say.Slots(count)} were requested for {target.Address}, but {string.Join(", ", holders.Select(holder => view.NameOf(holder.Id)))} own {available} that can be moved. Nothing was changed."))
             : (MovePlan.Reshard(holders, target.Id, count), null);
     }
 

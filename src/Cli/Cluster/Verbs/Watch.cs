@@ -51,7 +51,7 @@ internal static class Watch
 
     private static CliFailure Unfinished(CliFailure failure) => failure with
     {
-        Message = $"{failure.Message} The cluster continues by itself: see `trefoil cluster check`, "
+        Message = $"{failure.Message} The operation continues in the cluster: see `trefoil cluster check`, "
             + "or run this command again to keep waiting.",
     };
 }

@@ -36,13 +36,13 @@ public sealed class CheckTests
         string[] lines = [Line(1, "master", null, "0-16383"), Line(2, "slave,fail", 1), Line(3, "slave,fail?", 1)];
         var view = Of(lines, (n, report) => n == 2 ? null : report);
 
-        Finds("node-failed", Severity.Error, "10.0.0.2:6379 (replica, bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb) is given up by the cluster: 10.0.0.2:6379 cannot be reached: Connection refused.", view);
-        Finds("node-suspected", Severity.Warning, "10.0.0.3:6379 (replica, cccccccccccccccccccccccccccccccccccccccc) is suspected by others: they did not hear from it lately.", view);
+        Finds("node-failed", Severity.Error, "10.0.0.2:6379 (replica, bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb) is marked as failed: 10.0.0.2:6379 cannot be reached: Connection refused.", view);
+        Finds("node-suspected", Severity.Warning, "10.0.0.3:6379 (replica, cccccccccccccccccccccccccccccccccccccccc) is suspected: other nodes have not heard from it recently.", view);
     }
 
     [Fact]
     public void A_node_that_only_we_cannot_reach_is_an_error() =>
-        Finds("node-silent", Severity.Error, "10.0.0.6:6379 (replica, ffffffffffffffffffffffffffffffffffffffff) does not answer here: 10.0.0.6:6379 cannot be reached: Connection refused.",
+        Finds("node-silent", Severity.Error, "10.0.0.6:6379 (replica, ffffffffffffffffffffffffffffffffffffffff) is unreachable from here: 10.0.0.6:6379 cannot be reached: Connection refused.",
             Whole((n, report) => n == 6 ? null : report));
 
     [Fact]
@@ -52,14 +52,14 @@ public sealed class CheckTests
         var view = Whole((n, report) => n == 3 ? report.With("topology_version", "55") with { Nodes = [.. old.Nodes.Select(line => line with { Flags = ["master"] }), report.Self] }
             : n == 4 ? report.With("topology_version", "56") : report);
 
-        Finds("map-differs", Severity.Error, "10.0.0.3:6379 shows another slot map (topology version 55) than 10.0.0.1:6379 (57).", view);
+        Finds("map-differs", Severity.Error, "10.0.0.3:6379 has a different slot map (topology version 55) than 10.0.0.1:6379 (57).", view);
         Finds("topology-lags", Severity.Warning, "10.0.0.4:6379 shows topology version 56, 10.0.0.1:6379 shows 57.", view);
         Assert.True(Check.IsUnsettled(view));
     }
 
     [Fact]
     public void Slots_that_are_half_moved_key_by_key_are_a_warning() =>
-        Finds("slots-open", Severity.Warning, "10.0.0.1:6379 has 2 slots half moved, key by key: 7-8.", Of(
+        Finds("slots-open", Severity.Warning, "10.0.0.1:6379 has 2 slots marked as migrating or importing: 7-8.", Of(
             [Line(1, "master", null, $"0-16383 [7->-{Id(2)}] [8->-{Id(2)}]"), Line(2, "master", null)]));
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class CheckTests
     {
         var view = Whole((n, report) => report with { Migrations = [Moving("x", "0-99", 1, 2, "running"), Moving("y", "200", 1, 3, "failed", "OOM at the target")] });
 
-        Finds("migration-runs", Severity.Note, "The migration of 100 slots (0-99) from 10.0.0.1:6379 to 10.0.0.2:6379 runs (copying, 7 copied, attempt 2).", view);
+        Finds("migration-runs", Severity.Note, "The migration of 100 slots (0-99) from 10.0.0.1:6379 to 10.0.0.2:6379 is running (copying, 7 copied, attempt 2).", view);
         Finds("migration-failed", Severity.Warning, "The migration of 1 slot (200) from 10.0.0.1:6379 to 10.0.0.3:6379 failed: OOM at the target.", view);
     }
 
@@ -96,7 +96,7 @@ public sealed class CheckTests
 
     [Fact]
     public void Two_nodes_of_one_shard_in_one_zone_are_a_warning() =>
-        Finds("same-zone", Severity.Warning, "10.0.0.1:6379 and 10.0.0.4:6379 are of one shard and in one zone, a.", Whole((n, report) => n == 4 ? report.With("cluster_zone", "a") : report));
+        Finds("same-zone", Severity.Warning, "10.0.0.1:6379 and 10.0.0.4:6379 share a shard and are in the same zone, a.", Whole((n, report) => n == 4 ? report.With("cluster_zone", "a") : report));
 
     [Fact]
     public void Versions_that_lag_are_a_warning() =>
@@ -105,8 +105,8 @@ public sealed class CheckTests
     [Fact]
     public void Voters_that_are_away_are_a_warning_and_nobody_leading_an_error()
     {
-        Finds("voters-away", Severity.Warning, "1 of 3 voters do not answer: 10.0.0.3:6379.", Whole((n, report) => n == 3 ? null : report));
-        Finds("no-leader", Severity.Error, "Nobody leads: no change can be agreed on, and nobody fails over.", Whole((_, report) => report.With("raft_leader", "")));
+        Finds("voters-away", Severity.Warning, "1 of 3 voters are unreachable: 10.0.0.3:6379.", Whole((n, report) => n == 3 ? null : report));
+        Finds("no-leader", Severity.Error, "There is no Raft leader, so topology changes and failovers are blocked.", Whole((_, report) => report.With("raft_leader", "")));
     }
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class MembershipVerbTests
         cluster.Hold(3, 5);
         Assert.Equal("trefoil: @3 cannot be added: it holds 5 keys. Empty it with FLUSHALL first. Nothing was changed.\n", (await cluster.RunAsync("add @3 --node @1")).Error);
         cluster.Hold(3, 0);
-        Assert.Equal((2, "trefoil: @2 is itself a replica of @1: name that one. Replicas of replicas do not exist.\n"), CodeAndError(await cluster.RunAsync("add @3 --node @1 --replica-of @2")));
+        Assert.Equal((2, "trefoil: @2 is itself a replica of @1: name that primary. Chained replicas are not supported.\n"), CodeAndError(await cluster.RunAsync("add @3 --node @1 --replica-of @2")));
         await cluster.StopAsync(4);
         var (code, _, error) = await cluster.RunAsync("add @4 --node @1");
         Assert.Equal(3, code);
@@ -124,7 +124,7 @@ public sealed class MembershipVerbTests
         var (code, _, error) = await cluster.RunAsync("remove @2 --node @1");
 
         Assert.Equal(3, code);
-        Assert.EndsWith("If it is gone for good: `trefoil cluster forget @2`. Nothing was changed.\n", error, StringComparison.Ordinal);
+        Assert.EndsWith("If it is permanently lost, run `trefoil cluster forget @2`. Nothing was changed.\n", error, StringComparison.Ordinal);
         Assert.Equal(0, (await cluster.RunAsync("forget @2 --node @1")).Code);
         Assert.Equal(["1: CLUSTER FORGET #2"], cluster.Changes);
     }
@@ -151,7 +151,7 @@ public sealed class MembershipVerbTests
 
         var (code, _, error) = await cluster.RunAsync(command);
         Assert.Equal(2, code);
-        Assert.EndsWith("Nobody can be asked here: say --yes if you mean it. Nothing was changed.\n", error, StringComparison.Ordinal);
+        Assert.EndsWith("Pass --yes to confirm. Nothing was changed.\n", error, StringComparison.Ordinal);
         Assert.Equal((1, "trefoil: not confirmed. Nothing was changed.\n"), CodeAndError(await cluster.RunAsync(command, typed: "yes\n")));
         Assert.Equal((1, "trefoil: not confirmed. Nothing was changed.\n"), CodeAndError(await cluster.RunAsync(command, typed: "")));
         Assert.Empty(cluster.Changes);
@@ -224,7 +224,7 @@ public sealed class MembershipVerbTests
 
         Assert.Equal(3, code);
         Assert.StartsWith("trefoil: @2 did not answer CLUSTER FAILOVER: ", error, StringComparison.Ordinal);
-        Assert.EndsWith("It may have been done all the same: look with `trefoil cluster check`.\n", error, StringComparison.Ordinal);
+        Assert.EndsWith("It may still have taken effect; run `trefoil cluster check`.\n", error, StringComparison.Ordinal);
     }
 
     [Fact]

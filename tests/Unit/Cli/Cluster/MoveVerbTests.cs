@@ -76,7 +76,7 @@ public sealed class MoveVerbTests
         var (code, output, error) = await cluster.RunAsync("reshard --to @3 --ranges 0-9,8000-8019 --slots-per-job 10 --node @1");
 
         Assert.Equal(1, code);
-        Assert.Equal("trefoil: the migration of 10 slots from @1 to @3 failed: OOM at the target. The source has kept them. Give the same command again: it goes on from where the cluster is.\n", error);
+        Assert.Equal("trefoil: the migration of 10 slots from @1 to @3 failed: OOM at the target. The source has kept them. Repeat the command to resume.\n", error);
         Assert.Contains("stopped: 0 of 30 slots moved", output, StringComparison.Ordinal);
         Assert.Equal(2, cluster.Changes.Count);
     }
@@ -126,10 +126,10 @@ public sealed class MoveVerbTests
         var (code, _, error) = await cluster.RunAsync("reshard --to @2 --ranges 1 --node @1");
 
         Assert.Equal(1, code);
-        Assert.StartsWith("trefoil: interrupted after 0 slots. Migrations that have begun go on in the cluster:", error, StringComparison.Ordinal);
+        Assert.StartsWith("trefoil: interrupted after 0 slots. Started migrations continue:", error, StringComparison.Ordinal);
         (cluster.Instead, cluster.Interrupt) = (_ => null, null);
-        Assert.Equal((0, "done: 1 migration has stopped; the slots that had not moved are where they were\n"), CodeAndOutput(await cluster.RunAsync("reshard --cancel --node @2")));
-        Assert.Equal((0, "no migration runs\n"), CodeAndOutput(await cluster.RunAsync("reshard --cancel --node @2")));
+        Assert.Equal((0, "done: 1 migration has stopped; unfinished slots stay on their sources\n"), CodeAndOutput(await cluster.RunAsync("reshard --cancel --node @2")));
+        Assert.Equal((0, "no migration is running\n"), CodeAndOutput(await cluster.RunAsync("reshard --cancel --node @2")));
         Assert.Equal(["1: CLUSTER MIGRATESLOTS SLOTSRANGE 1 1 NODE #2", "1: CLUSTER CANCELSLOTMIGRATIONS"], cluster.Changes);
     }
 
@@ -178,25 +178,25 @@ public sealed class MoveVerbTests
         Assert.Equal(1, (await cluster.RunAsync("reshard --to @3 --ranges 0-4 --node @1")).Code);
         (cluster.Instead, cluster.Interrupt) = (_ => null, null);
 
-        Assert.StartsWith("trefoil: 1 migration runs, so rebalance cannot tell", (await cluster.RunAsync("rebalance --node @1")).Error, StringComparison.Ordinal);
-        Assert.StartsWith("trefoil: 1 migration runs, so drain cannot tell", (await cluster.RunAsync("drain @1 --node @1")).Error, StringComparison.Ordinal);
+        Assert.StartsWith("trefoil: 1 migration is running, so rebalance cannot plan its moves", (await cluster.RunAsync("rebalance --node @1")).Error, StringComparison.Ordinal);
+        Assert.StartsWith("trefoil: 1 migration is running, so drain cannot plan its moves", (await cluster.RunAsync("drain @1 --node @1")).Error, StringComparison.Ordinal);
         Assert.Equal("trefoil: 3-4: a migration is moving these slots already. Nothing was changed.\n", (await cluster.RunAsync("reshard --to @2 --ranges 3-6 --node @1")).Error);
-        Assert.StartsWith("trefoil: 6 slots are wanted for @2, but @1 own 5 that can be moved.", (await cluster.RunAsync("reshard --from @1 --to @2 --slots 6 --node @1")).Error, StringComparison.Ordinal);
+        Assert.StartsWith("trefoil: 6 slots were requested for @2, but @1 own 5 that can be moved.", (await cluster.RunAsync("reshard --from @1 --to @2 --slots 6 --node @1")).Error, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("reshard --to @9 --slots 1", 2, "'@9' is no member of this cluster.")]
+    [InlineData("reshard --to @9 --slots 1", 2, "'@9' is not a member of this cluster.")]
     [InlineData("reshard --to @2 --slots 1", 2, "@2 is a replica of @1: replicas own no slots, name a primary.")]
     [InlineData("reshard --to @1 --from @1 --slots 1", 2, "@1 cannot give slots to itself: it is named by --from and by --to.")]
-    [InlineData("reshard --to @3 --ranges 16000", 1, "16000: nobody owns this slot, so there is nothing to move.")]
+    [InlineData("reshard --to @3 --ranges 16000", 1, "16000: no node owns this slot, so there is nothing to move.")]
     [InlineData("reshard --to @3 --from @3 --ranges 5", 2, "@3 cannot give slots to itself: it is named by --from and by --to.")]
     [InlineData("reshard --to @1 --from @3 --ranges 5,10001", 0, "")]
     [InlineData("reshard --to @3 --from @3 --slots 5", 2, "@3 cannot give slots to itself: it is named by --from and by --to.")]
-    [InlineData("drain @2", 1, "@2 is a replica of @1 and owns no slots: `trefoil cluster remove @2` takes it out as it is.")]
+    [InlineData("drain @2", 1, "@2 is a replica of @1 and owns no slots: `trefoil cluster remove @2` removes it directly.")]
     [InlineData("drain @1 --to @1", 2, "@1 cannot be drained into itself.")]
     [InlineData("drain @1 --to @2", 2, "@2 is a replica of @1: replicas own no slots, name a primary.")]
     [InlineData("rebalance --weight @2=1", 2, "@2 is a replica of @1: replicas own no slots, name a primary.")]
-    [InlineData("rebalance --weight @1=0 --weight @3=0", 2, "cluster rebalance: all weights are 0, so nobody could own a slot.")]
+    [InlineData("rebalance --weight @1=0 --weight @3=0", 2, "cluster rebalance: all weights are 0, so no node could own a slot.")]
     public async Task What_makes_no_sense_is_refused_before_anything_is_changed(string command, int code, string error)
     {
         await using var cluster = ModelCluster.Formed("0-10000", ">1", "10001-15999");

@@ -16,10 +16,10 @@ public sealed class SlotRangesTests
     public void Ranges_are_read(string text, string expected) => Assert.Equal(expected, SlotRanges.Show(SlotRanges.Read(text).Ranges!));
 
     [Theory]
-    [InlineData("16384", "'16384' is no slot and no range of slots (0 to 16383, as in 0-99,200)")]
-    [InlineData("9-3", "'9-3' is no slot and no range of slots (0 to 16383, as in 0-99,200)")]
-    [InlineData("-1", "'-1' is no slot and no range of slots (0 to 16383, as in 0-99,200)")]
-    [InlineData("1-2-3", "'1-2-3' is no slot and no range of slots (0 to 16383, as in 0-99,200)")]
+    [InlineData("16384", "'16384' is not a slot or slot range (0 to 16383, such as 0-99,200)")]
+    [InlineData("9-3", "'9-3' is not a slot or slot range (0 to 16383, such as 0-99,200)")]
+    [InlineData("-1", "'-1' is not a slot or slot range (0 to 16383, such as 0-99,200)")]
+    [InlineData("1-2-3", "'1-2-3' is not a slot or slot range (0 to 16383, such as 0-99,200)")]
     [InlineData("0-5,5", "0-5 and 5 overlap: name each slot once")]
     [InlineData("7,0-9", "7 and 0-9 overlap: name each slot once")]
     [InlineData(",", "no slots are named")]
