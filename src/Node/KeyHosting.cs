@@ -3,7 +3,6 @@ using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Transport;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Migrations;
