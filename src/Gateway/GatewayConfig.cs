@@ -1,6 +1,7 @@
 using System.Net;
 using Trefoil.Gateway.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.Gateway;
 
@@ -27,6 +28,12 @@ public sealed record GatewayConfig
 
     /// <summary>Redis clients at once.</summary>
     public int MaxClients { get; init; } = 10_000;
+
+    /// <summary>The certificates for its listeners and its connections to nodes; null for plaintext.</summary>
+    internal Tls? Tls { get; init; }
+
+    /// <summary>Its audit log and node password. A gateway holds no users: the nodes check credentials.</summary>
+    internal AccessControl Access { get; init; } = AccessControl.Open(TimeProvider.System);
 
     /// <summary>Bytes of one Redis client's commands, or of its unread replies, that may wait.</summary>
     internal long QueryBufferLimit { get; init; } = 1L << 30;

@@ -4,6 +4,7 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Recovery;
+using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
@@ -25,6 +26,8 @@ internal sealed record NodeContext(
     IDisk Disk, Prng Random)
 {
     public NodeStatus Status { get; } = new(Cluster, Config);
+
+    public required NodeSecurity Security { get; init; }
 
     /// <summary>The control plane; null in a static cluster.</summary>
     public ControlHosting? Control { get; init; }

@@ -6,6 +6,7 @@ using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Recovery;
+using Trefoil.Node.Security;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
 
@@ -48,10 +49,15 @@ public sealed class NodeHost : IAsyncDisposable
             return (null, StartFailure.Configuration(problem));
         }
 
+        if (NodeSecurity.Load(config, logs, time, out problem) is not { } security)
+        {
+            return (null, StartFailure.Configuration(problem));
+        }
+
         // Damage that was found while running: a store that cannot be repaired still serves what it can.
         foreach (var marked in ModelStore.All.Where(store => store.IsMarked(config.DataDir)))
         {
-            if (await RepairAsync(marked, config, log, time, cancellation) is { } unrepaired)
+            if (await RepairAsync(marked, config, security, log, time, cancellation) is { } unrepaired)
             {
                 NodeLog.StoreDamaged(log, $"The store of {marked.Name} is damaged. {unrepaired.Message}");
             }
@@ -59,14 +65,14 @@ public sealed class NodeHost : IAsyncDisposable
 
         for (var repairs = 0; ; repairs++)
         {
-            var (host, failure) = await StartOnceAsync(config, log, time, cancellation);
+            var (host, failure) = await StartOnceAsync(config, security, log, time, cancellation);
             if (failure?.Damaged is not { } store || repairs == ModelStore.All.Count)
             {
                 return (host, failure);
             }
 
             NodeLog.StoreDamaged(log, failure.Message);
-            if (await RepairAsync(store, config, log, time, cancellation) is { } unrepaired)
+            if (await RepairAsync(store, config, security, log, time, cancellation) is { } unrepaired)
             {
                 return (null, StartFailure.Failed($"{failure.Message} {unrepaired.Message}"));
             }
@@ -117,13 +123,14 @@ public sealed class NodeHost : IAsyncDisposable
     }
 
     private static async Task<StartFailure?> RepairAsync(
-        ModelStore store, NodeConfig config, ILogger log, TimeProvider time, CancellationToken cancellation)
+        ModelStore store, NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time,
+        CancellationToken cancellation)
     {
         var stops = new Stack<Func<ValueTask>>();
         var failure = config.ClusterFile.Length > 0 ? StartFailure.Failed(StoreRepair.Advice(store))
             : await AttemptAsync(config, stops, async () =>
             {
-                var (node, refused) = await OpenAsync(config, log, time, stops, cancellation);
+                var (node, refused) = await OpenAsync(config, security, log, time, stops, cancellation);
                 return refused
                     ?? await new StoreRepair(store, config.DataDir, log, time).RunAsync(node!.Control!, cancellation);
             });
@@ -132,7 +139,7 @@ public sealed class NodeHost : IAsyncDisposable
     }
 
     private static async Task<(NodeHost? Host, StartFailure? Failure)> StartOnceAsync(
-        NodeConfig config, ILogger log, TimeProvider time, CancellationToken cancellation)
+        NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, CancellationToken cancellation)
     {
         var stops = new Stack<Func<ValueTask>>();
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -165,8 +172,8 @@ public sealed class NodeHost : IAsyncDisposable
         async Task<StartFailure?> StartAllAsync()
         {
             (started, var failure) = config.ClusterFile.Length > 0
-                ? await StaticNode.OpenAsync(config, log, time, stops, cancellation)
-                : await OpenAsync(config, log, time, stops, cancellation);
+                ? await StaticNode.OpenAsync(config, security, log, time, stops, cancellation)
+                : await OpenAsync(config, security, log, time, stops, cancellation);
             return failure ?? await ServeAsync(started!, () => stopRequested.TrySetResult(), cancellation);
         }
 
@@ -176,12 +183,22 @@ public sealed class NodeHost : IAsyncDisposable
 
     /// <summary>Opens the data directory of a node whose cluster agrees by consensus. No socket is bound.</summary>
     private static async Task<(NodeContext?, StartFailure?)> OpenAsync(
-        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
+        NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops,
+        CancellationToken cancellation)
     {
-        var (control, failure) = ControlHosting.Open(config, log, time, stops);
+        var (control, failure) = ControlHosting.Open(config, security, log, time, stops);
         failure ??= await IdentityCheck.RunAsync(config, control!, time, cancellation);
-        return failure is not null ? (null, failure)
-            : (new(config, log, time, stops, control!.Source, control.Disk, control.Random) { Control = control }, null);
+        if (failure is not null)
+        {
+            return (null, failure);
+        }
+
+        ClusterUsers.Attach(security.Access, control!.Source, control.Stored);
+        return (new(config, log, time, stops, control.Source, control.Disk, control.Random)
+        {
+            Control = control,
+            Security = security,
+        }, null);
     }
 
     /// <summary>Starts the API port, the cluster core, the data models and the gateway, in this order.</summary>

@@ -5,6 +5,7 @@ using Trefoil.Drivers.Peers;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -15,7 +16,8 @@ internal static class StaticNode
 {
     /// <summary>Reads the file and opens the data directory. No socket is bound.</summary>
     public static async Task<(NodeContext?, StartFailure?)> OpenAsync(
-        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, CancellationToken cancellation)
+        NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops,
+        CancellationToken cancellation)
     {
         (var map, config, var failure) = await ReadAsync(config, log, cancellation);
         if (map is null || !IPAddress.TryParse(config.Bind, out _))
@@ -32,7 +34,11 @@ internal static class StaticNode
         NodeLog.Starting(log, NodeHost.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         var source = new StaticClusterSource(map.Self.Record.Id, map.Topology);
-        return (new(config, log, time, stops, source, directory.Disk, random) { StaticCluster = map }, null);
+        return (new(config, log, time, stops, source, directory.Disk, random)
+        {
+            StaticCluster = map,
+            Security = security,
+        }, null);
     }
 
     /// <summary>Opens <c>rpc_port</c>, which carries only gRPC here.</summary>

@@ -295,7 +295,7 @@ internal static class TopologyRules
         }
 
         if ((RangeSettings.Problem(set.Key, set.Value) ?? PointSettings.Problem(set.Key, set.Value)
-            ?? FeatureLevel.Problem(topology, set)) is { } problem)
+            ?? FeatureLevel.Problem(topology, set) ?? UserSettings.Problem(topology, set)) is { } problem)
         {
             return Refuse(topology, problem);
         }

@@ -3,6 +3,7 @@ using System.Net;
 using Trefoil.Cli.Serve;
 using Trefoil.Gateway;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Security;
 
 namespace Trefoil.Cli.Gateway;
 
@@ -36,8 +37,15 @@ internal static class GatewayCommand
 
         GatewayHost.ConfigureSockets();
         using var logs = ServeRun.Logs(config.LogLevel);
+        if (NodeSecurity.Load(config, logs, time, out var problem) is not { } security)
+        {
+            return CliFailure.Usage($"gateway: {problem}");
+        }
+
         var settings = new GatewayConfig
         {
+            Tls = security.Tls,
+            Access = security.Access,
             Bind = bind,
             RespPort = config.RespPort,
             HttpPort = config.GatewayPort,

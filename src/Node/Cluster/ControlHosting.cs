@@ -14,6 +14,7 @@ using Trefoil.KeyValue.Store;
 using Trefoil.Membership;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Replicas;
+using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage;
@@ -25,6 +26,8 @@ internal sealed class ControlHosting(
     NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, ControlNode core, ControlStore store)
 {
     public required IDisk Disk { get; init; }
+
+    public required NodeSecurity Security { get; init; }
 
     public required Prng Random { get; init; }
 
@@ -54,7 +57,7 @@ internal sealed class ControlHosting(
 
     /// <summary>Takes the data directory and reads the control plane's state. No socket is opened.</summary>
     public static (ControlHosting? Hosting, StartFailure? Failure) Open(
-        NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
+        NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
     {
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         if (DataDirectory.Open(config.DataDir, out var failure) is not { } directory)
@@ -104,6 +107,7 @@ internal sealed class ControlHosting(
         {
             Disk = directory.Disk,
             Random = random,
+            Security = security,
             Keys = keys,
             Source = source,
             Stored = agreed,

@@ -2,6 +2,7 @@ using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Http;
 using Trefoil.KeyValue.Commands.Server;
+using Trefoil.Node.Security;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
@@ -28,7 +29,7 @@ public static class ConfigKeys
     {
         ("Node", Node()), ("Addresses", Network()), ("Cluster", Cluster()), ("Timing", Timings()), ("HTTP", Http()),
         ("Gateway", Gateway()), ("Assertions", Assertions()), ("Time series", TimeSeries()), ("Hinted handoff", Hints()),
-        ("Key persistence", Persistence()),
+        ("Key persistence", Persistence()), ("Security", SecuritySettings.Keys),
     }
     .Concat(ConfigTable.Sections.Select(part => (part.Title, Keys: Array.ConvertAll(part.Parameters, TypedKey.Of))))
     .SelectMany(section => section.Keys, (section, key) => (section.Title, Key: key))
@@ -46,6 +47,7 @@ public static class ConfigKeys
         Find("gateway_port")! with { Summary = "Port for the HTTP API of the whole cluster." },
         new Text("password", "The nodes' requirepass. Redis clients of the gateway must send it too (empty = none).",
             c => c.Password, (c, v) => c with { Password = v }),
+        Find("certs_dir")!, Find("tls_mode")!, Find("secret")!,
         Find("max_clients")!, Find("client_query_buffer_limit")!,
         .. Sections["HTTP"],
         Find("cors_origins")!, Find("read_rate")!, Find("write_rate")!, Find("shutdown_delay_ms")!, Find("log_level")!,

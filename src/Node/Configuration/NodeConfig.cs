@@ -5,6 +5,7 @@ using Trefoil.Assertions.Http;
 using Trefoil.ControlPlane;
 using Trefoil.Gateway.Http;
 using Trefoil.KeyValue.Commands.Server;
+using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding;
@@ -60,6 +61,8 @@ public sealed record NodeConfig
     public string Zone { get; init; } = "";
 
     public string Secret { get; init; } = "";
+
+    internal SecuritySettings Security { get; init; } = new();
 
     public string SwimProfile { get; init; } = "lan";
 

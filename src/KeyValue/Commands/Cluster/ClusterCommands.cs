@@ -111,7 +111,7 @@ internal static class ClusterCommands
     /// <summary>The whole topology, for who follows it from outside; nothing if it has not changed since the version that is named.</summary>
     private static void TopologySince(CommandContext context)
     {
-        var topology = context.Cluster.Topology;
+        var topology = UserSettings.WithoutUsers(context.Cluster.Topology);
         if (Number(context, 1) is not { } known)
         {
             return;

@@ -1,0 +1,93 @@
+using System.Text;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Security;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Security;
+
+/// <summary>Keeps a node's users equal to those in the topology, and proposes changes to them.</summary>
+internal sealed class ClusterUsers
+{
+    private const int Attempts = 20;
+
+    private readonly Lock _gate = new();
+    private readonly AccessControl _access;
+    private readonly IClusterSource _cluster;
+    private Topology _applied = Topology.Empty;
+
+    private ClusterUsers(AccessControl access, IClusterSource cluster) => (_access, _cluster) = (access, cluster);
+
+    /// <param name="access">The node's users.</param>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="stored">The newest topology on disk, which may be ahead of the cluster's at start.</param>
+    public static void Attach(AccessControl access, IClusterSource cluster, Topology stored)
+    {
+        var users = new ClusterUsers(access, cluster);
+        users.Apply(stored);
+        cluster.TopologyChanged += () => users.Apply(cluster.Topology);
+        users.Apply(cluster.Topology);
+        access.Writer = users.WriteAsync;
+    }
+
+    /// <summary>Rules that cannot be read disable the user. Leaving it out would open the default user.</summary>
+    private static User Read(string name, string value) =>
+        UserRules.Apply(new(name), UserSettings.RulesOf(value).Split(' '), out _) ?? new(name);
+
+    private void Apply(Topology topology)
+    {
+        lock (_gate)
+        {
+            if (topology.ClusterId == _applied.ClusterId && topology.Version <= _applied.Version)
+            {
+                return;
+            }
+
+            var users = topology.Settings.Where(UserSettings.IsUser).ToList();
+            if (!users.SequenceEqual(_applied.Settings.Where(UserSettings.IsUser)))
+            {
+                _access.SetStored([.. users.Select(user => Read(user.Key[UserSettings.Prefix.Length..], user.Value))]);
+            }
+
+            _applied = topology;
+        }
+    }
+
+    private async Task<string?> WriteAsync(
+        string name, Func<User?, (User? User, string? Problem)> edit, CancellationToken cancellation)
+    {
+        var key = UserSettings.Prefix + name;
+        for (var attempt = 1; ; attempt++)
+        {
+            var topology = _cluster.Topology;
+            var old = topology.SettingOf(key);
+            var (user, problem) = edit(old is null ? null : Read(name, old));
+            var value = user is null ? "" : UserSettings.ValueOf(old, UserRules.Write(user));
+            if ((problem ?? Obstacle(topology, value)) is { } refusal)
+            {
+                return refusal;
+            }
+
+            var result = await _cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, key, value), cancellation);
+            Apply(_cluster.Topology);
+            if (result is not CommandResult.Refused { Error: UserSettings.Conflict } || attempt == Attempts)
+            {
+                return result switch
+                {
+                    CommandResult.Done => null,
+                    CommandResult.Refused refused => refused.Error[(refused.Error.IndexOf(' ', StringComparison.Ordinal) + 1)..],
+                    _ => "The cluster did not confirm the change in time, and may still apply it",
+                };
+            }
+
+            await _cluster.ShowsAsync(topology.Version + 1, cancellation);
+        }
+    }
+
+    private string? Obstacle(Topology topology, string value) =>
+        !_cluster.AcceptsWrites ? "This node has not joined its cluster yet. Try again in a moment"
+        : FeatureLevel.Of(topology) < FeatureLevel.Users
+            ? $"Users need feature level {FeatureLevel.Users}. Run 'trefoil cluster upgrade'"
+        : Encoding.UTF8.GetByteCount(value) > TopologyCodec.MaxValueBytes
+            ? $"A user's rules, passwords and tokens must fit in {TopologyCodec.MaxValueBytes} bytes"
+        : null;
+}

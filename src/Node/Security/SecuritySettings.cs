@@ -1,0 +1,31 @@
+using Trefoil.Node.Configuration;
+using Trefoil.Security;
+using static Trefoil.Node.Configuration.ConfigKey;
+
+namespace Trefoil.Node.Security;
+
+/// <summary>The settings for users and TLS, with their keys.</summary>
+internal sealed record SecuritySettings
+{
+    /// <summary>Set by <c>trefoil start</c>, whose defaults are secure. Those of <c>serve</c> are release 0.1.0's.</summary>
+    public bool IsStrict { get; init; }
+
+    public string CertsDir { get; init; } = "";
+
+    public TlsMode TlsMode { get; init; } = TlsMode.Require;
+
+    /// <summary>Secrets that are accepted but not used, separated by commas.</summary>
+    public string AcceptedSecrets { get; init; } = "";
+
+    public static ConfigKey[] Keys =>
+    [
+        new Text("certs_dir", "Directory from 'trefoil cert init'. Turns on TLS on all ports and node authentication.",
+            c => c.Security.CertsDir, (c, v) => c with { Security = c.Security with { CertsDir = v } }),
+        new Text("tls_mode", "With certs_dir: require TLS, or also accept plaintext while a cluster switches to TLS.",
+            c => c.Security.TlsMode.ToString().ToLowerInvariant(),
+            (c, v) => c with { Security = c.Security with { TlsMode = Enum.Parse<TlsMode>(v, ignoreCase: true) } },
+            "accept", "prefer", "require"),
+        new Text("accepted_secrets", "Other cluster secrets to accept during a rotation, separated by commas.",
+            c => c.Security.AcceptedSecrets, (c, v) => c with { Security = c.Security with { AcceptedSecrets = v } }),
+    ];
+}

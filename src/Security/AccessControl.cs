@@ -1,0 +1,201 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Trefoil.Security;
+
+/// <summary>Stores one user, or deletes it if the edit gives neither a user nor a problem. Returns the problem.</summary>
+/// <remarks>The edit gets the stored user, if any, and may be called again after a concurrent change.</remarks>
+internal delegate Task<string?> UserWriter(
+    string name, Func<User?, (User? User, string? Problem)> edit, CancellationToken cancellation);
+
+/// <summary>A node's users, logins and audit log, for all its ports. Any thread.</summary>
+internal sealed class AccessControl
+{
+    /// <summary>Password checks that may wait. They run one at a time, so a flood of logins takes one core.</summary>
+    private const int MaxWaitingChecks = 256;
+
+    /// <summary>Checked for an unknown user, so that the time of a refusal does not reveal which names exist.</summary>
+    private static readonly Lazy<string> Decoy = new(() => PasswordHash.Of(RandomNumberGenerator.GetBytes(32)));
+
+    private readonly Lock _gate = new();
+    private readonly byte[][] _nodeDigests;
+    private readonly LoginThrottle _throttle;
+    private readonly ConcurrentDictionary<string, byte[]> _verified = []; // a password's digest, by its stored hash
+    private readonly ConcurrentExclusiveSchedulerPair _checks = new();
+    private volatile UserTable _users = new([], null);
+    private int _waitingChecks;
+
+    /// <param name="secrets">The cluster's secret, then others that are accepted; none if it has no secret.</param>
+    /// <param name="audit">Writes the audit log.</param>
+    /// <param name="time">The clock.</param>
+    public AccessControl(IReadOnlyList<string> secrets, Action<AuditEvent> audit, TimeProvider time)
+    {
+        string[] passwords = [.. secrets.Where(secret => secret.Length > 0).Select(NodePasswordOf)];
+        NodePassword = secrets is [{ Length: > 0 }, ..] ? passwords[0] : null;
+        _nodeDigests = [.. passwords.Select(password => SHA256.HashData(Encoding.UTF8.GetBytes(password)))];
+        (Audit, _throttle) = (new(audit, time), new(burst: 20, TimeSpan.FromSeconds(1), time));
+        Anonymous = new(this, User.DefaultName, UserTable.NoCredential);
+    }
+
+    /// <summary>Raised after <see cref="Users"/> changed, so that open connections can be checked. Must not block.</summary>
+    public event Action? Changed;
+
+    public UserTable Users => _users;
+
+    public AuditLog Audit { get; }
+
+    /// <summary>A client without credentials. Its user is null unless the default user needs no password.</summary>
+    public Caller Anonymous { get; }
+
+    /// <summary>The password of <see cref="User.NodeName"/>; null if the cluster has no secret.</summary>
+    public string? NodePassword { get; }
+
+    public UserWriter Writer { get; set; } = (_, _, _) => Task.FromResult<string?>("This server cannot store users");
+
+    /// <summary>Why a user's rules for Redis commands are wrong; null if they are right.</summary>
+    public Func<User, string?> CommandProblem { get; set; } = _ => null;
+
+    /// <summary>For an engine that runs outside a node: only the default user, without a password.</summary>
+    public static AccessControl Open(TimeProvider time) => new([], _ => { }, time);
+
+    public static string NodePasswordOf(string secret) =>
+        Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), "trefoil node user"u8));
+
+    public void SetStored(IReadOnlyList<User> stored) => Replace(table => new(stored, table.RequirePass));
+
+    /// <summary>Gives the default user this password too, and makes it need one. Empty undoes that.</summary>
+    public void SetRequirePass(string password) => Replace(table =>
+        new(table.Stored, password.Length == 0 ? null : SHA256.HashData(Encoding.UTF8.GetBytes(password))));
+
+    /// <summary>Checks a password or token. Completes at once unless a password must be hashed.</summary>
+    /// <param name="name">The user; null for a bearer credential, which is a token or the default user's password.</param>
+    /// <param name="secret">The password or token.</param>
+    /// <param name="from">The client's address.</param>
+    public ValueTask<Login> LoginAsync(string? name, ReadOnlySpan<byte> secret, IPAddress? from)
+    {
+        var (table, digest) = (_users, SHA256.HashData(secret));
+
+        // Node passwords and tokens cannot be guessed, so others' failures do not hold them up.
+        var token = Convert.ToHexStringLower(digest);
+        if (name == User.NodeName && _nodeDigests.Any(known => CryptographicOperations.FixedTimeEquals(known, digest)))
+        {
+            return new(new Login(new(this, name, "secret")));
+        }
+
+        if (table.OwnerOfToken(token) is { IsEnabled: true } owner && (name ?? owner.Name) == owner.Name)
+        {
+            return new(new Login(new(this, owner.Name, token)));
+        }
+
+        name ??= User.DefaultName;
+        var user = table.Find(name) is { IsEnabled: true } found ? found : null;
+        if (user is { NoPass: true })
+        {
+            return new(new Login(new(this, name, UserTable.NoCredential)));
+        }
+
+        if (_throttle.IsThrottled(from, name))
+        {
+            return new(Throttled(name, from));
+        }
+
+        var credential = user == table.Default && table.IsRequirePass(digest) ? UserTable.RequirePassCredential
+            : user?.Passwords.FirstOrDefault(stored => IsVerified(stored, digest));
+        return credential is not null || table.Stored.Count == 0 ? new(Conclude(name, credential, from))
+            : new(CheckAsync(name, user, digest, from));
+    }
+
+    /// <summary>Creates or changes a user on every node. Returns the problem, if any.</summary>
+    public Task<string?> ChangeAsync(string name, IReadOnlyList<string> rules, CancellationToken cancellation) =>
+        EditAsync(name, stored => stored is null && name == User.DefaultName ? User.Default : stored ?? new(name), rules, cancellation);
+
+    /// <summary>As <see cref="ChangeAsync"/>; <paramref name="start"/> picks the user to change, or null to refuse.</summary>
+    public Task<string?> EditAsync(
+        string name, Func<User?, User?> start, IReadOnlyList<string> rules, CancellationToken cancellation) =>
+        (UserRules.NameProblem(name) ?? (name == User.DefaultName && NodePassword is null
+            ? "Nodes log in to each other as the default user. Give the cluster a secret or certs_dir before you change it"
+            : null)) is { } problem
+            ? Task.FromResult<string?>(problem)
+            : Task.Run(() => Writer(name, stored =>
+                start(stored) is not { } user ? (null, stored is null ? "user not found" : "user already exists")
+                : UserRules.Apply(user, rules, out var wrong) is not { } next ? (null, wrong)
+                : (next, CommandProblem(next)), cancellation), cancellation);
+
+    /// <summary>Removes a user from every node. Returns the problem, if any.</summary>
+    public Task<string?> DeleteAsync(string name, CancellationToken cancellation) => name == User.DefaultName
+        ? Task.FromResult<string?>("The 'default' user cannot be removed")
+        : Writer(name, stored => (null, stored is null ? "user not found" : null), cancellation);
+
+    private bool IsVerified(string stored, byte[] digest) =>
+        _verified.TryGetValue(stored, out var known) && CryptographicOperations.FixedTimeEquals(known, digest);
+
+    private async Task<Login> CheckAsync(string name, User? user, byte[] digest, IPAddress? from)
+    {
+        try
+        {
+            return Interlocked.Increment(ref _waitingChecks) > MaxWaitingChecks ? Throttled(name, from)
+                : await Task.Factory.StartNew(
+                    Check, CancellationToken.None, TaskCreationOptions.RunContinuationsAsynchronously,
+                    _checks.ExclusiveScheduler);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waitingChecks);
+        }
+
+        Login Check()
+        {
+            if (_throttle.IsThrottled(from, name))
+            {
+                return Throttled(name, from);
+            }
+
+            IEnumerable<string> hashes = user is { Passwords: [_, ..] passwords } ? passwords : [Decoy.Value];
+            var match = hashes.FirstOrDefault(stored => IsVerified(stored, digest))
+                ?? hashes.FirstOrDefault(stored => PasswordHash.Matches(stored, digest));
+            if (match is not null)
+            {
+                _verified[match] = digest;
+            }
+
+            return Conclude(name, match, from);
+        }
+    }
+
+    private Login Conclude(string name, string? credential, IPAddress? from)
+    {
+        if (credential is not null)
+        {
+            return new(new(this, name, credential));
+        }
+
+        _throttle.Failed(from, name);
+        Audit.Refused(KnownName(name), from, "login", "wrong credentials");
+        return default;
+    }
+
+    private Login Throttled(string name, IPAddress? from)
+    {
+        Audit.Refused(KnownName(name), from, "login", "too many failed logins");
+        return new(null, IsThrottled: true);
+    }
+
+    /// <summary>An unknown name is not logged: it may be a password in the wrong field.</summary>
+    private string? KnownName(string name) => name == User.NodeName ? name : _users.Find(name)?.Name;
+
+    private void Replace(Func<UserTable, UserTable> change)
+    {
+        lock (_gate)
+        {
+            _users = change(_users);
+            foreach (var stale in _verified.Keys.Except(_users.Stored.SelectMany(user => user.Passwords)))
+            {
+                _verified.TryRemove(stale, out _);
+            }
+        }
+
+        Changed?.Invoke();
+    }
+}
