@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Cert;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Demo;
 using Trefoil.Cli.Gateway;
@@ -56,6 +57,7 @@ internal static class CommandLine
             DemoCommand.Build(TimeProvider.System),
             LocalCommand.Build(TimeProvider.System),
             ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess),
+            CertCommand.Build(TimeProvider.System),
             AssertCommand.Build(TimeProvider.System, Terminal.OfProcess),
             TsCommand.Build(TimeProvider.System, Terminal.OfProcess),
             SimulateCommand.Build(),
