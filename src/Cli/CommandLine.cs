@@ -9,6 +9,7 @@ using Trefoil.Cli.Local;
 using Trefoil.Cli.Serve;
 using Trefoil.Cli.Simulate;
 using Trefoil.Cli.TimeSeries;
+using Trefoil.Cli.Users;
 
 namespace Trefoil.Cli;
 
@@ -58,6 +59,7 @@ internal static class CommandLine
             LocalCommand.Build(TimeProvider.System),
             ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess),
             CertCommand.Build(TimeProvider.System),
+            UserCommand.Build(TimeProvider.System, Terminal.OfProcess),
             AssertCommand.Build(TimeProvider.System, Terminal.OfProcess),
             TsCommand.Build(TimeProvider.System, Terminal.OfProcess),
             SimulateCommand.Build(),

@@ -6,6 +6,9 @@ namespace Trefoil.Node;
 /// <summary>Takes a data directory for this process: neither somebody else's files nor another process's node.</summary>
 internal sealed class DataDirectory : IDisposable
 {
+    /// <summary>The topology and the Raft log have password hashes, and the rewritten settings have requirepass.</summary>
+    private static readonly string[] Secrets = ["topology", "wal/raft/", "config-rewrite.toml"];
+
     private readonly DirectoryLock _lock;
 
     private DataDirectory(FileDisk disk, DirectoryLock @lock)
@@ -31,7 +34,7 @@ internal sealed class DataDirectory : IDisposable
 
             var held = DirectoryLock.TryAcquire(path, out var refusal);
             failure = held is null ? StartFailure.Failed(refusal) : null;
-            return held is null ? null : new DataDirectory(new FileDisk(path), held);
+            return held is null ? null : new DataDirectory(new FileDisk(path) { PrivatePaths = Secrets }, held);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

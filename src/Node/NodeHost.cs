@@ -49,7 +49,9 @@ public sealed class NodeHost : IAsyncDisposable
             return (null, StartFailure.Configuration(problem));
         }
 
-        if (NodeSecurity.Load(config, logs, time, out problem) is not { } security)
+        if (NodeSecurity.WithFiledPassword(config, out problem) is not { } complete
+            || NodeSecurity.Load(config = complete, logs, time, out problem) is not { } security
+            || (problem = Exposure.Check(config, security, log)) is not null)
         {
             return (null, StartFailure.Configuration(problem));
         }
@@ -221,6 +223,11 @@ public sealed class NodeHost : IAsyncDisposable
             }
 
             node.Status.HandOver.Add(model.Drain);
+        }
+
+        if (node.Security.UsersFile?.Follow(node.Time, node.Stops) is { } problem)
+        {
+            return StartFailure.Configuration(problem);
         }
 
         if ((failure = await NodeGateway.StartAsync(node)) is null && node.Control is { } control

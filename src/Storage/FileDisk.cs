@@ -14,11 +14,27 @@ public sealed class FileDisk : IDisk
         Directory.CreateDirectory(_root);
     }
 
+    /// <summary>Paths that begin with one of these hold secrets, and get mode 0600 when opened.</summary>
+    internal string[] PrivatePaths { get; init; } = [];
+
     /// <inheritdoc/>
     public IDiskFile Open(string path, bool create)
     {
         var mode = create ? FileMode.OpenOrCreate : FileMode.Open;
-        return new OpenFile(Full(path), File.OpenHandle(Full(path), mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+        var handle = File.OpenHandle(Full(path), mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        if (!OperatingSystem.IsWindows() && PrivatePaths.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
+        {
+            try
+            {
+                File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            }
+            catch (UnauthorizedAccessException)
+            {
+                // Another user owns the file, or the file system has no modes.
+            }
+        }
+
+        return new OpenFile(Full(path), handle);
     }
 
     /// <inheritdoc/>

@@ -28,6 +28,9 @@ internal sealed class ClusterOptions(TimeProvider time, Terminal terminal)
     public Command Looking(string name, string description, Func<ClusterSession, CancellationToken, Task<CliFailure?>> work) =>
         Make(name, description, [], (_, session, cancellation) => work(session, cancellation), dryRun: null, hasSeed: true);
 
+    public Command Looking(string name, string description, IReadOnlyList<Symbol> own, Work work) =>
+        Make(name, description, own, work, dryRun: null, hasSeed: true);
+
     /// <summary>A subcommand that changes something, or with --dry-run says what it would.</summary>
     public Command Changing(string name, string description, IReadOnlyList<Symbol> own, Work work, bool hasSeed = true) =>
         Make(name, description, own, work, new Option<bool>("--dry-run") { Description = "Print the plan without changing anything." }, hasSeed);

@@ -10,6 +10,31 @@ namespace Trefoil.Node.Security;
 /// <param name="Secrets">The secret in use, empty if there is none, followed by the others that are accepted.</param>
 internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyList<string> Secrets)
 {
+    /// <summary>Null without <c>users_file</c>.</summary>
+    public WatchedUsersFile? UsersFile { get; private init; }
+
+    /// <summary>The settings with the password from <c>requirepass_file</c>; null, and the problem, if it is wrong.</summary>
+    public static NodeConfig? WithFiledPassword(NodeConfig config, out string problem)
+    {
+        (var path, problem) = (config.Security.RequirePassFile, "");
+        try
+        {
+            var password = path.Length == 0 ? null : File.ReadLines(path).FirstOrDefault() ?? "";
+            problem = password is null ? ""
+                : password.Length == 0 ? $"requirepass_file '{path}' has no password on its first line"
+                : config["requirepass"].Length > 0 ? "set either requirepass or requirepass_file, not both"
+                : "";
+            return problem.Length > 0 ? null
+                : password is null ? config
+                : config with { Parameters = config.Parameters.SetItem("requirepass", password) };
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            problem = $"requirepass_file '{path}' cannot be read: {error.Message}";
+            return null;
+        }
+    }
+
     /// <summary>Reads the files that the settings name; null, and the problem, if one is wrong.</summary>
     public static NodeSecurity? Load(NodeConfig config, ILoggerFactory logs, TimeProvider time, out string problem)
     {
@@ -37,8 +62,15 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
         var audit = logs.CreateLogger("trefoil.audit");
         var access = new AccessControl(secrets, entry => SecurityLog.Write(audit, entry), time);
         access.SetRequirePass(config["requirepass"]);
-        problem = tls is null && settings.TlsMode != TlsMode.Require ? "tls_mode needs certs_dir" : "";
-        return problem.Length > 0 ? null : new(access, tls, secrets);
+        var users = settings.UsersFile.Length > 0 ? new WatchedUsersFile(settings.UsersFile, access, log) : null;
+        access.Writer = (_, _, _) => Task.FromResult<string?>(
+            "A static cluster reads its users from users_file. Edit it with 'trefoil user --file'");
+        problem = tls is null && settings.TlsMode != TlsMode.Require ? "tls_mode needs certs_dir"
+            : users is not null && config.ClusterFile.Length == 0
+                ? "users_file needs cluster_file. Other clusters replicate their users: use 'trefoil user'"
+            : users is not null && secrets[0].Length == 0 ? "users_file needs secret or certs_dir, for node authentication"
+            : users?.Load(isFirst: true) ?? "";
+        return problem.Length > 0 ? null : new(access, tls, secrets) { UsersFile = users };
     }
 
     /// <summary>The file is optional if <c>secret</c> is set.</summary>

@@ -10,6 +10,12 @@ internal sealed record SecuritySettings
     /// <summary>Set by <c>trefoil start</c>, whose defaults are secure. Those of <c>serve</c> are release 0.1.0's.</summary>
     public bool IsStrict { get; init; }
 
+    public bool IsInsecure { get; init; }
+
+    public string RequirePassFile { get; init; } = "";
+
+    public string UsersFile { get; init; } = "";
+
     public string CertsDir { get; init; } = "";
 
     public TlsMode TlsMode { get; init; } = TlsMode.Require;
@@ -19,6 +25,12 @@ internal sealed record SecuritySettings
 
     public static ConfigKey[] Keys =>
     [
+        new Flagged("insecure", "Let 'trefoil start' bind a network address without credentials or node authentication.",
+            c => c.Security.IsInsecure, (c, v) => c with { Security = c.Security with { IsInsecure = v } }),
+        new Text("requirepass_file", "File whose first line is requirepass.",
+            c => c.Security.RequirePassFile, (c, v) => c with { Security = c.Security with { RequirePassFile = v } }),
+        new Text("users_file", "With cluster_file: the users, as 'trefoil user --file' writes them. Changes apply at once.",
+            c => c.Security.UsersFile, (c, v) => c with { Security = c.Security with { UsersFile = v } }),
         new Text("certs_dir", "Directory from 'trefoil cert init'. Turns on TLS on all ports and node authentication.",
             c => c.Security.CertsDir, (c, v) => c with { Security = c.Security with { CertsDir = v } }),
         new Text("tls_mode", "With certs_dir: require TLS, or also accept plaintext while a cluster switches to TLS.",

@@ -18,6 +18,8 @@ public sealed class CommandLineTests
     [InlineData("local down")]
     [InlineData("local kill")]
     [InlineData("local restart")]
+    [InlineData("user")]
+    [InlineData("user add")]
     [InlineData("cluster")]
     [InlineData("cluster recover")]
     [InlineData("cluster status")]

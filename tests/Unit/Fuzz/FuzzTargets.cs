@@ -15,6 +15,7 @@ using Trefoil.Membership;
 using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Linearizability;
 using Trefoil.Simulator.Scenarios;
@@ -69,6 +70,7 @@ internal static class FuzzTargets
         ["glob"] = () => new(Glob, "«*a»b «a»", "«?[^a-c]\\x*» «adx»", "[«a-»*«*» a"),
         ["number"] = () => new(Numbers, "-«1».«5»e-«1»", "0x«f».8p«1»", "(inf", "«0»1"),
         ["toml"] = Toml,
+        ["users"] = Users,
         ["claim-json"] = ClaimJson,
         ["claim-query"] = () => new(
             ClaimQuery, $"/v1/a%2F?lens=skeptic&asOf=2020-01-01T00:00:00.«5»Z&trust=«{Id}:0.5,»{Id}:1&explain=true",
@@ -134,6 +136,12 @@ internal static class FuzzTargets
     private static void Numbers(byte[] input) => _ = (
         LongDoubleReader.TryRead(input, out _), DoubleText.TryParse(input, out _),
         DoubleText.TryParseBound(input, out _), IntegerText.TryParse(input, out _), RdbScore.TryParse(input, out _));
+
+    /// <summary>Without the rules that hash a password, which take tens of milliseconds each.</summary>
+    private static FuzzTarget Users() => new(
+        input => UsersFile.Write(UsersFile.Read(string.Concat(Text(input).Split('>', '<')), _ => null, out _) ?? []),
+        "# c\nuser a on nopass ~a* %R~b &c +@all -get admin «claims:read,write:a%20/» -db:read:x -token:t\r\nuser b",
+        "user a $pbkdf2$«1»$00$00 token:t:«0»");
 
     private static FuzzTarget Toml() => new(
         input => _ = (ClusterFile.Read(Text(input), "cluster.toml"), ScenarioReader.Read(Text(input), "scenario")),

@@ -96,7 +96,7 @@ internal sealed class NetworkCluster : IFailoverCluster
         ]
         : Name == Managed ?
         [
-            Tool.Trefoil, "start", "--data-dir", Path.Combine(directory, "data"), "--bind", "0.0.0.0",
+            Tool.Trefoil, "start", "--data-dir", Path.Combine(directory, "data"), "--bind", "0.0.0.0", "--insecure",
             "--seeds", string.Join(',', Addresses), "--stop-with-stdin",
         ]
         :

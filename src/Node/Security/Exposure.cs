@@ -1,0 +1,65 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Trefoil.Node.Configuration;
+using Trefoil.Security;
+
+namespace Trefoil.Node.Security;
+
+/// <summary>Checks at start what a node leaves open to its network and to other users of its machine.</summary>
+internal static class Exposure
+{
+    /// <summary>Logs warnings. Returns why <c>trefoil start</c> must refuse, if it must.</summary>
+    public static string? Check(NodeConfig config, NodeSecurity security, ILogger log)
+    {
+        var settings = config.Security;
+        string[] files =
+        [
+            settings.RequirePassFile, settings.UsersFile,
+            .. settings.CertsDir.Length == 0 ? Array.Empty<string>()
+                : [Path.Combine(settings.CertsDir, Tls.KeyFile), Path.Combine(settings.CertsDir, Tls.SecretFile)],
+        ];
+        foreach (var file in files.Where(PrivateFile.IsExposed))
+        {
+            SecurityLog.Warning(log, $"other users of this machine can read '{file}'. Run chmod 600 on it");
+        }
+
+        if (!IPAddress.TryParse(config.Bind, out var bind) || IPAddress.IsLoopback(bind))
+        {
+            return null;
+        }
+
+        var missing = (security.Access.Users.IsOpen, security.Secrets[0].Length == 0) switch
+        {
+            (true, true) => "no credentials and no node authentication",
+            (true, false) => "no credentials",
+            (false, true) => "no node authentication",
+            _ => null,
+        };
+        if (missing is not null && settings is { IsStrict: true, IsInsecure: false })
+        {
+            return Refusal(config, missing);
+        }
+
+        if (missing is not null || security.Tls is not { AcceptsPlaintext: false })
+        {
+            SecurityLog.Warning(log, missing is null
+                ? $"{config.Bind} accepts connections without TLS, which expose passwords and data. Set certs_dir"
+                : $"{config.Bind} is served with {missing}, so anyone who can reach it controls the data. "
+                    + "Set requirepass and certs_dir");
+        }
+
+        return null;
+    }
+
+    private static string Refusal(NodeConfig config, string missing)
+    {
+        var hosts = config.Seeds.Select(seed => seed.Host).Append(config.Announced).Distinct();
+        return $"""
+            refusing to listen on {config.Bind} with {missing}. To secure the cluster, run once:
+                trefoil cert init {string.Join(' ', hosts)}
+            Copy each directory in certs/ to its machine, and start every node with one password:
+                TREFOIL_REQUIREPASS=PASSWORD trefoil start --certs-dir certs/{config.Announced} ...
+            On a network that you trust, pass --insecure instead.
+            """;
+    }
+}
