@@ -79,7 +79,7 @@ internal sealed class ClusterLifecycle(
             local.Refuse(input.Token, _reset is not null
                 ? "ERR This node is leaving its cluster, try again"
                 : "ERR This node is joining another cluster, try again; "
-                    + "CLUSTER RESET HARD gives that up under a new node id");
+                    + "CLUSTER RESET HARD cancels the join and assigns a new node id");
             return;
         }
 
@@ -114,7 +114,7 @@ internal sealed class ClusterLifecycle(
         var known = Math.Max(local.Topology.Version, local.Identity.Contacts.Version);
         if (expelled.Node == local.Id && expelled.Version >= known && !local.IsLone)
         {
-            BecomeLone("removed from the cluster while away");
+            BecomeLone("removed from the cluster while unreachable");
         }
     }
 

@@ -78,7 +78,7 @@ internal sealed class Meetings(
         else if (!local.IsLone && !local.Cluster.IsNone)
         {
             local.Send(from.Address, new ControlMessage.InviteRefused(
-                invite.Invitation, "both nodes have other members or keys: only a lone, empty node can be taken in"));
+                invite.Invitation, "both nodes have other members or keys: only an empty standalone node can join"));
         }
         else if (proposals.IsEmpty)
         {
@@ -155,8 +155,8 @@ internal sealed class Meetings(
         }
         else if (local.Now >= meeting.Deadline)
         {
-            Fail(meeting, $"ERR {other.ControlAddress} did not come together with this node in time; "
-                + "CLUSTER NODES shows where it stands");
+            Fail(meeting, $"ERR {other.ControlAddress} did not finish joining with this node in time; "
+                + "check that its rpc_port is reachable, and see CLUSTER NODES");
         }
         else if (local.HasLostTopology)
         {

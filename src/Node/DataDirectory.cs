@@ -24,7 +24,7 @@ internal sealed class DataDirectory : IDisposable
             if (Directory.Exists(path) && Foreign(path) is { } stranger)
             {
                 failure = StartFailure.Configuration(
-                    $"data_dir '{path}' holds files that are no Trefoil node's (such as '{stranger}'): "
+                    $"data_dir '{path}' holds files that do not belong to a Trefoil node (such as '{stranger}'): "
                     + "choose an empty directory or one that a node has used.");
                 return null;
             }

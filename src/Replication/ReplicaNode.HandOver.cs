@@ -28,7 +28,7 @@ public sealed partial class ReplicaNode
         }
         else
         {
-            var error = _asking is not null ? "a hand-over is on its way already" : "this node neither leads nor follows now";
+            var error = _asking is not null ? "a hand-over is already in progress" : "this node neither leads nor follows now";
             effects.Add(new ReplicaEffect.HandOverDone(asked.Token, error));
         }
     }
@@ -67,7 +67,7 @@ public sealed partial class ReplicaNode
 
     private string? RefusalOf(Leadership lead, NodeId to) =>
         !lead.Serving ? "the primary does not serve now"
-        : lead.HandOver is not null ? "a hand-over is on its way already"
+        : lead.HandOver is not null ? "a hand-over is already in progress"
         : !_view!.ReplicaSet.Contains(to) || lead.Find(to) is not { Counts: true } ? "the replica is not in the replica set"
         : null;
 

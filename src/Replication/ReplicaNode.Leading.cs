@@ -25,7 +25,7 @@ public sealed partial class ReplicaNode
         {
             if (before?.Epoch != view.Epoch)
             {
-                Note(ReplicaEvent.NotBegun, $"epoch {view.Epoch} is not this process's to begin: it needs another election", effects);
+                Note(ReplicaEvent.NotBegun, $"epoch {view.Epoch} cannot start in this process: another election is needed", effects);
             }
 
             return;
@@ -33,7 +33,7 @@ public sealed partial class ReplicaNode
 
         if (!IsWhole)
         {
-            Note(ReplicaEvent.Dropped, $"half a copy: it ends at {_log.LastLsn}, needs records up to {_log.ConsistentLsn}, and nobody has them for it any more", effects);
+            Note(ReplicaEvent.Dropped, $"incomplete copy: it ends at {_log.LastLsn}, needs records up to {_log.ConsistentLsn}, and no member can supply them", effects);
         }
 
         var first = _log.BeginEpoch(_cluster, view.Epoch);

@@ -70,7 +70,7 @@ public sealed class RpcClient : IDisposable
         var status = await StreamAsync(peer, method, request, message => answer = message, within, cancellation);
         return !status.IsOk ? status
             : answer is not null ? answer
-            : new GrpcStatus(GrpcCode.Internal, $"{peer} answered {method.Name} with neither a message nor a reason");
+            : new GrpcStatus(GrpcCode.Internal, $"{peer} answered {method.Name} without a message or a status");
     }
 
     /// <summary>Asks, and is shown each message of the answer as it comes; then what it ended with.</summary>
@@ -132,7 +132,7 @@ public sealed class RpcClient : IDisposable
                 RpcException { Status: var sent } =>
                     new((GrpcCode)sent.StatusCode, sent.Detail[..Math.Min(sent.Detail.Length, GrpcStatus.MaxMessageLength)]),
                 InvalidProtocolBufferException cause =>
-                    new(GrpcCode.Internal, $"the answer is no {typeof(TResponse).Name}: {cause.Message}"),
+                    new(GrpcCode.Internal, $"the response is not a valid {typeof(TResponse).Name}: {cause.Message}"),
                 var cause => new(GrpcCode.Unavailable, $"{peer} cannot be reached: {cause.Message}"),
             };
         }
@@ -183,7 +183,7 @@ public sealed class RpcClient : IDisposable
         var message = request.ToByteArray();
         if (message.Length > GrpcFrame.MaxMessageBytes)
         {
-            throw new ArgumentException($"A request of {message.Length} bytes; the most is {GrpcFrame.MaxMessageBytes}: send it in parts.", nameof(request));
+            throw new ArgumentException($"A request of {message.Length} bytes exceeds the limit of {GrpcFrame.MaxMessageBytes}: send it in parts.", nameof(request));
         }
 
         Metadata headers = new() { { TimeoutEntry, GrpcTimeout.Write(within) } };

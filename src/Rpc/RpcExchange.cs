@@ -53,7 +53,7 @@ internal sealed class RpcExchange(
         {
             throw Failure(new(
                 GrpcCode.Unauthenticated,
-                $"{name} is for members of the cluster: the header {CallProof.Header} does not prove its secret"));
+                $"{name} is for members of the cluster: the HMAC in {CallProof.Header} is missing or does not match the secret"));
         }
 
         try
@@ -64,7 +64,7 @@ internal sealed class RpcExchange(
         }
         catch (InvalidProtocolBufferException error)
         {
-            throw Failure(new(GrpcCode.InvalidArgument, $"the request is no message of {name}: {error.Message}"));
+            throw Failure(new(GrpcCode.InvalidArgument, $"invalid request message for {name}: {error.Message}"));
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed class RpcExchange(
     private RpcException Fault(Exception error)
     {
         faulted(error);
-        return Failure(new(GrpcCode.Internal, "the call failed inside; the server's log says how"));
+        return Failure(new(GrpcCode.Internal, "internal error; see the server's log"));
     }
 
     /// <summary>Refuses a compressed or oversized request with the status code of release 0.1.0.</summary>

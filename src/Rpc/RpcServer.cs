@@ -108,7 +108,7 @@ public sealed class RpcServer : IAsyncDisposable
         var calls = isStandard ? _standardCalls : _calls;
         if (!calls.Wait(0))
         {
-            Refuse(context, new(GrpcCode.ResourceExhausted, $"{MaxCalls} calls are being answered, which is the most; try again"));
+            Refuse(context, new(GrpcCode.ResourceExhausted, $"too many concurrent calls (limit {MaxCalls}); try again"));
             return;
         }
 
@@ -144,9 +144,9 @@ public sealed class RpcServer : IAsyncDisposable
 
         // Kestrel may throw before it cancels the request's token, so that token is not asked.
         GrpcStatus WhyEnded() =>
-            deadline.IsCancellationRequested ? new GrpcStatus(GrpcCode.DeadlineExceeded, $"not done within {left.TotalSeconds:0.###} s")
+            deadline.IsCancellationRequested ? new GrpcStatus(GrpcCode.DeadlineExceeded, $"deadline exceeded after {left.TotalSeconds:0.###} s")
             : _stopping.IsCancellationRequested ? new GrpcStatus(GrpcCode.Unavailable, "the server is stopping")
-            : new GrpcStatus(GrpcCode.Cancelled, "the caller has gone");
+            : new GrpcStatus(GrpcCode.Cancelled, "the caller disconnected");
     }
 
     /// <summary>Timers take no more; a call that may last longer has no deadline.</summary>

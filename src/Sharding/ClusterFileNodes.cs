@@ -109,7 +109,7 @@ internal sealed class ClusterFileNodes(string clusterName, List<TomlError> error
             }
             else
             {
-                errors.Add(new TomlError(item.At, $"'{item.Value}' is no range of slots: write \"0-5460\" or \"7\", from 0 to 16383"));
+                errors.Add(new TomlError(item.At, $"'{item.Value}' is not a slot range: write \"0-5460\" or \"7\", from 0 to 16383"));
             }
         }
 

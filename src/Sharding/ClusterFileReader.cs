@@ -129,7 +129,7 @@ internal sealed class ClusterFileReader(string path, string? self)
         if (found is null && nodes.Count > 0)
         {
             var names = string.Join(", ", nodes.Select(node => node.Node.Name));
-            Complain(root, "node_id", $"node_id '{name}' is none of the nodes ({names}): correct it or add the node");
+            Complain(root, "node_id", $"node_id '{name}' is not one of the nodes ({names}): correct it or add the node");
         }
 
         return found;

@@ -94,7 +94,7 @@ public sealed class AssertionCluster : IDisposable
             var map = Map;
             return ClockProblem is { } problem ? [problem]
                 : !map.AnswersAlone ? ["catching up with the other owners of its ranges"]
-                : map.Ranges.ShardCount == 0 && map.Peers.Any(peer => peer.KeepsAssertions) ? ["nobody has said yet who keeps which assertions"]
+                : map.Ranges.ShardCount == 0 && map.Peers.Any(peer => peer.KeepsAssertions) ? ["assertion ranges are not assigned yet"]
                 : [];
         }
     }

@@ -39,7 +39,7 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
                 continue;
             }
 
-            return answer is not null || range.IsOwnedBy(map.Self) ? (answer, null) : (null, Unreachable($"who keeps {subject}"));
+            return answer is not null || range.IsOwnedBy(map.Self) ? (answer, null) : (null, Unreachable($"the owners of {subject}"));
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
     public static ClusterPeer? HomeOf(Exchange exchange, RangeDescriptor range) => exchange.Home is { } home && range.IsServedBy(home.Id) ? home : null;
 
     /// <summary>The refusal when nobody who could answer did.</summary>
-    public static Invalid Unreachable(string who) => new(ProblemCodes.OwnersUnreachable, "", $"{who} cannot be reached now: send it again in a second");
+    public static Invalid Unreachable(string who) => new(ProblemCodes.OwnersUnreachable, "", $"{who} cannot be reached: retry in a second");
 
     /// <summary>The client's request as another member gets it.</summary>
     public static PeerRequest RequestOf(Exchange exchange, Passage? passage, ReadOnlyMemory<byte> body = default, string? target = null)

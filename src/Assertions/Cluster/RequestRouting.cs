@@ -73,7 +73,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     {
         if (Passage.TryRead(passed) is not { } passage)
         {
-            await exchange.RefuseAsync(new Invalid(RefusalCodes.BadParameter, Passage.Header, "it is what a node sends with a request that it passes on"));
+            await exchange.RefuseAsync(new Invalid(RefusalCodes.BadParameter, Passage.Header, "this header is reserved for requests forwarded between nodes"));
             return;
         }
 
@@ -82,7 +82,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         if (route.Method == "GET" && !exchange.Map.AnswersAlone)
         {
             // Whoever asks goes to another owner: what was removed while this node was away must not be seen again.
-            await exchange.RefuseAsync(new Invalid(ProblemCodes.NotCaughtUp, "", $"this node ({service.Self}) was away, and compares what it has with the others"));
+            await exchange.RefuseAsync(new Invalid(ProblemCodes.NotCaughtUp, "", $"this node ({service.Self}) was unreachable and is catching up by anti-entropy repair"));
             return;
         }
 
@@ -116,7 +116,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
 
         if (!SessionToken.TryRead(token, out var min))
         {
-            return new Invalid(ProblemCodes.BadSessionToken, "X-Trefoil-Min-Hlc", "it is what an answer's X-Trefoil-Hlc had: milliseconds, counter and node with - between them");
+            return new Invalid(ProblemCodes.BadSessionToken, "X-Trefoil-Min-Hlc", "use the X-Trefoil-Hlc of an earlier response: milliseconds-counter-node");
         }
 
         // What this node acknowledged is visible here.

@@ -26,7 +26,7 @@ public static partial class AssertionEngine
         {
             return new Invalid(
                 RefusalCodes.TooManyClaims, "/id",
-                $"{subject} has more than {most} claims, which is the most a proof covers (max_claims_per_proof)");
+                $"{subject} has more than {most} claims, the limit for a proof (max_claims_per_proof)");
         }
 
         ids.Sort();

@@ -34,7 +34,7 @@ public static partial class AssertionEngine
     private static Invalid? TooMany(KeySelection selection, KeyCandidates key, EngineLimits limits) => key.IsComplete || !selection.IsOneKey ? null : new Invalid(
         RefusalCodes.TooManyClaims,
         "",
-        $"{key.Key.Subject} has more claims under {key.Key.Predicate} than one answer is made over: "
+        $"{key.Key.Subject} has more claims under {key.Key.Predicate} than a query may read: "
         + $"{limits.Candidates} (max_claims_per_answer), or {limits.Bytes} bytes of them (max_answer_size); "
         + "/v1/feed has them all");
 }

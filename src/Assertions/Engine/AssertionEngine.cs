@@ -56,7 +56,7 @@ public static partial class AssertionEngine
 
         return reader.Find(new RecordKey(vote.Id, RecordKind.Vote, vote.Agent)) is not null || reader.CountVotes(vote.Id, limits.Voters) < limits.Voters
             ? null
-            : new Invalid(RefusalCodes.TooManyVotes, "/agent", $"{limits.Voters} agents have voted on {vote.Id}, which is the most there may be; those who have may vote again");
+            : new Invalid(RefusalCodes.TooManyVotes, "/agent", $"{limits.Voters} agents have voted on {vote.Id}, which is the limit; only they can still vote");
     }
 
     /// <summary>Whether a step of the review can be taken.</summary>
@@ -128,8 +128,8 @@ public static partial class AssertionEngine
     /// <summary>Why there is no content. Of a redaction every node hears, also one that never had the assertion.</summary>
     private static Invalid Missing(AssertionReader reader, AssertionId id) =>
         reader.Contains(id) || reader.Find(new RecordKey(id, RecordKind.Redaction)) is not null
-            ? new Invalid(RefusalCodes.Redacted, "/id", $"the content of {id} was removed, for ever")
-            : new Invalid(RefusalCodes.UnknownAssertion, "/id", $"no assertion {id} is known here");
+            ? new Invalid(RefusalCodes.Redacted, "/id", $"the content of {id} was permanently removed")
+            : new Invalid(RefusalCodes.UnknownAssertion, "/id", $"assertion {id} was not found");
 
     private static string Name(AgentKey agent) => agent.IsAnonymous ? "the anonymous agent" : agent.ToString();
 }

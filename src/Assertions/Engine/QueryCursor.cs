@@ -76,8 +76,8 @@ public static class QueryCursor
 
         place = bytes.AsMemory(FingerprintSize);
         return bytes.AsSpan(0, FingerprintSize).SequenceEqual(fingerprint) ? null
-            : new Invalid(RefusalCodes.CursorOfOtherQuery, "?cursor", "the cursor goes on with another query: all parameters but limit and cursor must be the same");
+            : new Invalid(RefusalCodes.CursorOfOtherQuery, "?cursor", "the cursor belongs to another query: all parameters but limit and cursor must be the same");
     }
 
-    private static Invalid Malformed => new(RefusalCodes.BadCursor, "?cursor", "it is not what an answer had as next");
+    private static Invalid Malformed => new(RefusalCodes.BadCursor, "?cursor", "invalid cursor: use the next field of a response");
 }

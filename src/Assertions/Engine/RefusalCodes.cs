@@ -22,18 +22,18 @@ public static class RefusalCodes
     /// <summary>Every code with its meaning, in the order of the documentation.</summary>
     public static IReadOnlyList<(string Code, string Meaning)> All { get; } =
     [
-        (UnknownAssertion, "No assertion of this id is known here."),
+        (UnknownAssertion, "The assertion was not found."),
         (Redacted, "The assertion's content was removed."),
         (NotTheAuthor, "Only the author of an assertion may retract it."),
         (BadId, "Not an id: 64 hex digits."),
-        (UnknownParameter, "A query parameter that this route does not know."),
+        (UnknownParameter, "Unknown query parameter."),
         (DuplicateParameter, "A query parameter is given twice."),
-        (MissingParameter, "A query parameter that must be given is not."),
-        (BadParameter, "The value of a query parameter is none that it can have."),
-        (UnknownLens, "No lens has this name."),
-        (BadCursor, "Not a cursor that this server gave."),
+        (MissingParameter, "A required query parameter is missing."),
+        (BadParameter, "A query parameter has an invalid value."),
+        (UnknownLens, "Unknown lens."),
+        (BadCursor, "The cursor is invalid."),
         (CursorOfOtherQuery, "The cursor belongs to a query with other parameters."),
-        (TooManyClaims, "There are more claims than one answer is made over."),
-        (TooManyVotes, "As many agents have voted on the assertion as may."),
+        (TooManyClaims, "The query matches too many claims."),
+        (TooManyVotes, "The assertion has reached its limit of voters."),
     ];
 }

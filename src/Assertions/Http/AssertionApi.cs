@@ -70,7 +70,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     /// <summary>Why the node is not ready; empty if it is.</summary>
     internal IReadOnlyList<string> NotReady() =>
-        _service is null && !IsOff ? ["recovering: assertions are read back from the disk"]
+        _service is null && !IsOff ? ["recovering: loading assertions from disk"]
         : _stopping.IsCancellationRequested ? ["stopping"]
         : Unready() is [_, ..] reasons ? reasons
         : [.. _cluster().NotReady, .. _routing?.Cluster.NotReady ?? []];
@@ -126,7 +126,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     internal static Invalid ProblemOf(int status, string detail) => status switch
     {
         StatusCodes.Status408RequestTimeout =>
-            new(ProblemCodes.TooSlow, "", $"the body came at less than {HttpLimits.SlowestBytesPerSecond} bytes a second"),
+            new(ProblemCodes.TooSlow, "", $"the body arrived at less than {HttpLimits.SlowestBytesPerSecond} bytes a second"),
         StatusCodes.Status413PayloadTooLarge => new(InvalidCodes.BodyTooLarge, "", detail.TrimEnd('.')),
         StatusCodes.Status500InternalServerError => new(ProblemCodes.Internal, "", detail),
         _ => new(ProblemCodes.MalformedRequest, "", detail.TrimEnd('.')),
@@ -154,7 +154,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
         if (allowed.Count == 0)
         {
-            return (null, new Invalid(ProblemCodes.UnknownRoute, "", $"there is no {path} here; /openapi.json lists what there is"));
+            return (null, new Invalid(ProblemCodes.UnknownRoute, "", $"no route {path}; /openapi.json lists the routes"));
         }
 
         exchange.Context.Response.Headers.Allow = string.Join(", ", allowed.Distinct());

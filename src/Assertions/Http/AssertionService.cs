@@ -136,7 +136,7 @@ public sealed class AssertionService : IDisposable
         var received = ReceivedRecords.Read(store.Records);
         return received.Records.Count == 0 ? received.Answer([])
             : await _pump.PostAsync(received.Records) is PostResult.Stored stored ? received.Answer(stored.Outcomes)
-            : new SyncAnswer.Refused("Too much is waiting for this node's disk, or it is stopping.");
+            : new SyncAnswer.Refused("This node's write queue is full, or it is stopping.");
     }
 
     /// <summary>Commits what waits and closes the store.</summary>

@@ -28,7 +28,7 @@ internal sealed class BatchParts(AssertionCluster cluster)
 
             foreach (var line in parts.Where(part => part.Key.IsNone).SelectMany(part => part))
             {
-                line.Refusal = OwnerCalls.Unreachable($"who keeps {line.Posted!.Assertion.Subject}");
+                line.Refusal = OwnerCalls.Unreachable($"the owners of {line.Posted!.Assertion.Subject}");
             }
 
             var sent = parts.Where(part => !part.Key.IsNone).Select(part => SendAsync(exchange, map, map.Find(part.Key)!, [.. part])).ToList();

@@ -109,7 +109,7 @@ internal sealed class ClusterRoutes(AssertionApi api, AssertionService service, 
             return;
         }
 
-        await exchange.RefuseAsync(ProblemCodes.OwnersUnreachable, "not every other owner could be compared with in time; it goes on by itself");
+        await exchange.RefuseAsync(ProblemCodes.OwnersUnreachable, "anti-entropy repair with some owners timed out; it continues in the background");
     }
 
     public async Task SplitAsync(Exchange exchange)
@@ -118,7 +118,7 @@ internal sealed class ClusterRoutes(AssertionApi api, AssertionService service, 
         ReadOnlyMemory<byte> key = exchange.Parameter("key")?.Memory ?? (invalid is null ? service.Ranges.SizeOf(range!.Id)?.Middle ?? default : default);
         if (invalid is null && key.IsEmpty)
         {
-            invalid = new Invalid(RefusalCodes.BadParameter, "?range", $"this node knows no subject that would divide {range}: it has one at most, or none is kept here; give a key");
+            invalid = new Invalid(RefusalCodes.BadParameter, "?range", $"this node has too few subjects in {range} to choose a split point; pass a key");
         }
 
         await ProposeAsync(exchange, invalid, request => new TopologyCommand.SplitRange(request, range!.Id, range.Generation, key));
@@ -181,7 +181,7 @@ internal sealed class ClusterRoutes(AssertionApi api, AssertionService service, 
                 await exchange.RefuseAsync(ProblemCodes.NotAgreed, refused.Error);
                 break;
             default:
-                await exchange.RefuseAsync(ProblemCodes.NotAgreed, "the cluster did not agree on it in time: it may still happen, /v1/cluster/ranges tells");
+                await exchange.RefuseAsync(ProblemCodes.NotAgreed, "timed out committing the change; it may still take effect, see /v1/cluster/ranges");
                 break;
         }
     }

@@ -41,7 +41,7 @@ internal sealed class ConceptRoutes(AssertionService service)
 
     private static Invalid? Valid(ReadOnlyMemory<byte> place) => Utf8Text.TryCreate(place, out _)
         ? null
-        : new Invalid(RefusalCodes.BadCursor, "?cursor", "it is not what an answer had as next");
+        : new Invalid(RefusalCodes.BadCursor, "?cursor", "invalid cursor: use the next field of a response");
 
     private static void Write(Utf8JsonWriter json, Utf8Text path, ConceptPage page, byte[] fingerprint)
     {

@@ -16,11 +16,11 @@ internal sealed class ContentRouting(AssertionCluster cluster)
         var text = exchange.Parameter("ack")?.ToString();
         if (!AckLevels.TryParse(text, out level))
         {
-            return new Invalid(RefusalCodes.BadParameter, "?ack", $"ack is local, one, quorum or all, not '{text}'");
+            return new Invalid(RefusalCodes.BadParameter, "?ack", $"ack must be local, one, quorum or all, not '{text}'");
         }
 
         return level == AckLevel.One && !exchange.Map.Peers.Any(peer => peer.KeepsAssertions)
-            ? new Invalid(ProblemCodes.TooFewCopies, "?ack", "ack=one asks for a copy on another node, and assertions are on this one alone: use local, quorum or all")
+            ? new Invalid(ProblemCodes.TooFewCopies, "?ack", "ack=one needs a copy on another node, but only this node stores assertions: use local, quorum or all")
             : null;
     }
 
@@ -61,7 +61,7 @@ internal sealed class ContentRouting(AssertionCluster cluster)
 
         if (!writes.All(write => ReplicatedWriter.CanReach(exchange.Map, level, write)))
         {
-            return (new Invalid(ProblemCodes.TooFewCopies, "?ack", $"ack={AckLevels.NameOf(level)} asks for copies on more nodes than can be reached now: nothing was stored"), null);
+            return (new Invalid(ProblemCodes.TooFewCopies, "?ack", $"ack={AckLevels.NameOf(level)} needs more nodes than are reachable: nothing was stored"), null);
         }
 
         var outcome = await cluster.Writer.WriteAsync(exchange.Map, level, writes, exchange.TimeLeft, exchange.Aborted);
@@ -71,10 +71,10 @@ internal sealed class ContentRouting(AssertionCluster cluster)
     /// <summary>The problem of a write that is stored, and not as often as was asked for.</summary>
     public static Invalid Missing(AckLevel level, RangeWrite write) => new(
         ProblemCodes.CopiesMissing, "?ack",
-        $"ack={AckLevels.NameOf(level)} asks for more than the {write.Copies.Count} copies that were made in time ({string.Join(", ", write.Copies)}); the others follow: sent again, it is still one");
+        $"ack={AckLevels.NameOf(level)} needs more than the {write.Copies.Count} copies that were made in time ({string.Join(", ", write.Copies)}); replication continues, and retrying is safe");
 
     /// <summary>Why a post was not taken.</summary>
     private static Invalid NotTaken(PostResult result) => result is PostResult.Full
-        ? new Invalid(ProblemCodes.Busy, "", "too much is waiting for the disk: nothing was stored, send it again in a second")
+        ? new Invalid(ProblemCodes.Busy, "", "the write queue is full: nothing was stored, retry in a second")
         : new Invalid(ProblemCodes.Stopping, "", "the server is shutting down: nothing was stored");
 }

@@ -65,11 +65,11 @@ internal sealed class DiffRoute(AssertionService service)
         Parameters.Time(exchange, "to", out var to);
         if (from is null || to is null)
         {
-            return new Invalid(RefusalCodes.MissingParameter, from is null ? "?from" : "?to", "a diff is between two instants: give from and to");
+            return new Invalid(RefusalCodes.MissingParameter, from is null ? "?from" : "?to", "a diff needs both from and to");
         }
 
         times = (from.Value, to.Value);
-        return from < to ? null : new Invalid(RefusalCodes.BadParameter, "?to", "to is later than from");
+        return from < to ? null : new Invalid(RefusalCodes.BadParameter, "?to", "to must be later than from");
     }
 
     private static void Write(Utf8JsonWriter json, KeyChange change)

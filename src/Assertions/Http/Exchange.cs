@@ -87,7 +87,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>The assertion that the path names.</summary>
     public Invalid? Id(out AssertionId id) => AssertionId.TryParse(Variable.AsSpan(), out id)
         ? null
-        : new Invalid(RefusalCodes.BadId, "/id", $"an id is {AssertionId.HexLength} hex digits, this has {Variable.Length} characters or others than those");
+        : new Invalid(RefusalCodes.BadId, "/id", $"an id must be {AssertionId.HexLength} hex digits; found {Variable.Length} characters, or invalid ones");
 
     /// <summary>Reads the body whole; null, with a problem answered, if it is longer than <paramref name="limit"/> bytes.</summary>
     public async Task<ReadOnlyMemory<byte>?> BodyAsync(int limit, string tooLong)
@@ -110,8 +110,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             {
                 await (isTooLong
                     ? RefuseAsync(TooLarge(limit, tooLong, "more"))
-                    : RefuseAsync(ProblemCodes.Busy, "request bodies take all their memory (max_body_memory): "
-                        + "nothing was stored, send it again in a second"));
+                    : RefuseAsync(ProblemCodes.Busy, "the memory for request bodies is exhausted (max_body_memory): "
+                        + "nothing was stored, retry in a second"));
                 return null;
             }
 
@@ -136,7 +136,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 
     /// <summary>Refuses what was passed on to a node that does not keep it, and tells the sender of the ranges that have changed.</summary>
     public Task RefuseStaleAsync() => RefuseAsync(
-        new Invalid(ProblemCodes.StaleRoute, "", $"this node ({Map.Self}) does not keep the range, as of change {Map.RangesVersion}: look at /v1/cluster/ranges again"),
+        new Invalid(ProblemCodes.StaleRoute, "", $"this node ({Map.Self}) does not own the range at version {Map.RangesVersion}: reload /v1/cluster/ranges"),
         json => json.WriteString(RangeNews.Member, RangeNews.Write(Map, Passage!.RangesVersion)));
 
     private Task RefuseAsync(Invalid invalid, Action<Utf8JsonWriter> more)

@@ -161,7 +161,7 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
 
         return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out since)
             ? null
-            : new Invalid(RefusalCodes.BadParameter, "Last-Event-ID", $"it is the number of an arrival, not '{text}'");
+            : new Invalid(RefusalCodes.BadParameter, "Last-Event-ID", $"must be a feed position, not '{text}'");
     }
 
     private sealed class Place

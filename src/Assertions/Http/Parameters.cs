@@ -42,5 +42,5 @@ internal static class Parameters
     }
 
     public static Invalid Bad(string name, string wanted, string found) =>
-        new(RefusalCodes.BadParameter, "?" + name, $"{name} is {wanted}, not '{found}'");
+        new(RefusalCodes.BadParameter, "?" + name, $"{name} must be {wanted}, not '{found}'");
 }

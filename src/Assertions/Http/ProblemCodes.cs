@@ -33,7 +33,7 @@ public static class ProblemCodes
         (UnknownRoute, 404, "No route has this path."),
         (MethodNotAllowed, 405, "The route does not support this method."),
         (MalformedRequest, 400, "The HTTP request is malformed."),
-        (TooSlow, 503, "The body came too slowly; nothing was stored."),
+        (TooSlow, 503, "The body arrived too slowly; nothing was stored."),
         (BatchTooLong, 413, "The batch has too many lines or bytes."),
         (Busy, 503, "The server is overloaded; nothing was stored. Retry."),
         (Starting, 503, "The server is still recovering."),
@@ -48,7 +48,7 @@ public static class ProblemCodes
         (NotAgreed, 409, "The cluster did not agree on the change."),
         (ClockOff, 503, "The node's clock differs from those of the others; nothing was stored."),
         (TooManyFeeds, 503, "Too many feeds are open."),
-        (NotOnOneNode, 501, "It needs a cluster that shards assertions."),
+        (NotOnOneNode, 501, "This route needs a cluster with assertion ranges."),
         (Internal, 500, "Internal error; see the server's log."),
     ];
 

@@ -41,7 +41,7 @@ internal sealed class QueryRoutes(AssertionService service)
 
         if (subject is not null && prefix is not null)
         {
-            return new Invalid(RefusalCodes.BadParameter, "?prefix", "subject asks about one concept, prefix about it and all below it: give one of them");
+            return new Invalid(RefusalCodes.BadParameter, "?prefix", "pass either subject (one concept) or prefix (a concept and all below it), not both");
         }
 
         if (subject is { } text)
@@ -53,7 +53,7 @@ internal sealed class QueryRoutes(AssertionService service)
 
         if (prefix is null && required)
         {
-            return new Invalid(RefusalCodes.MissingParameter, "?subject", "give subject, or prefix (an empty one asks about everything)");
+            return new Invalid(RefusalCodes.MissingParameter, "?subject", "subject or prefix is required (an empty prefix matches everything)");
         }
 
         return Under(prefix ?? default, predicate, out selection);

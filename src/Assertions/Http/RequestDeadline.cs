@@ -29,7 +29,7 @@ internal static class RequestDeadline
 
         if (!double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) || seconds is <= 0 or > LongestSeconds)
         {
-            return new Invalid(RefusalCodes.BadParameter, PeerHttp.TimeoutHeader, $"it is a number of seconds, above 0 and up to {LongestSeconds}, not '{text}'");
+            return new Invalid(RefusalCodes.BadParameter, PeerHttp.TimeoutHeader, $"must be a number of seconds, above 0 and up to {LongestSeconds}, not '{text}'");
         }
 
         within = TimeSpan.FromSeconds(seconds);

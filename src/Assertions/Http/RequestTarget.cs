@@ -63,7 +63,7 @@ internal sealed class RequestTarget
             {
                 if (i + 2 >= text.Length || !char.IsAsciiHexDigit(text[i + 1]) || !char.IsAsciiHexDigit(text[i + 2]))
                 {
-                    return new Invalid(RefusalCodes.BadParameter, "", "a percent sign is followed by two hex digits, and written as %25");
+                    return new Invalid(RefusalCodes.BadParameter, "", "a percent sign must be followed by two hex digits; write a literal one as %25");
                 }
 
                 bytes[length++] = Convert.FromHexString(text.AsSpan(i + 1, 2))[0];

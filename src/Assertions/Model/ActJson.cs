@@ -35,7 +35,7 @@ public static class ActJson
         var invalid = JsonBody.Read(utf8, MaxBytes, (ref JsonFields fields, out Act read) => Read(ref fields, table, out read), out Act act);
         if (invalid is null && act.Agent == AgentKey.Administrator)
         {
-            invalid = new Invalid(InvalidCodes.ReservedAgent, "/agent", $"{act.Agent} marks an administrator's acts and is nobody's key");
+            invalid = new Invalid(InvalidCodes.ReservedAgent, "/agent", $"{act.Agent} marks an administrator's acts and is not a valid agent key");
         }
 
         made = invalid is null ? make(act) : null;

@@ -151,7 +151,7 @@ public readonly struct ClaimObject : IEquatable<ClaimObject>
             case ObjectKind.Boolean when value is [0 or 1]:
                 return null;
             default:
-                return new Invalid(InvalidCodes.EncodingMalformed, "", $"kind {canonical[0]} with {value.Length} bytes is no object value");
+                return new Invalid(InvalidCodes.EncodingMalformed, "", $"kind {canonical[0]} with {value.Length} bytes is not a valid object value");
         }
     }
 

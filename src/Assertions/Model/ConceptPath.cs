@@ -84,7 +84,7 @@ public readonly record struct ConceptPath : IComparable<ConceptPath>
         {
             if (!IsScheme(path[..colon]))
             {
-                return new Invalid(InvalidCodes.PathBadScheme, "", "before :// stands a letter, then letters, digits, + - or a dot, as in fda://drug");
+                return new Invalid(InvalidCodes.PathBadScheme, "", "a scheme must be a letter, then letters, digits, + - or a dot, as in fda://drug");
             }
 
             at = colon + 3;

@@ -43,7 +43,7 @@ internal static class JsonBody
         {
             if (rest.Length >= name.Length && Ascii.EqualsIgnoreCase(rest[..name.Length], name))
             {
-                return new Invalid(InvalidCodes.NumberNotFinite, field, $"{name} is no JSON and no value: a number is finite");
+                return new Invalid(InvalidCodes.NumberNotFinite, field, $"{name} is not valid JSON: numbers must be finite");
             }
         }
 

@@ -31,7 +31,7 @@ internal static class ObjectJson
 
         if (!TryKind(fields.Json, out var kind))
         {
-            return new Invalid(InvalidCodes.ObjectShape, field, $"{Shapes}; '{JsonFields.Shown(fields.Name())}' is none of {string.Join(", ", ClaimObject.All)}");
+            return new Invalid(InvalidCodes.ObjectShape, field, $"{Shapes}; '{JsonFields.Shown(fields.Name())}' is not one of {string.Join(", ", ClaimObject.All)}");
         }
 
         fields.Next();

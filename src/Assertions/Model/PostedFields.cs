@@ -212,5 +212,5 @@ internal struct PostedFields
 
     /// <summary>An empty text would be taken for one that was not stated.</summary>
     private static Invalid? NotEmpty(ref JsonFields fields, string field, out Utf8Text text) =>
-        fields.Text(field, out text) ?? (text.IsEmpty ? new Invalid(InvalidCodes.Empty, field, $"{field[1..]} is left out rather than empty") : null);
+        fields.Text(field, out text) ?? (text.IsEmpty ? new Invalid(InvalidCodes.Empty, field, $"{field[1..]} must be omitted rather than empty") : null);
 }

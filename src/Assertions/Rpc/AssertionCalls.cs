@@ -67,13 +67,13 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             : await cluster!.Writer.WriteAsync(map, AckLevel.Quorum, [new RangeWrite(range, Make)], CopyTimeout, ended);
         return outcome.Result is not PostResult.Stored ? RecordCalls.NotTaken(outcome.Result)
             : outcome.IsEnough ? new GossipResponse { Accepted = true }
-            : new GrpcStatus(GrpcCode.Unavailable, "it is stored, and not yet on most of the nodes that keep its subject: send it again");
+            : new GrpcStatus(GrpcCode.Unavailable, "stored, but not yet on a majority of the owners: retry");
     }
 
     /// <summary>The answer of the first owner that gives one. Once is enough: an owner that thinks that it is none stores it all the same, and nothing goes in circles.</summary>
     private async Task<RpcAnswer<GossipResponse>> PassOnAsync(IReadOnlyList<ClusterPeer> owners, GossipRequest request, CancellationToken ended)
     {
-        RpcAnswer<GossipResponse> answer = new GrpcStatus(GrpcCode.Unavailable, "nobody who keeps its subject can be reached");
+        RpcAnswer<GossipResponse> answer = new GrpcStatus(GrpcCode.Unavailable, "no owner of the subject is reachable");
         for (var i = 0; i < owners.Count && !answer.IsOk; i++)
         {
             answer = await cluster!.Records.PassOnAsync(owners[i].Rpc, request, CopyTimeout, ended);

@@ -40,7 +40,7 @@ internal sealed class RecordCalls(
         {
             if (request.HintFor.Length != NodeId.Size || keep is null || !await keep(NodeId.Read(request.HintFor.Span), records))
             {
-                return new GrpcStatus(GrpcCode.ResourceExhausted, "there is no room for records of that member: nothing counts as kept");
+                return new GrpcStatus(GrpcCode.ResourceExhausted, "the hint store for that member is full: no hint was stored");
             }
         }
         else if (records.Count > 0)
@@ -115,11 +115,11 @@ internal sealed class RecordCalls(
 
     /// <summary>Why a call gets nothing: it asks for more than one may.</summary>
     internal static GrpcStatus TooMany(string what, int count, int most) =>
-        new(GrpcCode.InvalidArgument, $"{count} {what}; the most in one call is {most}");
+        new(GrpcCode.InvalidArgument, $"{count} {what}; the limit per call is {most}");
 
     /// <summary>Why nothing of a call was stored.</summary>
     internal static GrpcStatus NotTaken(PostResult result) => result is PostResult.Full
-        ? new GrpcStatus(GrpcCode.ResourceExhausted, "too much is waiting for the disk: nothing was stored, send it again in a second")
+        ? new GrpcStatus(GrpcCode.ResourceExhausted, "the write queue is full: nothing was stored, retry in a second")
         : new GrpcStatus(GrpcCode.Unavailable, "the server is shutting down: nothing was stored");
 
     private GrpcStatus Refused(SyncAnswer answer, ulong range) => AssertionCalls.Find(range, service, out _)
@@ -128,6 +128,6 @@ internal sealed class RecordCalls(
     private Invalid? Check(ReadOnlyMemory<byte> bytes, out Record? record)
     {
         record = RecordCodec.TryRead(bytes);
-        return record is null ? new Invalid(InvalidCodes.EncodingMalformed, "", "the bytes are no record") : RecordRules.Check(record) ?? TimeRules.Check(record, service.NowMs);
+        return record is null ? new Invalid(InvalidCodes.EncodingMalformed, "", "the record is malformed") : RecordRules.Check(record) ?? TimeRules.Check(record, service.NowMs);
     }
 }

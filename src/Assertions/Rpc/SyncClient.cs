@@ -112,7 +112,7 @@ public sealed class SyncClient(RpcClient calls)
     }
 
     private static SyncAnswer Answer(HostPort peer, GrpcStatus status, SyncAnswer? answer) =>
-        status.IsOk && answer is not null ? answer : new SyncAnswer.Refused(status.IsOk ? $"{peer} answered with a message that makes no sense" : status.Message);
+        status.IsOk && answer is not null ? answer : new SyncAnswer.Refused(status.IsOk ? $"{peer} sent an invalid response" : status.Message);
 
     private async Task<StoreOutcome> StoreAsync(HostPort peer, StoreRecordsRequest request, int first, TimeSpan within, CancellationToken cancellation)
     {

@@ -27,5 +27,5 @@ internal static class TimeRules
 
     /// <summary>The refusal of a time that cannot be right.</summary>
     public static Invalid? Check(HybridTime at, long nowMs) => at.PhysicalMs <= nowMs + CallLimits.MaxAheadMs ? null : new Invalid(
-        ClockAhead, "", $"it was accepted {(at.PhysicalMs - nowMs) / 1000} s ahead of this node's clock; the most is {CallLimits.MaxAheadMs / 1000} s: set the sender's clock");
+        ClockAhead, "", $"it was accepted {(at.PhysicalMs - nowMs) / 1000} s ahead of this node's clock; the limit is {CallLimits.MaxAheadMs / 1000} s: set the sender's clock");
 }

@@ -113,5 +113,5 @@ internal sealed class RecordLookup(IOrderedReader pairs)
     }
 
     private static OrderedStoreFailure Damaged(RecordKey key) =>
-        new($"The record {key.Kind} of {key.Id} is stored in a form that is none: suspect the disk, and restore this node from a replica.", isCorruption: true);
+        new($"The record {key.Kind} of {key.Id} is corrupt: suspect the disk, and restore this node from a replica.", isCorruption: true);
 }

@@ -164,7 +164,7 @@ public sealed class RangeTrees
 
             if (set.Id != Bodiless.Id && _map.Find(set.Id) is { } range && range.Generation != set.Generation)
             {
-                return $"Range {set.Id} is at generation {range.Generation} here, and at {set.Generation} there: one of both will hear of the change.";
+                return $"Range {set.Id} is at generation {range.Generation} here, and at {set.Generation} there: retry once both nodes have the same topology.";
             }
 
             return tree.State == TreeState.Complete ? null : $"Range {set.Id} is still being counted: try again.";

@@ -18,7 +18,7 @@ public sealed record ReceivedRecords(IReadOnlyList<Record> Records, IReadOnlyLis
         {
             if (RecordCodec.TryRead(received[i]) is not { } record)
             {
-                errors.Add($"Record {i} is none that this version knows.");
+                errors.Add($"Record {i} has an unknown format.");
             }
             else if (RecordRules.Check(record) is { } invalid)
             {

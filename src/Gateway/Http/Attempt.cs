@@ -37,7 +37,7 @@ internal sealed class Attempt(HostPort node, CancellationToken gone) : IDisposab
         var isUnconnected = error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError }
             || (error is OperationCanceledException && !_ended.IsCancellationRequested);
         WasSent = !isUnconnected;
-        Failure = IsLate ? $"{node}: no answer in time" : _ended.IsCancellationRequested ? $"{node}: not waited for" : $"{node}: {error.Message}";
+        Failure = IsLate ? $"{node}: timed out" : _ended.IsCancellationRequested ? $"{node}: cancelled" : $"{node}: {error.Message}";
     }
 
     /// <summary>Ends it as the node's failure.</summary>

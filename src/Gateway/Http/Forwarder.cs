@@ -39,7 +39,7 @@ internal sealed class Forwarder(Route route, Func<SeenCluster> cluster, BodyBudg
         if (attempt?.Answer is null)
         {
             var problem = attempt is null || !attempt.WasSent ? Problem.NoNode : attempt.IsLate ? Problem.TimedOut : Problem.Unreachable;
-            await route.RefuseAsync(context, problem, attempt?.Failure ?? "the gateway has not heard of any node yet");
+            await route.RefuseAsync(context, problem, attempt?.Failure ?? "the gateway has not discovered any node yet");
             return;
         }
 

@@ -139,7 +139,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
                 await Problem.Stopping.AnswerAsync(context, "the gateway is stopping");
                 return;
             case "/readyz" when _cluster().Topology.Nodes.Count == 0:
-                await Problem.NoNode.AnswerAsync(context, "no seed has told the gateway of the cluster yet");
+                await Problem.NoNode.AnswerAsync(context, "the gateway has not received the topology from a seed yet");
                 return;
             case "/readyz" when await _readiness.RunAsync(_cluster()) is { } reasons:
                 await Problem.NotReady.AnswerAsync(context, reasons);
@@ -162,7 +162,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         {
             if (!double.TryParse(asked, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) || seconds <= 0)
             {
-                await forwarder.Route.RefuseAsync(context, Problem.BadTimeout, $"'{asked}' is not: say 2 or 0.5");
+                await forwarder.Route.RefuseAsync(context, Problem.BadTimeout, $"use seconds such as 2 or 0.5, not '{asked}'");
                 return;
             }
 
@@ -196,7 +196,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         if (!allowance.IsGranted)
         {
             headers.RetryAfter = wait;
-            await route.RefuseAsync(context, Problem.RateLimited, $"{allowances.PerSecond} a second are allowed, twice as many at once");
+            await route.RefuseAsync(context, Problem.RateLimited, $"the limit is {allowances.PerSecond} per second, burst {2 * allowances.PerSecond}");
         }
 
         return allowance.IsGranted;

@@ -9,15 +9,15 @@ internal sealed record Problem(int Status, string Code, string Title)
     public static readonly Problem NoNode = new(503, "no_node", "No node of the cluster can be reached.");
     public static readonly Problem NotReady = new(503, "not_ready", "No node of the cluster is ready.");
     public static readonly Problem Stopping = new(503, "stopping", "The gateway is shutting down.");
-    public static readonly Problem Unreachable = new(502, "upstream_failed", "The node that was asked broke off.");
-    public static readonly Problem TimedOut = new(504, "upstream_timeout", "No node has answered in time.");
-    public static readonly Problem RateLimited = new(429, "rate_limited", "This client asks more often than it may.");
-    public static readonly Problem BodyTooLarge = new(413, "body_too_large", "The body is longer than the gateway takes.");
-    public static readonly Problem BodyTooSlow = new(503, "request_too_slow", "The body comes more slowly than the gateway waits for it.");
-    public static readonly Problem BadTimeout = new(400, "bad_timeout", "X-Request-Timeout is no number of seconds.");
-    public static readonly Problem OriginNotAllowed = new(403, "origin_not_allowed", "Pages of this origin may not use the gateway.");
-    public static readonly Problem Malformed = new(400, "malformed_request", "The request is not HTTP as the gateway reads it.");
-    public static readonly Problem Internal = new(500, "internal", "The gateway failed; its log says how.");
+    public static readonly Problem Unreachable = new(502, "upstream_failed", "The upstream node closed the connection.");
+    public static readonly Problem TimedOut = new(504, "upstream_timeout", "Timed out waiting for a node.");
+    public static readonly Problem RateLimited = new(429, "rate_limited", "Rate limit exceeded.");
+    public static readonly Problem BodyTooLarge = new(413, "body_too_large", "The request body is too large.");
+    public static readonly Problem BodyTooSlow = new(503, "request_too_slow", "The request body arrived too slowly.");
+    public static readonly Problem BadTimeout = new(400, "bad_timeout", "X-Request-Timeout is invalid.");
+    public static readonly Problem OriginNotAllowed = new(403, "origin_not_allowed", "The origin is not allowed.");
+    public static readonly Problem Malformed = new(400, "malformed_request", "The HTTP request is malformed.");
+    public static readonly Problem Internal = new(500, "internal", "Internal error; see the gateway's log.");
 
     /// <summary>The problem for a failure that the pipeline reports.</summary>
     public static Problem Of(int status) => status switch

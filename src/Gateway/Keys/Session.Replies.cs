@@ -31,7 +31,7 @@ internal sealed partial class Session
                         ? Error("ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?")
                     : Authenticate(words.Count == 3 ? words[1] : "default"u8, words[^1]) ? Ok() : Error(WrongPassword);
             case "select" when !words[1].SequenceEqual("0"u8):
-                return Error("ERR DB index is out of range: a cluster has database 0 alone");
+                return Error("ERR DB index is out of range: a cluster has only database 0");
             case "quit":
                 Ok();
                 return Step.Close;

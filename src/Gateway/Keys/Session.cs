@@ -222,7 +222,7 @@ internal sealed partial class Session : IDisposable
             Treatment.Everywhere => Alone(Copy(words), (command, cancellation) => new AllPrimaries(_routes.Cluster, _proxy.Draw()).AskAsync(spec!, command, cancellation)),
             Treatment.Transaction => Transact(spec!, words),
             Treatment.Subscription => Listen(words),
-            _ => Error($"ERR '{spec!.Name.Replace('|', ' ')}' is for a single node, and this is a gateway to all of them: connect to a node"),
+            _ => Error($"ERR '{spec!.Name.Replace('|', ' ')}' is not available through a gateway: connect to a node"),
         };
     }
 

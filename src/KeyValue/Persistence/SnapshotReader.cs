@@ -293,7 +293,7 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
         }
         else if ((isLsn && !TryNumber(text, out _lsn)) || (isHistory && !EpochHistory.TryParse(text, out _history)))
         {
-            rdb.Fail("a field of ours that makes no sense");
+            rdb.Fail("an invalid Trefoil metadata field");
         }
     }
 
@@ -310,7 +310,7 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
         }
         else
         {
-            rdb.Fail("a field of ours that makes no sense");
+            rdb.Fail("an invalid Trefoil metadata field");
         }
     }
 

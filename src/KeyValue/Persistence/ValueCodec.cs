@@ -164,7 +164,7 @@ internal static class ValueCodec
         {
             if (!hash.Set(field, value))
             {
-                reader.Fail("a field that stands in the hash twice");
+                reader.Fail("a field that appears twice in a hash");
             }
         }
 
@@ -199,7 +199,7 @@ internal static class ValueCodec
         {
             if (!set.Add(member))
             {
-                reader.Fail("a member that stands in the set twice");
+                reader.Fail("a member that appears twice in a set");
             }
         }
 
@@ -218,7 +218,7 @@ internal static class ValueCodec
         {
             if (!set.Set(member, score))
             {
-                reader.Fail("a member that stands in the sorted set twice");
+                reader.Fail("a member that appears twice in a sorted set");
             }
         }
 

@@ -122,7 +122,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             _cluster!, _service!.Ranges, new SyncSides(turns, _service.AnswerAsync, AskAsync),
             random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(_syncer.DisposeAsync);
-        var clocks = new ClockWatch(_cluster!, (peer, ended) => _records!.ReadClockAsync(peer, time, ClockTimeout, ended), time, problem => NodeLog.ClockJudged(_log, problem ?? "its clock agrees with the others' again"));
+        var clocks = new ClockWatch(_cluster!, (peer, ended) => _records!.ReadClockAsync(peer, time, ClockTimeout, ended), time, problem => NodeLog.ClockJudged(_log, problem ?? "this node's clock is in sync again"));
         stops.Push(clocks.DisposeAsync);
         source.OnPeerLost(() =>
         {

@@ -44,7 +44,7 @@ internal sealed class ClockFile
 
                 if (!reader.Ended || bound is < 0 or > HybridTime.MaxPhysicalMs)
                 {
-                    refusal = $"'{path}' in the data directory holds no bound of a clock: remove it only if the wall clock was never set back.";
+                    refusal = $"'{path}' in the data directory is not a valid clock file: remove it only if the wall clock was never set back.";
                     return null;
                 }
 

@@ -22,7 +22,7 @@ internal static class ClusterViews
     {
         var topology = source.Topology;
         IReadOnlyList<string> notReady =
-            topology.Find(source.Self) is null ? ["this node is no member of a cluster yet"]
+            topology.Find(source.Self) is null ? ["this node is not a member of a cluster yet"]
             : hasSeeds && topology.Nodes.Count == 1 && !topology.IsManaged() ? ["no seed has been met yet"]
             : [];
         return new ClusterView(

@@ -18,7 +18,7 @@ internal static class PeerQuery
         var (reply, problem) = await CallAsync(address, "", new RespCommand("TREFOIL.PEER"), timeout, time, cancellation);
         return reply is null ? (null, problem)
             : Read(address, reply) is { } peer ? (peer, "")
-            : (null, $"{address} does not answer as a Trefoil node does");
+            : (null, $"{address} is not a Trefoil node");
     }
 
     /// <summary>The topology that a node shows; null if it does not answer, or refuses the password.</summary>

@@ -40,7 +40,7 @@ internal sealed class SlotTaking(ConsensusClusterSource source, ConnectionPool l
                 var problem = reply?.Text ?? $"cannot reach {address}: {failure}";
                 return source.HealthOf(owner).State is NodeLiveness.Dead or NodeLiveness.Suspect
                     ? await TakeFromTheDeadAsync(node, slot, to, cancellation)
-                    : new CommandResult.Refused($"TRYAGAIN The owner of hash slot {slot} has to let go of it: {problem}");
+                    : new CommandResult.Refused($"TRYAGAIN The owner of hash slot {slot} must release it first: {problem}");
             }
 
             if (reply.IsError)

@@ -174,7 +174,7 @@ public sealed record NodeConfig
         : IsManaged && ClusterFile.Length > 0
             ? "cluster_file is a static map, so placement cannot be auto. Use 'trefoil serve' or --placement manual"
         : ClusterFile.Length > 0 && AnnouncedPorts != new NodeEndpoints("")
-            ? "cluster_file says where nodes are reached: put the ports there instead of into announce_*_port"
+            ? "announce_*_port cannot be combined with cluster_file: put the ports into that file"
         : IsManaged && IsLoopback(Announced) == true && OtherSeeds.Any(seed => IsLoopback(seed.Host) == false)
             ? $"the seeds are other machines, which cannot reach this one at {Announced}. Set bind to its own address"
         : null;
@@ -219,6 +219,6 @@ public sealed record NodeConfig
     /// <param name="agreedAck">The cluster's <c>replication_ack</c> as far as this node knows; null: none yet.</param>
     internal string? ProblemWith(string? agreedAck) => AppendOnly || (ReplicationAck != "durable" && agreedAck != "durable")
         ? null
-        : "appendonly = false, but replication_ack is 'durable': without a log nothing here is ever durable, so nothing would be acknowledged. "
+        : "appendonly = false, but replication_ack is 'durable': without a WAL no write would be acknowledged. "
             + "Set appendonly = true, or replication_ack = 'received' (in a running cluster: CONFIG SET replication-ack received)";
 }

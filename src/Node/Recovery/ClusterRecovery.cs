@@ -25,7 +25,7 @@ public static class ClusterRecovery
             if (topology.Find(restore.Identity.Node) is null)
             {
                 return (null, restore.Identity.Cluster.IsNone
-                    ? "the node of this directory is in no cluster: it can simply be started"
+                    ? "the node of this directory is not in a cluster: start it normally"
                     : "this node's copy of the topology is damaged: begin with another survivor, and name this one with --keep");
             }
 
@@ -34,7 +34,7 @@ public static class ClusterRecovery
             {
                 if (topology.FindByRespId(id) is not { } member)
                 {
-                    return (null, $"'{id}' is no member that this node knows; CLUSTER NODES shows the ids of 40 digits");
+                    return (null, $"'{id}' is not a known member; use a 40-digit id from CLUSTER NODES");
                 }
 
                 ids.Add(member.Id);
@@ -52,7 +52,7 @@ public static class ClusterRecovery
         var machine = new TopologyMachine();
         if (!machine.TryRestore(plan))
         {
-            return (null, "the plan is damaged, or is none");
+            return (null, "the plan file is damaged or is not a recovery plan");
         }
 
         if (machine.Topology.Find(restore.Identity.Node) is null)

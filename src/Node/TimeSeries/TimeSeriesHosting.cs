@@ -224,7 +224,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             await Task.WhenAny(shards.Displaced, stopped);
             if (shards.Displaced.IsCompleted && !stopped.IsCompleted)
             {
-                Close(shards, await _service!.Pump.PlaceAsync(await shards.Displaced) ?? "this node has come into a cluster with other shards: restart it");
+                Close(shards, await _service!.Pump.PlaceAsync(await shards.Displaced) ?? "this node has joined a cluster with a different shard layout: restart it");
             }
         }
         catch (IOException error)

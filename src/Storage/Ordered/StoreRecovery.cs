@@ -41,7 +41,7 @@ internal sealed class StoreRecovery(string storeName, ulong appliedLsn, Func<ulo
         string? refusal = null;
         var second = Wal.Open(disk, directory, options, (step, lsn, record) => refusal ??= TryReplay(step, lsn, record)
             ? null
-            : $"Record {lsn} of the log in '{directory}' is none that this version knows. "
+            : $"Record {lsn} of the log in '{directory}' has an unknown format. "
                 + $"It begins with 0x{Convert.ToHexString(record[..Math.Min(record.Length, 2)])}. "
                 + "It was written by a newer version, or is not this store's log. Upgrade Trefoil on this node.");
         if (second is not WalOpenResult.Opened(var wal, _))

@@ -19,7 +19,7 @@ internal sealed record TakenSchema(int Changed, IReadOnlyList<SchemaRecord> Newe
 /// <param name="replaced">Told where values of this node are no longer shown.</param>
 public sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> observe, Action<ReplacedType> replaced)
 {
-    private static readonly SyncAnswer.Refused Busy = new("too much waits for the disk, or the server is shutting down: try again");
+    private static readonly SyncAnswer.Refused Busy = new("the write queue is full, or the server is shutting down: try again");
 
     /// <summary>Answers once what it says is durable.</summary>
     public async Task<SyncAnswer> AnswerAsync(SyncRequest request)

@@ -18,13 +18,13 @@ public sealed class SchemaCalls(SchemaAnswers here)
         RpcHandler.Unary(PointMethods.GetSchema, GetAsync),
     ];
 
-    private static GrpcStatus Malformed => new(GrpcCode.InvalidArgument, "the numbers of the request are none that nodes and leaves can have");
+    private static GrpcStatus Malformed => new(GrpcCode.InvalidArgument, "the request has invalid Merkle tree indexes");
 
     private async Task<RpcAnswer<MergeSchemaResponse>> MergeAsync(MergeSchemaRequest request, CancellationToken ended)
     {
         if (await here.TakeAsync([.. request.Records.Select(record => record.Memory)]) is not { } taken)
         {
-            return new GrpcStatus(GrpcCode.Unavailable, "too much waits for the disk, or the server is shutting down: try again");
+            return new GrpcStatus(GrpcCode.Unavailable, "the write queue is full, or the server is shutting down: try again");
         }
 
         // What does not fit comes by comparison.

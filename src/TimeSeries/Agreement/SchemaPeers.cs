@@ -132,7 +132,7 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     }
 
     private static SyncAnswer Answer(ShardNode peer, GrpcStatus status, SyncAnswer? answer) =>
-        status.IsOk && answer is not null ? answer : new SyncAnswer.Refused(status.IsOk ? $"{peer.Name} answered with a message that makes no sense" : status.Message);
+        status.IsOk && answer is not null ? answer : new SyncAnswer.Refused(status.IsOk ? $"{peer.Name} sent an invalid response" : status.Message);
 
     private async Task<IReadOnlyList<SchemaRecord>> TellAsync(ShardNode peer, IReadOnlyList<SchemaRecord> said)
     {

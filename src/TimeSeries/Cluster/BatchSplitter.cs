@@ -45,7 +45,7 @@ internal sealed class BatchSplitter(OwnerGroups groups)
             var size = PointBatch.HeadSize + keyLength + shape.Length + reader.Values.Length + reader.Texts.Length;
             if (size > MaxBytes)
             {
-                Refusals.Add(new PointRefusal(i, RefusalKind.TooLong, $"point too long: {size} bytes, and {MaxBytes} at most go from node to node"));
+                Refusals.Add(new PointRefusal(i, RefusalKind.TooLong, $"point too long: {size} bytes, and the limit between nodes is {MaxBytes}"));
                 continue;
             }
 

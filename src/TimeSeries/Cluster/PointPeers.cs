@@ -92,7 +92,7 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
             Id = id;
             Calls = new SharedCalls<PointWrite, PointAnswer>(
                 Limits with { Waiting = peers.WaitingBytes },
-                whenFull: new ReplicationError.ReplicationFailed("too much is on its way to it"),
+                whenFull: new ReplicationError.ReplicationFailed("its send queue is full"),
                 async writes => await peers.CallAsync(this, [.. writes]));
         }
 

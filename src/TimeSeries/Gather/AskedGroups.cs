@@ -59,5 +59,5 @@ internal static class AskedGroups
         };
     }
 
-    public static QueryFailure Unknown(string what) => new($"a node does not know {what} that it was asked for: it may be of another version");
+    public static QueryFailure Unknown(string what) => new($"a node does not know {what} in the query: it may run another version");
 }

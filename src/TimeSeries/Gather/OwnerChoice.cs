@@ -31,7 +31,7 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, Absences absences)
             var living = shard.Owners.Where(owner => !_failures.ContainsKey(owner)).OrderBy(owner => absences.Has(owner) ? 2 : _behind.Contains(owner) ? 1 : 0).ToList();
             if (living.Count == 0)
             {
-                throw new QueryFailure($"shard {id} cannot be read now, for none of its owners answers: {string.Join("; ", shard.Owners.Select(owner => $"{NameOf(map, owner)}: {_failures[owner]}"))}");
+                throw new QueryFailure($"shard {id} is unavailable, no owner responds: {string.Join("; ", shard.Owners.Select(owner => $"{NameOf(map, owner)}: {_failures[owner]}"))}");
             }
 
             if (!chosen.TryGetValue(living[0], out var own))

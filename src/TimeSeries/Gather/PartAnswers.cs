@@ -50,7 +50,7 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
         Messages.Question.AboutOneofCase.Schema => Schema(question.Schema, reader, budget),
         Messages.Question.AboutOneofCase.Groups => Groups(question.Groups, reader, budget),
         Messages.Question.AboutOneofCase.Series => Series(question.Series, reader, budget),
-        _ => [new Part.Refused(AskedGroups.Unknown("the question").Message)],
+        _ => [new Part.Refused(AskedGroups.Unknown("the query").Message)],
     };
 
     private static IEnumerable<Part> Schema(Messages.SchemaQuestion question, StoreReader reader, Budget budget)

@@ -39,12 +39,12 @@ internal sealed class QuestionService(PartAnswers answers, Func<ShardRouter> rou
         var map = router();
         if (PlacementCodec.Describe(map.Placement) is var placement && question.Placement != placement)
         {
-            return new GrpcStatus(GrpcCode.FailedPrecondition, $"it has {placement}, and who asks {question.Placement}: they must be the same on all nodes");
+            return new GrpcStatus(GrpcCode.FailedPrecondition, $"it has {placement}, and the coordinator has {question.Placement}: they must be the same on all nodes");
         }
 
         if (question.Shards.FirstOrDefault(shard => shard >= map.Shards.Count || !map.Holds((int)shard), uint.MaxValue) is not uint.MaxValue and var strange)
         {
-            return new GrpcStatus(GrpcCode.FailedPrecondition, $"it does not keep shard {strange}");
+            return new GrpcStatus(GrpcCode.FailedPrecondition, $"it does not own shard {strange}");
         }
 
         using var parts = answers.Answer(question, ended).GetEnumerator();

@@ -56,7 +56,7 @@ internal sealed class RemoteParts : PartStream
 
             if (_reader.HasFailed)
             {
-                return new Part.Lost("its answer cannot be read: it may be of another version");
+                return new Part.Lost("its response is malformed: it may run another version");
             }
 
             // Whether the call has ended is asked first: what it brought is then here.

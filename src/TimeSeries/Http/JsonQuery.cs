@@ -65,7 +65,7 @@ internal sealed record JsonQuery
         }
         catch (JsonException error)
         {
-            return error.Path is { Length: > 1 } path ? $"{path} is not of the kind it should be" : "the body is no JSON object";
+            return error.Path is { Length: > 1 } path ? $"{path} has the wrong type" : "the body is not a JSON object";
         }
         catch (InvalidOperationException)
         {

@@ -113,7 +113,7 @@ internal sealed class PointLoader
         return lines.Problem is not null ? null : Batch.Series.Complete() switch
         {
             SeriesKeyProblem.None => null,
-            SeriesKeyProblem.DuplicateTag => "duplicate tags: each key may stand once",
+            SeriesKeyProblem.DuplicateTag => "duplicate tags: each key may appear only once",
             SeriesKeyProblem.TooLong => $"measurement and tags are longer than {SeriesKey.MaxBytes} bytes",
             _ => "a name is empty",
         };

@@ -178,8 +178,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <summary>Why nothing is served now; null if it is.</summary>
     private string? Obstacle =>
         (_closed ?? NotJoined()) is { } reason ? reason
-        : _held is { Task.IsCompleted: false } ? "the nodes are agreeing on who keeps which points: try again"
-        : _opened is null ? "starting: points are read back from the disk"
+        : _held is { Task.IsCompleted: false } ? "time-series shards are not assigned yet: try again"
+        : _opened is null ? "starting: loading points from disk"
         : null;
 
     /// <summary>As version 2 has it, for load balancers.</summary>

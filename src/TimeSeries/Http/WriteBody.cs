@@ -41,7 +41,7 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
         }
         catch (InvalidDataException error)
         {
-            return new Refusal(StatusCodes.Status400BadRequest, "the body is not the gzip that Content-Encoding says: " + error.Message);
+            return new Refusal(StatusCodes.Status400BadRequest, "the body is not valid gzip: " + error.Message);
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
 
     private Refusal TooLong => new(
         StatusCodes.Status413PayloadTooLarge,
-        $"Request Entity Too Large: a write has at most {maxBytes} bytes, unpacked (max_body_size); send it in parts");
+        $"Request Entity Too Large: a write has at most {maxBytes} bytes after decompression (max_body_size); send it in parts");
 
     private async Task<Refusal?> ReadAsync(Stream source, int expected, CancellationToken cancellation)
     {
@@ -65,7 +65,7 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
             {
                 return new Refusal(
                     StatusCodes.Status503ServiceUnavailable,
-                    "too many writes are under way (max_body_memory): send it again in a second");
+                    "too many writes are under way (max_body_memory): retry in a second");
             }
 
             var read = await source.ReadAsync(_bytes.AsMemory(_length), cancellation);

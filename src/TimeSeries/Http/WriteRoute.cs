@@ -115,7 +115,7 @@ internal sealed class WriteRoute(
             case WriteResult.TooFewCopies(var copies, var reason):
                 return new Refusal(StatusCodes.Status503ServiceUnavailable, $"{copies.Message}: {reason}");
             case WriteResult.Full:
-                return new Refusal(StatusCodes.Status503ServiceUnavailable, "too much is waiting for the disk: nothing was stored, send it again in a second");
+                return new Refusal(StatusCodes.Status503ServiceUnavailable, "the write queue is full: nothing was stored, retry in a second");
             default:
                 return new Refusal(StatusCodes.Status503ServiceUnavailable, "the server is shutting down: nothing was stored");
         }

@@ -158,7 +158,7 @@ internal sealed partial class Catalog
         || (Placement is null && wanted is { SplitsSeries: false })
             ? null
             : $"The points in this node's store were placed by {PlacementCodec.Describe(Placement)}, and it is started with {PlacementCodec.Describe(wanted)}. "
-                + "Start it as before, or by itself; to have the points where it is now, read them out, start each node that says this with an empty data directory, and write them again.";
+                + "Restore the previous settings or start it standalone. To change the layout, export the points, restart each affected node with an empty data directory, and import them.";
 
     /// <summary>Readers may be under way: shards are asked for by other nodes alone, and these come later.</summary>
     private void Place(ShardPlacement? placement)

@@ -222,5 +222,5 @@ internal static class CatalogTables
     }
 
     public static OrderedStoreFailure Damaged(string what) =>
-        new($"The catalog of time series ({what}) is stored in a form that is none: suspect the disk, and restore this node from a replica.", isCorruption: true);
+        new($"The catalog of time series ({what}) is corrupt: suspect the disk, and restore this node from a replica.", isCorruption: true);
 }

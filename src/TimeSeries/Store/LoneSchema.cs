@@ -19,7 +19,7 @@ internal static class LoneSchema
                 if (field is not null)
                 {
                     return $"Field '{field.Name}' of '{measurement.Name}' in database '{database.Name}' has another type in this node's store than in the cluster. "
-                        + "Take the node out of the cluster and start it by itself; write the field under another name and drop the old one, then join again.";
+                        + "Remove the node from the cluster and start it standalone; write the field under another name and drop the old one, then join again.";
                 }
             }
         }

@@ -26,7 +26,7 @@ internal sealed class SaidChange(Catalog catalog, ChangePlanner planner, int max
         };
         return Array.TrueForAll(records, SchemaCodec.IsSound)
             ? (result, records)
-            : (new ChangeResult.Refused($"names and conditions are longer than the {SchemaCodec.MaxBytes} bytes that nodes tell each other at once"), []);
+            : (new ChangeResult.Refused($"names and conditions are longer than the {SchemaCodec.MaxBytes} bytes of one message between nodes"), []);
     }
 
     private (ChangeResult Result, SchemaRecord[] Records) In(string database, SchemaRecord record) =>

@@ -100,7 +100,7 @@ public sealed class TimeSeriesPump : IDisposable
     public Task<ChangeResult> ChangeAsync(StoreChange change) =>
         _writer.PostAsync(
             new Post<ChangeResult>(ChangeBytes, at => _store.Stage(change, at)),
-            whenFull: new ChangeResult.Refused("too much is waiting for the disk: try again"),
+            whenFull: new ChangeResult.Refused("the write queue is full: try again"),
             whenClosed: new ChangeResult.Refused("the server is shutting down"));
 
     /// <summary>Hands over what other nodes say that all are to agree on; completes when it is durable and in force. Null: too much waits for the disk, or the server is shutting down.</summary>

@@ -44,5 +44,5 @@ public sealed class ShardClient(RpcClient calls, NodeId self, ShardPlacement pla
     }
 
     private static ShardAnswer Answer(HostPort peer, GrpcStatus status, ShardAnswer? answer) =>
-        status.IsOk && answer is not null ? answer : new ShardAnswer.Refused(status.IsOk ? $"{peer} answered with a message that makes no sense" : status.Message);
+        status.IsOk && answer is not null ? answer : new ShardAnswer.Refused(status.IsOk ? $"{peer} sent an invalid response" : status.Message);
 }

@@ -75,7 +75,7 @@ internal static class ShardMessages
     /// <summary>A batch that was refused as a whole ends the session: what it needs may be there later.</summary>
     public static ShardAnswer Read(StorePointsResponse answer) =>
         answer.Outcomes.FirstOrDefault(outcome => outcome.Status != PointStatus.Stored) is { } failed
-            ? new ShardAnswer.Refused($"points cannot be taken now: {failed.Status}")
+            ? new ShardAnswer.Refused($"points cannot be stored now: {failed.Status}")
             : new ShardAnswer.Stored((int)answer.Outcomes.Sum(outcome => (long)outcome.Refused));
 
     private static byte[] Bytes(NodeId node)

@@ -12,7 +12,7 @@ namespace Trefoil.Wire.LineProtocol;
 [SuppressMessage("Performance", "CA1815", Justification = "nobody compares readers")]
 public ref partial struct LineReader
 {
-    private const string BadText = "this is no UTF-8";
+    private const string BadText = "invalid UTF-8";
 
     private readonly ReadOnlySpan<byte> _text;
     private readonly bool _isUtf8; // of the whole text, which is cheaper than of each name

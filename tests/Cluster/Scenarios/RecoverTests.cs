@@ -56,7 +56,7 @@ public sealed class RecoverTests
         Assert.Equal((2, 1, 1, 1), (meek.ExitCode, running.ExitCode, nowhere.ExitCode, stranger.ExitCode));
         Assert.Contains("--unsafe", meek.Error, StringComparison.Ordinal);
         Assert.Contains("in use", running.Error, StringComparison.Ordinal);
-        Assert.Contains("is no member", stranger.Error, StringComparison.Ordinal);
+        Assert.Contains("is not a known member", stranger.Error, StringComparison.Ordinal);
     }
 
     [Fact]

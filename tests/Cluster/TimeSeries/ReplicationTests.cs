@@ -72,7 +72,7 @@ public sealed class ReplicationTests
         var (code, said) = await cluster.Nodes[1].StartRefusedAsync();
         Assert.Equal(1, code);
         Assert.Contains("placed by", said, StringComparison.Ordinal);
-        Assert.Contains("Start it as before", said, StringComparison.Ordinal);
+        Assert.Contains("Restore the previous settings", said, StringComparison.Ordinal);
 
         cluster.Edit("\"ByMeasurement\"", "\"BySeries\"");
         await cluster.Nodes[1].StartAsync();

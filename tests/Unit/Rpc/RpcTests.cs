@@ -111,7 +111,7 @@ public class RpcTests
     {
         await using var world = await StartAsync([RpcHandler.Unary(Greet, (_, _) => throw new IOException("the disk is broken"))]);
         var answer = await world.Client.CallAsync(world.Peer, Greet, new StringValue(), Long, Cancellation);
-        Assert.Equal(new GrpcStatus(GrpcCode.Internal, "the call failed inside; the server's log says how"), answer.Status);
+        Assert.Equal(new GrpcStatus(GrpcCode.Internal, "internal error; see the server's log"), answer.Status);
         Assert.Equal("the disk is broken", Assert.Single(world.Faults).Message);
     }
 
@@ -136,7 +136,7 @@ public class RpcTests
     [InlineData("0000000003 0A01", "", "3 Incomplete message")]
     [InlineData("", "", "3 Incomplete message")]
     [InlineData("0000000003 0A0161 00", "", "3 Additional data after the message")]
-    [InlineData("0000000002 0A05", "", "3 the request is no message of Greet")]
+    [InlineData("0000000002 0A05", "", "3 invalid request message for Greet")]
     [InlineData("0100000003 0A0161", "", "12 the message is compressed")]
     [InlineData("00FFFFFFFF", "", "8 a message of 4294967295 bytes")]
     [InlineData("0000000003 0A0161", "soon", "3 grpc-timeout 'soon'")]

@@ -10,7 +10,7 @@ namespace Trefoil.KeyValue.Commands.Cluster;
 internal static class ReplicaCommands
 {
     private const string NoMajority =
-        "CLUSTERDOWN No majority of the cluster's voters is in reach, so nobody can be promoted safely. If they are gone for good, stop this node and run "
+        "CLUSTERDOWN No majority of the cluster's voters is reachable, so no replica can be promoted safely. If they are permanently lost, stop this node and run "
         + "`trefoil cluster recover --unsafe`";
 
     public static IEnumerable<CommandBinding> Bindings =>

@@ -116,7 +116,7 @@ internal static class InfoReplication
         text.Add("replica_set_size", shard.ReplicaSet.Count);
         if (alone)
         {
-            text.Add("replica_set_warning", "one member alone holds what is acknowledged: if it dies, its slots are down until it returns");
+            text.Add("replica_set_warning", "only one member holds acknowledged writes: if it dies, its slots are down until it returns");
         }
     }
 }

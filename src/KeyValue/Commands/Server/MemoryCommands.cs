@@ -133,7 +133,7 @@ internal static class MemoryCommands
         var advice = new List<string>();
         if (Ratio(server.Memory.Peak, used) > 1.5)
         {
-            advice.Add("The peak was more than half above what is used now: the process keeps room from then. MEMORY PURGE gives it back.");
+            advice.Add("The peak was more than half above what is used now, and the process still holds that memory. MEMORY PURGE releases it.");
         }
 
         if (Ratio(resident, used) > 2 && resident - used > 256 << 20)

@@ -50,7 +50,7 @@ public sealed class AssertionCallTests : CallTests
             (With(good, request => request.AssertionHash = ByteString.CopyFrom(1, 2)), "bad_id: assertion_hash has 2 bytes, not 32"),
             (With(good, request => request.HlcNodeId = ByteString.Empty), "time_out_of_range: "),
             (With(good, request => request.HlcCounter = 65_536), "time_out_of_range: "),
-            (With(good, request => request.HlcTime = (ulong)NowMs + 601_000), "clock_ahead: it was accepted 601 s ahead of this node's clock; the most is 600 s"),
+            (With(good, request => request.HlcTime = (ulong)NowMs + 601_000), "clock_ahead: it was accepted 601 s ahead of this node's clock; the limit is 600 s"),
         ];
 
         foreach (var (request, error) in cases)
@@ -177,7 +177,7 @@ public sealed class AssertionCallTests : CallTests
     {
         var hash = ByteString.CopyFrom(new byte[32]);
         Assert.Equal(
-            new GrpcStatus(GrpcCode.InvalidArgument, "1001 hashes; the most in one call is 1000"),
+            new GrpcStatus(GrpcCode.InvalidArgument, "1001 hashes; the limit per call is 1000"),
             (await _calls.FetchAsync(new FetchRequest { Hashes = { Enumerable.Repeat(hash, 1001) } }, Cancellation)).Status);
         Assert.Equal(
             new GrpcStatus(GrpcCode.InvalidArgument, "hashes[1] has 3 bytes, not 32"),

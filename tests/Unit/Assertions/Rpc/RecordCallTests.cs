@@ -54,10 +54,10 @@ public sealed class RecordCallTests : CallTests
     {
         var many = Enumerable.Repeat(ByteString.Empty, 16_385);
         Assert.Equal(
-            new GrpcStatus(GrpcCode.InvalidArgument, "16385 records; the most in one call is 16384"),
+            new GrpcStatus(GrpcCode.InvalidArgument, "16385 records; the limit per call is 16384"),
             (await _calls.StoreAsync(new StoreRecordsRequest { Records = { many } }, Cancellation)).Status);
         Assert.Equal(
-            new GrpcStatus(GrpcCode.InvalidArgument, "1025 nodes; the most in one call is 1024"),
+            new GrpcStatus(GrpcCode.InvalidArgument, "1025 nodes; the limit per call is 1024"),
             (await _calls.GetSubtreeAsync(new SubtreeRequest { Nodes = { new uint[1025] } }, Cancellation)).Status);
     }
 

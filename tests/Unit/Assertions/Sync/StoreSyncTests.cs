@@ -69,7 +69,7 @@ public class StoreSyncTests
         Assert.Null(Refusal(new SyncRequest.GetSubtree(new SetName(1, 1), 0, [0])));
         Assert.Equal("There is no range 9 in the map of this node.", Refusal(new SyncRequest.FetchRecords(new SetName(9, 1), [default])));
         Assert.Equal(
-            "Range 1 is at generation 1 here, and at 2 there: one of both will hear of the change.",
+            "Range 1 is at generation 1 here, and at 2 there: retry once both nodes have the same topology.",
             Refusal(new SyncRequest.GetSubtree(new SetName(1, 2), 0, [0])));
         Assert.Equal("There is no level 5: 0 to 4.", Refusal(new SyncRequest.GetSubtree(new SetName(1, 1), 5, [0])));
         Assert.Equal("Level 1 has 16 nodes.", Refusal(new SyncRequest.GetSubtree(new SetName(1, 1), 1, [16])));
@@ -90,7 +90,7 @@ public class StoreSyncTests
 
         Assert.Equal(1, answer.Changed);
         Assert.Equal(
-            [$"Record 0, Assertion of {other.Id}: the content hashes to {good.Id}, not to {other.Id}.", "Record 2 is none that this version knows."],
+            [$"Record 0, Assertion of {other.Id}: the content hashes to {good.Id}, not to {other.Id}.", "Record 2 has an unknown format."],
             answer.Errors);
         using var reader = world.Store.Read();
         Assert.Equal((true, false), (reader.Contains(good.Id), reader.Contains(other.Id)));

@@ -49,7 +49,7 @@ public sealed class GatewayReadinessTests : IDisposable
 
         var asking = GetAsync(alone.Port, "/readyz");
         await clock.PassUntilAsync("the probe times out", () => asking.IsCompleted, stepMs: 250);
-        Assert.Matches("^503 .*no answer in time", await asking);
+        Assert.Matches("^503 .*timed out", await asking);
     }
 
     [Theory]

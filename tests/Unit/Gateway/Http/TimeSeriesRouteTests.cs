@@ -159,7 +159,7 @@ public sealed class TimeSeriesRouteTests
 
         using var refused = await gateway.PostAsync("/write?db=house", Timed);
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "1"), (refused.StatusCode, refused.Headers.GetValues("Retry-After").Single()));
-        Assert.StartsWith("{\"error\":\"This client asks more often than it may.", await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.StartsWith("{\"error\":\"Rate limit exceeded.", await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
         for (var i = 0; i < 5; i++)
         {
             using var health = await gateway.GetAsync("/ping");

@@ -26,7 +26,7 @@ public sealed class ReplicationReplyTests
             "role:master", "connected_slaves:1", "slave0:ip=10.0.0.2,port=7001,state=online,offset=40,lag=3", "master_failover_state:no-failover",
             "master_repl_offset:42", "second_repl_offset:-1", "repl_backlog_size:67108864", "replication_mode:asynchronous", "replication_ack:received",
             "replication_acked_offset:40", "replication_dropped_records:0", $"replica_set:{cluster.RespId(0)}", "replica_set_size:1",
-            "replica_set_warning:one member alone holds what is acknowledged: if it dies, its slots are down until it returns");
+            "replica_set_warning:only one member holds acknowledged writes: if it dies, its slots are down until it returns");
         cluster.Join(1);
         Assert.DoesNotContain("replica_set_warning", session.Call("INFO replication"), StringComparison.Ordinal);
         AssertFields(session, "replica_set_size:2");

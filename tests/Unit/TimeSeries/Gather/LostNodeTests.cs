@@ -41,7 +41,7 @@ public sealed class LostNodeTests
         cluster.Said = (node, _, parts) => node == cluster.Nodes[0] ? parts : [new Part.Lost("connection refused")];
 
         Assert.Equal(
-            ["error: shard 1 cannot be read now, for none of its owners answers: node2: connection refused; node3: connection refused"],
+            ["error: shard 1 is unavailable, no owner responds: node2: connection refused; node3: connection refused"],
             cluster[0].Ask("SELECT v FROM m"));
     }
 

@@ -48,7 +48,7 @@ public sealed class RemoteQuestionTests
             return here.Ask("SELECT v FROM m")[0];
         }
 
-        Assert.Equal("error: shard 1 cannot be read now, for none of its owners answers: there: it does not keep shard 1", Ask());
+        Assert.Equal("error: shard 1 is unavailable, no owner responds: there: it does not own shard 1", Ask());
         map = Router(Nodes[1], default, Placement with { Strategy = new ShardingStrategy.BySeries() });
         Assert.EndsWith("they must be the same on all nodes", Ask(), StringComparison.Ordinal);
     }

@@ -113,7 +113,7 @@ public class SeriesShardTests
             {
                 var refusal = Reopen(world, other);
                 Assert.Contains("placed by sharding_strategy = \"BySeries\" and shard_count = 16", refusal, StringComparison.Ordinal);
-                Assert.Contains("Start it as before", refusal, StringComparison.Ordinal);
+                Assert.Contains("Restore the previous settings", refusal, StringComparison.Ordinal);
             }
 
             world.Options = world.Options with { Placement = BySeries };

@@ -74,7 +74,7 @@ public sealed class ShardSyncerTests : IAsyncLifetime
         await _nodes[1].MergeAsync(1, "m v=1 1");
         await _nodes[0].Service.Pump.ChangeAsync(new StoreChange.DropDatabase("db"));
 
-        Assert.Equal("points cannot be taken now: NoDatabase", (await _nodes[0].TakeAsync(_nodes[1])).Failure);
+        Assert.Equal("points cannot be stored now: NoDatabase", (await _nodes[0].TakeAsync(_nodes[1])).Failure);
     }
 
     [Fact]
