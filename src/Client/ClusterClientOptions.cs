@@ -1,3 +1,6 @@
+using System.Security.Cryptography.X509Certificates;
+using Trefoil.Security;
+
 namespace Trefoil.Client;
 
 /// <summary>How patient a <see cref="ClusterClient"/> is. Immutable.</summary>
@@ -23,6 +26,19 @@ public sealed record ClusterClientOptions
 
     /// <summary>What the nodes ask for (requirepass), read for each connection; empty: nothing.</summary>
     public Func<string> Password { get; init; } = () => "";
+
+    /// <summary>Connect with TLS. A node's certificate must be valid for the host that is dialed.</summary>
+    public bool UseTls { get; init; }
+
+    /// <summary>The CAs to trust in place of the system's, such as a cluster's <c>ca.crt</c>. Implies <see cref="UseTls"/>.</summary>
+    public X509Certificate2Collection? TlsAuthorities { get; init; }
+
+    /// <summary>Null for plaintext. Servers set it, because they reload their CAs and log failures.</summary>
+    internal TlsDialer? Dialer
+    {
+        get => field ?? (UseTls || TlsAuthorities is not null ? new(() => TlsAuthorities) : null);
+        init;
+    }
 
     /// <summary>
     /// No proxy stands before the nodes: an unknown endpoint means the node's own address, not the host that was asked.

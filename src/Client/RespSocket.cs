@@ -1,16 +1,18 @@
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Trefoil.Drivers.Peers;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Client;
 
-/// <summary>Dials and carries every outgoing RESP connection: DNS, timeouts, keepalive and the handshake.</summary>
+/// <summary>Dials and carries every outgoing RESP connection: DNS, timeouts, keepalive, TLS and the handshake.</summary>
 /// <remarks>
 /// Operations with a timeout report a failure as false or null and describe it in <see cref="Error"/> and
 /// <see cref="Failure"/>. Cancellation counts as a timeout.
 /// </remarks>
-internal sealed class RespSocket(TimeProvider time) : IDisposable
+internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDisposable
 {
     /// <summary>The reason given when the server closes the connection.</summary>
     public const string Closed = "the node closed the connection";
@@ -18,7 +20,7 @@ internal sealed class RespSocket(TimeProvider time) : IDisposable
     private const int ReceiveBytes = 4096;
     private const int SendBytes = 64 * 1024;
 
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private readonly SecureSocket _socket = new(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
     private readonly RespReplyReader _replies = new();
     private byte[]? _buffer;
 
@@ -34,11 +36,15 @@ internal sealed class RespSocket(TimeProvider time) : IDisposable
     {
         async Task ConnectAsync(CancellationToken token)
         {
-            await _socket.ConnectAsync(address.Host, address.Port, token);
-            PeerSockets.KeepAlive(_socket);
+            await _socket.Socket.ConnectAsync(address.Host, address.Port, token);
+            PeerSockets.KeepAlive(_socket.Socket);
         }
 
-        if (!await AttemptAsync(ConnectAsync, "connection", timeout, cancellation))
+        Task SecureAsync(CancellationToken token) =>
+            _socket.SecureAsync(stream => tls.HandshakeAsync(stream, address.Host, address.Port, token));
+
+        if (!await AttemptAsync(ConnectAsync, "connection", timeout, cancellation)
+            || (tls is not null && !await AttemptAsync(SecureAsync, "TLS handshake", timeout, cancellation)))
         {
             return false;
         }
@@ -136,13 +142,14 @@ internal sealed class RespSocket(TimeProvider time) : IDisposable
             Error = SocketError.Success;
             return true;
         }
-        catch (Exception error) when (error is SocketException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception error) when (error is SocketException or OperationCanceledException or ObjectDisposedException
+            or AuthenticationException or IOException)
         {
             (Error, Failure) = error switch
             {
                 SocketException failed => (failed.SocketErrorCode, failed.Message),
-                ObjectDisposedException => (SocketError.OperationAborted, error.Message),
-                _ => (SocketError.TimedOut, $"no {awaited} within {timeout.TotalSeconds:0.#} s"),
+                OperationCanceledException => (SocketError.TimedOut, $"no {awaited} within {timeout.TotalSeconds:0.#} s"),
+                _ => (SocketError.OperationAborted, error.Message),
             };
             return false;
         }

@@ -38,12 +38,13 @@ public sealed class GatewayHost : IAsyncDisposable
             return (null, $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {failure}; choose another with --resp-port");
         }
 
-        var host = new GatewayHost(log, keys, new TopologyFollower(config.Seeds, config.Password, time));
+        var host = new GatewayHost(log, keys, new TopologyFollower(config.Seeds, config.Password, config.Tls?.Dialer, time));
         try
         {
             var http = new IPEndPoint(config.Bind, config.HttpPort);
             var options = config.Http with
             {
+                Tls = config.Tls,
                 IsStopping = () => host._isStopping,
                 ServesKeys = () => host._topology.IsAnswered,
                 MoreMetrics = metrics => GatewayMetrics.Register(metrics, keys),

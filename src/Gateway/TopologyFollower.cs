@@ -1,6 +1,7 @@
 using System.Globalization;
 using Trefoil.Client;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
@@ -30,9 +31,14 @@ public sealed class TopologyFollower : IAsyncDisposable
     /// <param name="password">What they ask for.</param>
     /// <param name="time">For time-outs.</param>
     public TopologyFollower(IReadOnlyList<HostPort> seeds, Func<string> password, TimeProvider time)
+        : this(seeds, password, null, time)
+    {
+    }
+
+    internal TopologyFollower(IReadOnlyList<HostPort> seeds, Func<string> password, TlsDialer? tls, TimeProvider time)
     {
         _seeds = seeds;
-        _nodes = new ClusterClient(seeds, new ClusterClientOptions { Password = password, ConnectTimeout = Patience }, time);
+        _nodes = new ClusterClient(seeds, new() { Password = password, ConnectTimeout = Patience, Dialer = tls }, time);
         _following = FollowAsync(time);
     }
 

@@ -25,7 +25,15 @@ internal sealed class HttpHost(KestrelServer kestrel, ServiceProvider services, 
         var settings = new KestrelServerOptions { ApplicationServices = services, AddServerHeader = false };
         settings.Limits.MaxRequestBodySize = null; // each route enforces its own limit and names it
         options.Limits?.Invoke(settings.Limits);
-        settings.Listen(options.Endpoint, options.Listen);
+        settings.Listen(options.Endpoint, listen =>
+        {
+            if (options.Tls is { } gate)
+            {
+                listen.Use(next => connection => gate.RunAsync(connection, next));
+            }
+
+            options.Listen(listen);
+        });
         var app = new ApplicationBuilder(services);
         options.Application?.Invoke(app);
         var kestrel = new KestrelServer(

@@ -13,6 +13,9 @@ namespace Trefoil.Http;
 internal sealed record HttpHostOptions(
     IPEndPoint Endpoint, IConnectionListenerFactory Transport, Action<ListenOptions> Listen)
 {
+    /// <summary>Null for a port without TLS.</summary>
+    public TlsGate? Tls { get; init; }
+
     public Action<KestrelServerLimits>? Limits { get; init; }
 
     public Action<IServiceCollection>? Services { get; init; }

@@ -27,7 +27,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
         try
         {
             var port = new ApiPort(api, await AssertionListener.StartAsync(
-                api, node.Endpoint(config.ApiPort), config.Limits.Http, cancellation));
+                api, node.Endpoint(config.ApiPort), config.Limits.Http, cancellation, node.Security.Tls));
             node.Stops.Push(port.DisposeAsync);
             return (port, null);
         }

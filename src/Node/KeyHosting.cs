@@ -42,6 +42,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
 
         var server = new KeyValueServer(keys, source, time, settings, random.Fork(), storage)
         {
+            Tls = node.Security.Tls,
             DiskFailed = node.DiskFailed,
             Gate = node.Control?.Gate ?? ServingGate.AlwaysOpen(),
             MaxMemoryChanged = new HeapLimit(log).Apply,

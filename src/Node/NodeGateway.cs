@@ -20,7 +20,12 @@ internal static class NodeGateway
         {
             var gateway = await HttpGateway.StartAsync(
                 node.Endpoint(config.GatewayPort), new Sight(node.Cluster).Look,
-                config.HttpGateway with { Limits = config.Limits.Http, IsStopping = () => node.Status.IsStopping },
+                config.HttpGateway with
+                {
+                    Limits = config.Limits.Http,
+                    Tls = node.Security.Tls,
+                    IsStopping = () => node.Status.IsStopping,
+                },
                 () => "", node.Log, node.Time, node.Random.Fork());
             node.Stops.Push(gateway.DisposeAsync);
             return null;

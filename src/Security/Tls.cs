@@ -44,6 +44,7 @@ internal sealed class Tls
         (_directory, Mode, _warn, _time, _checkedAt) = (directory, mode, warn, time, time.GetTimestamp());
         var files = ReadFiles();
         (_material, _lastRead) = (Parse(files), string.Concat(files));
+        Dialer = DialsTls ? new(() => Authorities, new RepeatFilter(warn, time).Warn) : null;
     }
 
     public TlsMode Mode { get; }
@@ -51,6 +52,9 @@ internal sealed class Tls
     public bool AcceptsPlaintext => Mode != TlsMode.Require;
 
     public bool DialsTls => Mode != TlsMode.Accept;
+
+    /// <summary>For connections to other nodes' RESP and HTTP ports; null while those are plaintext.</summary>
+    public TlsDialer? Dialer { get; }
 
     /// <summary>This node's certificate.</summary>
     public X509Certificate2 Certificate => Current.Context.TargetCertificate;
@@ -110,6 +114,20 @@ internal sealed class Tls
             CertificateChainPolicy = authorities is null ? null : Trusting(authorities),
             RemoteCertificateValidationCallback = Judge(host, refused),
         };
+
+    /// <summary>Why others would refuse this node's certificate under these names; null if they would not.</summary>
+    public string? OwnProblem(params string[] hosts)
+    {
+        var material = Current;
+        var certificate = material.Context.TargetCertificate;
+        using var chain = new X509Chain { ChainPolicy = Trusting(material.Authorities) };
+        chain.ChainPolicy.ExtraStore.AddRange(material.Context.IntermediateCertificates.ToArray());
+        var wrong = hosts.FirstOrDefault(
+            host => Uri.CheckHostName(host) == UriHostNameType.Unknown || !certificate.MatchesHostname(host));
+        return !chain.Build(certificate) ? Cause("", certificate, chain, SslPolicyErrors.RemoteCertificateChainErrors)
+            : wrong is null ? null
+            : Cause(wrong, certificate, null, SslPolicyErrors.RemoteCertificateNameMismatch);
+    }
 
     private static X509ChainPolicy Trusting(X509Certificate2Collection authorities)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -36,7 +37,7 @@ public sealed record PeerAnswer(int Status, IReadOnlyList<KeyValuePair<string, s
 }
 
 /// <summary>Asks other members over their HTTP ports: connections are kept, answers are read whole. Any thread.</summary>
-public sealed class PeerHttp(TimeProvider time) : IDisposable
+public sealed class PeerHttp : IDisposable
 {
     /// <summary>How long the whole answer may take; it travels with the question. A number of seconds.</summary>
     public const string TimeoutHeader = "X-Request-Timeout";
@@ -44,17 +45,24 @@ public sealed class PeerHttp(TimeProvider time) : IDisposable
     /// <summary>Headers of answers that clients see.</summary>
     private static readonly string[] Shown = ["Content-Type", "ETag", "Cache-Control", "Location", "Retry-After", "Allow", "X-Trefoil-Hlc"];
 
-    private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
+    private readonly TimeProvider _time;
+    private readonly HttpMessageInvoker _http;
+    private long _asked;
+
+    /// <summary>Opens no connection yet.</summary>
+    public PeerHttp(TimeProvider time) => (_time, _http) = (time, new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         AutomaticDecompression = DecompressionMethods.None,
+        ConnectCallback = (to, cancellation) => TlsDialer.ConnectAsync(Dialer, to, cancellation),
         ConnectTimeout = TimeSpan.FromSeconds(1),
         PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
         UseCookies = false,
         UseProxy = false,
-    });
+    }));
 
-    private long _asked;
+    /// <summary>Null for plaintext. Set before the first request.</summary>
+    internal TlsDialer? Dialer { get; set; }
 
     /// <summary>Questions so far.</summary>
     public long Asked => Interlocked.Read(ref _asked);
@@ -76,7 +84,7 @@ public sealed class PeerHttp(TimeProvider time) : IDisposable
         }
 
         Interlocked.Increment(ref _asked);
-        using var deadline = new CancellationTokenSource(within, time);
+        using var deadline = new CancellationTokenSource(within, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
         using var message = Message(peer, request, within);
         try

@@ -3,12 +3,15 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Sharding;
 
 namespace Trefoil.Gateway.Http;
 
 /// <summary>Takes a request to a node that can answer it, and its answer back, both as they are.</summary>
-internal sealed class Forwarder(Route route, Func<SeenCluster> cluster, BodyBudget memory, Prng random, Deadlines deadlines, TimeProvider time) : IDisposable
+internal sealed class Forwarder(
+    Route route, Func<SeenCluster> cluster, BodyBudget memory, Prng random, Deadlines deadlines, TimeProvider time,
+    TlsDialer? tls) : IDisposable
 {
     /// <summary>Nodes that one request is sent to at most, one after the other.</summary>
     public const int MostAttempts = 3;
@@ -18,7 +21,7 @@ internal sealed class Forwarder(Route route, Func<SeenCluster> cluster, BodyBudg
     public Route Route => route;
 
     /// <summary>What it knows of the nodes from earlier requests.</summary>
-    public NodeCalls Calls { get; } = new(route.Probe, random, deadlines);
+    public NodeCalls Calls { get; } = new(route.Probe, random, deadlines, tls);
 
     /// <summary>Answers one request.</summary>
     /// <param name="context">Of the client.</param>

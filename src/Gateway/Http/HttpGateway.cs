@@ -45,8 +45,8 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         (_reads, _writes, _origins) = (new Allowances(options.ReadsPerSecond), new Allowances(options.WritesPerSecond), new CrossOrigin(options.CorsOrigins));
         _deadlines = new Deadlines(time);
         var (limits, memory) = (options.Limits, new BodyBudget(options.Limits.BodyMemory));
-        _assertions = new Forwarder(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time);
-        _timeSeries = new Forwarder(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time);
+        _assertions = new Forwarder(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time, options.Tls?.Dialer);
+        _timeSeries = new Forwarder(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time, options.Tls?.Dialer);
         (_readiness, _isStopping) = (new(_assertions, _timeSeries, options.ServesKeys), options.IsStopping);
         _requests = GatewayMetrics.Register(_metrics, [_assertions.Calls, _timeSeries.Calls], cluster);
         options.MoreMetrics?.Invoke(_metrics);
@@ -77,7 +77,12 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         try
         {
             gateway._host = await HttpHost.StartAsync(
-                host with { Listen = listen => listen.Protocols = HttpProtocols.Http1, StopDeadline = StopDeadline },
+                host with
+                {
+                    Listen = listen => listen.Protocols = HttpProtocols.Http1,
+                    Tls = TlsGate.ForHttp(options.Tls),
+                    StopDeadline = StopDeadline,
+                },
                 CancellationToken.None);
             return gateway;
         }

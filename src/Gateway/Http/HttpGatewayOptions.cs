@@ -1,4 +1,5 @@
 using Trefoil.Http;
+using Trefoil.Security;
 
 namespace Trefoil.Gateway.Http;
 
@@ -15,6 +16,9 @@ public sealed record HttpGatewayOptions
     public int WritesPerSecond { get; init; }
 
     internal HttpLimits Limits { get; init; } = new();
+
+    /// <summary>For its port and its connections to nodes; null for plaintext.</summary>
+    internal Tls? Tls { get; init; }
 
     /// <summary>Registers the metrics of its host.</summary>
     internal Action<MetricRegistry>? MoreMetrics { get; init; }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Trefoil.Gateway.Upstreams;
 using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.Gateway.Http;
 
@@ -17,7 +18,8 @@ internal readonly record struct ProbeResult(HostPort Node, int? Status, string T
 /// <param name="probe">A path that a node answers at once, whatever else it does.</param>
 /// <param name="random">For choices and pauses.</param>
 /// <param name="deadlines">The clock.</param>
-internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines) : IDisposable
+/// <param name="tls">Null for plaintext.</param>
+internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, TlsDialer? tls) : IDisposable
 {
     /// <summary>A node that is there answers something easy in this time.</summary>
     private static readonly TimeSpan ForProbe = TimeSpan.FromSeconds(1);
@@ -27,7 +29,9 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines) 
         AllowAutoRedirect = false,
         AutomaticDecompression = DecompressionMethods.None,
         ActivityHeadersPropagator = null, // identity travels as the client gave it
-        ConnectCallback = ConnectAsync,
+        ConnectCallback = (to, cancellation) => Descriptors.MayConnect()
+            ? TlsDialer.ConnectAsync(tls, to, cancellation)
+            : throw new SocketException((int)SocketError.TooManyOpenSockets),
         ConnectTimeout = TimeSpan.FromSeconds(1),
         PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
         UseCookies = false,
@@ -258,26 +262,6 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines) 
             var may = _hedges.TrySpend();
             _hedged += may ? 1 : 0;
             return may;
-        }
-    }
-
-    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext to, CancellationToken cancellation)
-    {
-        if (!Descriptors.MayConnect())
-        {
-            throw new SocketException((int)SocketError.TooManyOpenSockets);
-        }
-
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(to.DnsEndPoint, cancellation);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
         }
     }
 }

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Client;
 using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.Gateway.Keys;
 
@@ -24,6 +25,7 @@ public sealed class KeyProxy : IAsyncDisposable
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1);
 
     private readonly Socket _listener;
+    private readonly TlsGate? _gate;
     private readonly ILogger _log;
     private readonly IReadOnlyList<HostPort> _seeds;
     private readonly ClusterClient[] _clusters;
@@ -44,6 +46,7 @@ public sealed class KeyProxy : IAsyncDisposable
         (Password, _mostClients) = (config.Password, config.MaxClients);
         BufferLimit = Math.Min(config.QueryBufferLimit, MaxBufferLimit);
         var options = new ClusterClientOptions { Deadline = Patience, Password = Password, IsDirect = true };
+        (options, _gate) = (options with { Dialer = config.Tls?.Dialer }, TlsGate.ForResp(config.Tls));
         _clusters = [new ClusterClient(seeds, options, time), new ClusterClient(seeds, options with { Protocol = 3 }, time)];
         _accepting = AcceptAsync();
         _tending = TendAsync(time);
@@ -152,18 +155,21 @@ public sealed class KeyProxy : IAsyncDisposable
         while (await ClientListener.AcceptAsync(
             _listener, () => Clients < _mostClients, ClientListener.RespRefusal, () => { }) is { } socket)
         {
-            _ = ServeAsync(socket, Interlocked.Increment(ref _connections));
+            _ = ServeAsync(new(socket), Interlocked.Increment(ref _connections));
         }
     }
 
-    private async Task ServeAsync(Socket socket, int id)
+    private async Task ServeAsync(SecureSocket socket, int id)
     {
         using var session = new Session(this, socket, id);
         var address = socket.RemoteEndPoint;
         try
         {
             _sessions[id] = session;
-            await session.RunAsync(_stop.Token);
+            if (_gate is null || await _gate.AdmitAsync(socket, _stop.Token))
+            {
+                await session.RunAsync(_stop.Token);
+            }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
         {

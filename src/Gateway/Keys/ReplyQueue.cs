@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Trefoil.Client;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
@@ -9,7 +10,7 @@ namespace Trefoil.Gateway.Keys;
 /// What a node refused because it does not serve the slot, or not now, surely did not run. It is tried again, one by one and in order, once
 /// everything that was on its way is answered; until then nothing new is taken. So no command of a client overtakes an earlier one on the same slot.
 /// </remarks>
-internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryAgain) : IDisposable
+internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>> tryAgain) : IDisposable
 {
     /// <summary>Commands on their way; the next one waits until all are answered.</summary>
     public const int MostPlaces = 8192;
@@ -190,7 +191,7 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
             Signal();
         }
 
-        socket.Close();
+        socket.Dispose();
     }
 
     /// <inheritdoc/>
@@ -292,7 +293,7 @@ internal sealed class ReplyQueue(Socket socket, Func<Request, Task<byte[]>> tryA
             {
                 while (_sending.Length > 0)
                 {
-                    var sent = socket.SendAsync(_sending.WrittenMemory, SocketFlags.None);
+                    var sent = socket.SendAsync(_sending.WrittenMemory);
                     _sending.Drain(sent.IsCompleted ? await sent : await StallAsync(sent));
                 }
             }

@@ -1,8 +1,8 @@
-using System.Net.Sockets;
 using Trefoil.Client;
 using Trefoil.Http;
 using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
@@ -20,7 +20,7 @@ internal sealed partial class Session : IDisposable
     private static readonly TimeSpan BlockingGrace = TimeSpan.FromMilliseconds(250);
 
     private readonly KeyProxy _proxy;
-    private readonly Socket _socket;
+    private readonly SecureSocket _socket;
     private readonly ReplyQueue _replies;
     private readonly QueryBuffer _query = new();
     private readonly CommandParser _parser = new();
@@ -36,7 +36,7 @@ internal sealed partial class Session : IDisposable
     private int _taken; // bytes of the command being looked at
     private long _commands;
 
-    public Session(KeyProxy proxy, Socket socket, int id)
+    public Session(KeyProxy proxy, SecureSocket socket, int id)
     {
         (_proxy, _socket, Id) = (proxy, socket, id);
         _routes = new Routes(proxy.Cluster(2));
@@ -316,8 +316,7 @@ internal sealed partial class Session : IDisposable
     }
 
     private Task<int> Receiving() =>
-        _receiving ??= _socket.ReceiveAsync(_query.Room(_parser.Needed), SocketFlags.None, CancellationToken.None)
-            .AsTask();
+        _receiving ??= _socket.ReceiveAsync(_query.Room(_parser.Needed)).AsTask();
 
     private async ValueTask ReceiveAsync()
     {
@@ -329,7 +328,7 @@ internal sealed partial class Session : IDisposable
         }
         else
         {
-            count = await _socket.ReceiveAsync(_query.Room(_parser.Needed), SocketFlags.None);
+            count = await _socket.ReceiveAsync(_query.Room(_parser.Needed));
         }
 
         _query.Added(count);

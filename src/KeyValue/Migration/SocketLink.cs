@@ -3,14 +3,16 @@ using System.Net.Sockets;
 using Trefoil.Client;
 using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Migration;
 
 /// <summary>A <see cref="TargetLink"/> over a socket.</summary>
-internal sealed class SocketLink(string host, string port, TimeProvider time) : TargetLink(host, port)
+internal sealed class SocketLink(string host, string port, TimeProvider time, TlsDialer? tls = null)
+    : TargetLink(host, port)
 {
-    private readonly RespSocket _socket = new(time);
+    private readonly RespSocket _socket = new(time, tls);
 
     /// <inheritdoc/>
     public override async Task<bool> ConnectAsync(TimeSpan timeout, CancellationToken stopping)

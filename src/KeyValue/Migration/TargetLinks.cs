@@ -1,3 +1,5 @@
+using Trefoil.Security;
+
 namespace Trefoil.KeyValue.Migration;
 
 /// <summary>Connections to targets, kept open between MIGRATEs (Redis' migrateCachedSocket). Thread-safe.</summary>
@@ -20,8 +22,12 @@ internal sealed class TargetLinks(TimeProvider time) : IDisposable
     /// <summary>Makes links by host and port that are not connected yet; null: over sockets, and what waits for them runs on the pool's threads.</summary>
     public Func<string, string, TargetLink>? Connector { get; set; }
 
+    /// <summary>Null for plaintext.</summary>
+    public TlsDialer? Dialer { get; set; }
+
     /// <summary>A link that is not connected yet.</summary>
-    public TargetLink New(string host, string port) => Connector?.Invoke(host, port) ?? new SocketLink(host, port, time);
+    public TargetLink New(string host, string port) =>
+        Connector?.Invoke(host, port) ?? new SocketLink(host, port, time, Dialer);
 
     /// <summary>The link to this target that was used last, now the caller's; null if there is none.</summary>
     public TargetLink? Take(string host, string port)

@@ -11,6 +11,7 @@ using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.KeyValue.Server;
 
@@ -72,6 +73,13 @@ public sealed class KeyValueServer : IDisposable
     public ServerSettings Settings { get; }
 
     public CommandTable Table { get; }
+
+    /// <summary>For the RESP port and for connections to other nodes; null for plaintext.</summary>
+    internal Tls? Tls
+    {
+        get;
+        init => (field, Migrations.Links.Dialer) = (value, value?.Dialer);
+    }
 
     public ClientRegistry Clients { get; } = new();
 

@@ -13,6 +13,8 @@ internal sealed unsafe class EpollConnection : IDisposable
     private readonly EpollLoop _loop;
     private readonly KeyValueServer _server;
     private readonly QueryBuffer _query = new();
+    private TlsAdmission? _admission; // until the client may send commands
+    private TlsChannel? _tls;
     private LoopState _state;
     private int _interest = LibC.EpollIn;
     private bool _blocked;
@@ -28,6 +30,7 @@ internal sealed unsafe class EpollConnection : IDisposable
             Wake = () => loop.Post(this, Posted.Mail),
             Completions = TaskCreationOptions.None,
         };
+        _admission = server.Tls is { } tls ? new(tls, descriptor, loop, () => loop.Post(this, Posted.Handshake)) : null;
     }
 
     public int Descriptor { get; }
@@ -45,6 +48,14 @@ internal sealed unsafe class EpollConnection : IDisposable
     /// <summary>Acts on what epoll said.</summary>
     public void OnReady(int events)
     {
+        if (_admission is not null)
+        {
+            Admit((events & (LibC.EpollError | LibC.EpollHangUp)) != 0 ? TlsAdmission.State.Refused
+                : _interest == LibC.EpollIn ? _admission.OnReadable()
+                : _admission.OnStepped());
+            return;
+        }
+
         var isWritable = (events & LibC.EpollOut) != 0;
         if (isWritable)
         {
@@ -83,6 +94,26 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
+    private void Admit(TlsAdmission.State state)
+    {
+        if (state == TlsAdmission.State.Refused)
+        {
+            Close();
+            return;
+        }
+
+        SetInterest(state == TlsAdmission.State.Working ? 0 : state == TlsAdmission.State.Writing ? LibC.EpollOut : LibC.EpollIn);
+        if (state == TlsAdmission.State.Admitted)
+        {
+            (_tls, _admission) = (_admission!.Channel, null);
+            if (_tls is not null)
+            {
+                // Commands may have come with the end of the handshake.
+                Run(_loop.Shared, Decrypt(0, _loop.Shared));
+            }
+        }
+    }
+
     /// <summary>Takes what the socket has, once: other connections get their turn.</summary>
     private void OnReadable(byte[] shared)
     {
@@ -104,7 +135,11 @@ internal sealed unsafe class EpollConnection : IDisposable
             return;
         }
 
-        var received = Receive(shared);
+        Run(shared, Receive(shared));
+    }
+
+    private void Run(byte[] shared, int received)
+    {
         if (received > 0)
         {
             var start = 0;
@@ -129,6 +164,9 @@ internal sealed unsafe class EpollConnection : IDisposable
                 break;
             case Posted.Done:
                 OnDeferredDone();
+                break;
+            case Posted.Handshake when !IsClosed:
+                Admit(_admission!.OnStepped());
                 break;
             case Posted.Mail when !IsClosed && Client.TakeMail():
                 _loop.MarkDirty(this);
@@ -158,12 +196,12 @@ internal sealed unsafe class EpollConnection : IDisposable
     /// <summary>Sends what may leave; what the socket does not take waits until it is writable, what the log has not released until it has.</summary>
     public void Flush()
     {
-        if (IsClosed || !Send())
+        if (IsClosed || _admission is not null || !Send())
         {
             return;
         }
 
-        if (Client.Output.Length > 0)
+        if (Client.Output.Length > 0 || _blocked)
         {
             if (!_blocked)
             {
@@ -187,10 +225,14 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
-    /// <summary>Gives the reply buffer back once the client has been silent for a while.</summary>
-    public void TrimIdle(long nowMs)
+    /// <summary>Ends a handshake that is late, and gives the reply buffer of a silent client back.</summary>
+    public void Tend(long nowMs)
     {
-        if (_state == LoopState.Hungry && nowMs - Client.LastInteractionMs > IdleMs)
+        if (_admission is { IsLate: true })
+        {
+            _loop.Post(this, Posted.Close);
+        }
+        else if (_state == LoopState.Hungry && nowMs - Client.LastInteractionMs > IdleMs)
         {
             Client.Output.Trim();
         }
@@ -201,6 +243,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         if (!IsClosed)
         {
             IsClosed = true;
+            _tls?.SayGoodbye();
             _server.Clients.Remove(Client);
             _loop.Remove(this);
         }
@@ -210,6 +253,8 @@ internal sealed unsafe class EpollConnection : IDisposable
     public void Dispose()
     {
         _query.Dispose();
+        _admission?.Abandon();
+        _tls?.Dispose();
         if (_state != LoopState.Deferred)
         {
             Client.Output.Dispose();
@@ -241,7 +286,11 @@ internal sealed unsafe class EpollConnection : IDisposable
         var reading = !_inputEnded && (_state == LoopState.Hungry || (_state == LoopState.Full && _blocked));
         // Who blocks may wait for ever, so its end must be noticed without reading on.
         var blocked = _state == LoopState.Deferred && Client.Blocked is not null;
-        var interest = (reading ? LibC.EpollIn : 0) | (_blocked ? LibC.EpollOut : 0) | (blocked ? LibC.EpollReadHangUp : 0);
+        SetInterest((reading ? LibC.EpollIn : 0) | (_blocked ? LibC.EpollOut : 0) | (blocked ? LibC.EpollReadHangUp : 0));
+    }
+
+    private void SetInterest(int interest)
+    {
         if (interest != _interest)
         {
             _interest = interest;
@@ -249,8 +298,32 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
+    private bool SendEncrypted(TlsChannel tls)
+    {
+        var sendable = 0;
+        while (!(_blocked = !tls.TrySend()) && (sendable = Client.Sendable(_server)) > 0)
+        {
+            var sent = tls.Encrypt(Client.Output.WrittenMemory[..sendable]);
+            _server.Statistics.OutputBytes += sent;
+            _server.Statistics.WritesProcessed++;
+            Client.Sent(sent);
+        }
+
+        if (tls.IsBroken || sendable == Connection.Deposed)
+        {
+            Close();
+        }
+
+        return !IsClosed;
+    }
+
     private bool Send()
     {
+        if (_tls is not null)
+        {
+            return SendEncrypted(_tls);
+        }
+
         var output = Client.Output;
         _blocked = false;
         int sendable;
@@ -298,16 +371,19 @@ internal sealed unsafe class EpollConnection : IDisposable
     private int Receive(Span<byte> room)
     {
         nint count;
-        fixed (byte* bytes = room)
+        var target = _tls is null ? room : _loop.Encrypted;
+        fixed (byte* bytes = target)
         {
-            count = LibC.Receive(Descriptor, bytes, room.Length, 0);
+            count = LibC.Receive(Descriptor, bytes, target.Length, 0);
         }
 
         if (count > 0)
         {
             _server.Statistics.InputBytes += count;
+            return _tls is null ? (int)count : Decrypt((int)count, room);
         }
-        else if (count == 0)
+
+        if (count == 0)
         {
             // Perhaps only half-closed: what it has sent is still answered.
             _inputEnded = true;
@@ -319,5 +395,24 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
 
         return (int)count;
+    }
+
+    /// <summary>As <see cref="Receive"/>, for the first <paramref name="count"/> bytes of the loop's TLS buffer.</summary>
+    private int Decrypt(int count, Span<byte> room)
+    {
+        var length = _tls!.Decrypt(_loop.Encrypted.AsMemory(0, count), room);
+        if (_tls.IsBroken)
+        {
+            Close();
+            return 0;
+        }
+
+        if (_tls.HasEnded)
+        {
+            _inputEnded = true;
+            _loop.MarkDirty(this);
+        }
+
+        return length;
     }
 }

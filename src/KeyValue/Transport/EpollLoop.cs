@@ -76,6 +76,12 @@ internal sealed unsafe class EpollLoop : IDisposable
     /// <summary>The 64 KiB that whoever reads now may use until it returns.</summary>
     public byte[] Shared => _shared;
 
+    /// <summary>As <see cref="Shared"/>, for TLS records. What they decrypt to always fits in <see cref="ReceiveBytes"/>.</summary>
+    public byte[] Encrypted { get; } = new byte[ReceiveBytes - TlsChannel.RecordBytes];
+
+    /// <summary>As <see cref="Shared"/>, for the pending reads of TLS channels.</summary>
+    public byte[] Decrypted { get; } = new byte[ReceiveBytes];
+
     public void MarkDirty(EpollConnection connection)
     {
         if (!connection.IsDirty)
@@ -166,7 +172,7 @@ internal sealed unsafe class EpollLoop : IDisposable
             var nowMs = _server.NowMs;
             foreach (var connection in _connections)
             {
-                connection?.TrimIdle(nowMs);
+                connection?.Tend(nowMs);
             }
         }
     }
@@ -321,4 +327,7 @@ internal enum Posted
 
     /// <summary>Send what is in its inbox.</summary>
     Mail,
+
+    /// <summary>Go on with its TLS handshake: a worker has finished a step.</summary>
+    Handshake,
 }

@@ -33,6 +33,7 @@ internal sealed class KestrelTransport : IAsyncDisposable
             endpoint, listener, listen => listen.UseConnectionHandler<RespConnectionHandler>())
         {
             Services = services => services.AddSingleton(server).AddSingleton<RespConnectionHandler>(),
+            Tls = TlsGate.ForResp(server.Tls),
             StopDeadline = Timeout.InfiniteTimeSpan,
         };
         return new KestrelTransport(await HttpHost.StartAsync(host, cancellation), server);

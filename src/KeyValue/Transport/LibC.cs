@@ -17,6 +17,7 @@ internal static unsafe partial class LibC
     public const int EventNonBlocking = 0x800;
     public const int SocketNonBlocking = 0x800;
     public const int SocketCloseOnExec = 0x80000;
+    public const int Peek = 2;
     public const int NoSignal = 0x4000;
     public const int Interrupted = 4;
     public const int WouldBlock = 11;

@@ -93,6 +93,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         {
             NotJoined = () => node.Status.Refusal,
         };
+        _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;
         var opened = HintStore.Open(disk, Hints, _config.Hints, random.Fork());
         if (opened is not HintOpenResult.Opened { Store: var hints })

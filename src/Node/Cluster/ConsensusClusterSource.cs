@@ -7,6 +7,7 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Store;
 using Trefoil.Membership;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Sharding;
 
 namespace Trefoil.Node.Cluster;
@@ -168,7 +169,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <inheritdoc/>
     public async ValueTask<CommandResult> MeetAsync(string host, int port, CancellationToken cancellation)
     {
-        var (peer, problem) = await PeerQuery.AskAsync(new HostPort(host, port), MeetTimeout, _time, cancellation);
+        var (peer, problem) = await PeerQuery.AskAsync(new HostPort(host, port), Dialer, MeetTimeout, _time, cancellation);
         return peer is null
             ? new CommandResult.Refused($"ERR {problem}")
             : await _control!.Ask(token => new ControlInput.Meet(token, peer.Peer), cancellation);
@@ -252,6 +253,9 @@ public sealed class ConsensusClusterSource : IClusterSource
 
     /// <summary>What the RESP ports of this cluster ask for; empty: nothing.</summary>
     internal Func<string> Password { get; set; } = () => "";
+
+    /// <summary>For the RESP ports of this cluster; null for plaintext.</summary>
+    internal TlsDialer? Dialer { get; init; }
 
     /// <summary>How slots are taken from their owners; called once, before anything asks.</summary>
     internal void TakeThrough(SlotTaking taking) => _taking = taking;

@@ -87,6 +87,7 @@ internal sealed class ControlHosting(
         {
             ClusterName = config.ClusterName,
             MustJoin = config.MustJoin,
+            Dialer = security.Tls?.Dialer,
             FoundingVote = config.HasOtherSeeds ? FoundingVote.Load(directory.Disk) : null,
         };
         if (config.HasOtherSeeds && source.FoundingVote is null)
@@ -95,7 +96,7 @@ internal sealed class ControlHosting(
                 + "Make sure that all other seeds are up, delete the file and start again."));
         }
 
-        var links = new ConnectionPool(new() { Password = () => source.Password() }, time);
+        var links = new ConnectionPool(new() { Password = () => source.Password(), Dialer = source.Dialer }, time);
         stops.Push(links.DisposeAsync);
         source.TakeThrough(new SlotTaking(source, links, log, time));
         if (core.IsOffered)

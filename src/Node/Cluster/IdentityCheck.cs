@@ -18,16 +18,17 @@ internal static class IdentityCheck
     {
         var (stored, self, _) = control.AtStart;
         var password = RewrittenSettings.ValueOf(control.Disk, "requirepass") ?? config["requirepass"];
+        var tls = control.Source.Dialer;
         var peers = stored.Nodes.Where(node => node.Id != self).OrderBy(node => node.MemberId).Take(MostPeers);
         var views = await Task.WhenAll(
-            peers.Select(peer => PeerQuery.TopologyAsync(AddressOf(peer), password, Timeout, time, cancellation)));
+            peers.Select(peer => PeerQuery.TopologyAsync(AddressOf(peer), password, tls, Timeout, time, cancellation)));
 
         // If another process has this node's own address, binding it fails.
         var addresses = views.Append(stored).Select(view => view?.Find(self)).OfType<NodeRecord>().Select(AddressOf)
             .Where(address => address.Port != 0 && address != new HostPort(config.Bind, config.RespPort));
         foreach (var address in addresses.Distinct())
         {
-            if ((await PeerQuery.AskAsync(address, Timeout, time, cancellation)).Answer?.Peer.Node == self)
+            if ((await PeerQuery.AskAsync(address, tls, Timeout, time, cancellation)).Answer?.Peer.Node == self)
             {
                 return StartFailure.Failed(
                     $"node {self} is already running at {address}, and data_dir '{config.DataDir}' has the same "

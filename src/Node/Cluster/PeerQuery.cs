@@ -3,6 +3,7 @@ using Trefoil.Client;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
@@ -13,9 +14,14 @@ internal static class PeerQuery
 {
     /// <summary>The peer, or why it could not be asked.</summary>
     public static async Task<(SeedAnswer? Answer, string Problem)> AskAsync(
-        HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+        HostPort address, TlsDialer? tls, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        var (reply, problem) = await CallAsync(address, "", new RespCommand("TREFOIL.PEER"), timeout, time, cancellation);
+        var (reply, problem) = await CallAsync(address, "", new RespCommand("TREFOIL.PEER"), tls, timeout, time, cancellation);
+        if (reply is { IsError: true } && reply.Text!.Contains("requires TLS", StringComparison.Ordinal))
+        {
+            return (null, $"{address} requires TLS: set certs_dir on this node, with tls_mode prefer or require");
+        }
+
         return reply is null ? (null, problem)
             : Read(address, reply) is { } peer ? (peer, "")
             : (null, $"{address} is not a Trefoil node");
@@ -23,14 +29,15 @@ internal static class PeerQuery
 
     /// <summary>The topology that a node shows; null if it does not answer, or refuses the password.</summary>
     public static async Task<Topology?> TopologyAsync(
-        HostPort address, string password, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+        HostPort address, string password, TlsDialer? tls, TimeSpan timeout, TimeProvider time,
+        CancellationToken cancellation)
     {
         // A node without a password refuses AUTH, so it is sent only on demand.
         var command = new RespCommand("TREFOIL.TOPOLOGY", "0");
-        var (reply, _) = await CallAsync(address, "", command, timeout, time, cancellation);
+        var (reply, _) = await CallAsync(address, "", command, tls, timeout, time, cancellation);
         if (reply is { IsError: true } && password.Length > 0)
         {
-            (reply, _) = await CallAsync(address, password, command, timeout, time, cancellation);
+            (reply, _) = await CallAsync(address, password, command, tls, timeout, time, cancellation);
         }
 
         return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)
@@ -39,14 +46,14 @@ internal static class PeerQuery
     }
 
     private static async Task<(RespReply? Reply, string Problem)> CallAsync(
-        HostPort address, string password, RespCommand command, TimeSpan timeout, TimeProvider time,
+        HostPort address, string password, RespCommand command, TlsDialer? tls, TimeSpan timeout, TimeProvider time,
         CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         try
         {
-            var options = new ClusterClientOptions { ConnectTimeout = timeout, Password = () => password };
+            var options = new ClusterClientOptions { ConnectTimeout = timeout, Password = () => password, Dialer = tls };
             var (connection, failure) = await RespConnection.OpenAsync(address, options, time, null, either.Token);
             if (connection is null)
             {

@@ -71,7 +71,7 @@ internal sealed class SeedMeeting(
     private async Task<List<SeedAnswer>> PollAsync(IReadOnlyList<HostPort> targets)
     {
         var replies = await Task.WhenAll(
-            targets.Select(seed => PeerQuery.AskAsync(seed, PollTimeout, time, _stop.Token)));
+            targets.Select(seed => PeerQuery.AskAsync(seed, source.Dialer, PollTimeout, time, _stop.Token)));
         foreach (var (seed, reply) in targets.Zip(replies).Where(pair => pair.Second.Answer is null))
         {
             var isHidden = NodeConfig.IsLoopback(config.Announced) == true && NodeConfig.IsLoopback(seed.Host) != true;

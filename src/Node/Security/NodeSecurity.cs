@@ -45,6 +45,7 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
             if (settings.CertsDir.Length > 0)
             {
                 tls = new(settings.CertsDir, settings.TlsMode, warning => SecurityLog.Warning(log, warning), time);
+                WarnOfCertificate(tls, config, log);
                 filed = ReadSecrets(Path.Combine(settings.CertsDir, Tls.SecretFile), config.Secret);
             }
         }
@@ -71,6 +72,16 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
             : users is not null && secrets[0].Length == 0 ? "users_file needs secret or certs_dir, for node authentication"
             : users?.Load(isFirst: true) ?? "";
         return problem.Length > 0 ? null : new(access, tls, secrets) { UsersFile = users };
+    }
+
+    private static void WarnOfCertificate(Tls tls, NodeConfig config, ILogger log)
+    {
+        string[] names = [config.Announced, config.AnnounceHostname];
+        if (tls.OwnProblem([.. names.Where(name => name is not ("" or "0.0.0.0" or "::"))]) is { } cause)
+        {
+            SecurityLog.Warning(log, $"others will refuse {Path.Combine(config.Security.CertsDir, Tls.CertificateFile)}: "
+                + $"{cause}. Replace it with 'trefoil cert init HOST --renew'");
+        }
     }
 
     /// <summary>The file is optional if <c>secret</c> is set.</summary>

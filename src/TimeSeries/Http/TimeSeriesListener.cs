@@ -1,5 +1,6 @@
 using System.Net;
 using Trefoil.Http;
+using Trefoil.Security;
 
 namespace Trefoil.TimeSeries.Http;
 
@@ -18,8 +19,9 @@ public sealed class TimeSeriesListener : IAsyncDisposable
         StartAsync(api ?? throw new ArgumentNullException(nameof(api)), endpoint, new(), cancellation);
 
     internal static async Task<TimeSeriesListener> StartAsync(
-        TimeSeriesApi api, IPEndPoint endpoint, HttpLimits limits, CancellationToken cancellation) =>
-        new(await HttpHost.StartAsync(HttpPipeline.For(api, endpoint, limits), cancellation), api);
+        TimeSeriesApi api, IPEndPoint endpoint, HttpLimits limits, CancellationToken cancellation, Tls? tls = null) =>
+        new(await HttpHost.StartAsync(
+            HttpPipeline.For(api, endpoint, limits) with { Tls = TlsGate.ForHttp(tls) }, cancellation), api);
 
     /// <summary>Ends queries, lets requests finish for a few seconds, closes the port; then disposes the API.</summary>
     public async ValueTask DisposeAsync()

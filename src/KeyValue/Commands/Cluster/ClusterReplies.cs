@@ -207,10 +207,16 @@ internal static class ClusterReplies
         var reply = context.Reply;
         var published = context.Server.Published;
         var hostname = published.HostnameOf(node);
-        reply.Map(hostname.Length > 0 ? 8 : 7);
+        reply.Map((hostname.Length > 0 ? 8 : 7) + (context.Server.Tls is null ? 0 : 1));
         Pair(reply, "id", node.RespId);
         reply.Bulk("port"u8);
         reply.Integer(node.Endpoints.RespPort);
+        if (context.Server.Tls is not null)
+        {
+            reply.Bulk("tls-port"u8);
+            reply.Integer(node.Endpoints.RespPort);
+        }
+
         Pair(reply, "ip", published.IpOf(node));
         Pair(reply, "endpoint", published.EndpointOf(node));
         if (hostname.Length > 0)

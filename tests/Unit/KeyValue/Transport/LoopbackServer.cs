@@ -6,6 +6,7 @@ using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Resp;
@@ -26,12 +27,13 @@ internal sealed class LoopbackServer(KeyValueServer server, ScriptedCluster clus
 
     public static async Task<LoopbackServer> StartAsync(
         RespTransport transport, ScriptedCluster? cluster = null, Keyspace? keys = null, KeyStorage? storage = null,
-        ServingGate? gate = null)
+        ServingGate? gate = null, Tls? tls = null)
     {
         cluster ??= RespSession.Whole();
         var server = new KeyValueServer(keys ?? new Keyspace(), cluster, TimeProvider.System, new ServerSettings(), new Prng(1), storage)
         {
             Gate = gate ?? ServingGate.AlwaysOpen(),
+            Tls = tls,
         };
         var endpoint = new IPEndPoint(IPAddress.Loopback, Loopback.FreePort());
         var listener = await RespListener.StartAsync(server, endpoint, CancellationToken.None, transport);
@@ -42,7 +44,13 @@ internal sealed class LoopbackServer(KeyValueServer server, ScriptedCluster clus
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(Endpoint);
-        return new LoopbackClient(socket);
+        var client = new LoopbackClient(socket);
+        if (Server.Tls is { Mode: TlsMode.Require, Dialer: { } dialer })
+        {
+            await client.SecureAsync(dialer);
+        }
+
+        return client;
     }
 
     public async ValueTask DisposeAsync()
@@ -57,9 +65,13 @@ internal sealed class LoopbackClient(Socket socket) : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
     private readonly RespReplyReader _replies = new();
+    private readonly SecureSocket _link = new(socket);
 
     /// <summary>Something has come that was not read.</summary>
     public bool HasReply => socket.Available > 0;
+
+    public Task SecureAsync(TlsDialer dialer) =>
+        _link.SecureAsync(stream => dialer.HandshakeAsync(stream, "localhost", 0, CancellationToken.None));
 
     /// <summary>Runs one command; the reply as its type and text, e.g. <c>+OK</c>, <c>$value</c>, <c>_</c>.</summary>
     public async Task<string> CallAsync(params string[] words)
@@ -76,7 +88,7 @@ internal sealed class LoopbackClient(Socket socket) : IDisposable
         RespReply? reply;
         while (!_replies.TryRead(out reply))
         {
-            var count = await socket.ReceiveAsync(bytes, limit.Token);
+            var count = await _link.ReceiveAsync(bytes, limit.Token);
             Assert.True(count > 0, "closed before the reply");
             _replies.Feed(bytes.AsSpan(0, count));
         }
@@ -89,7 +101,7 @@ internal sealed class LoopbackClient(Socket socket) : IDisposable
         var bytes = Encoding.Latin1.GetBytes(text);
         for (var sent = 0; sent < bytes.Length;)
         {
-            sent += await socket.SendAsync(bytes.AsMemory(sent));
+            sent += await _link.SendAsync(bytes.AsMemory(sent));
         }
     }
 
@@ -99,7 +111,7 @@ internal sealed class LoopbackClient(Socket socket) : IDisposable
         using var limit = new CancellationTokenSource(Deadline);
         for (var read = 0; read < count;)
         {
-            var more = await socket.ReceiveAsync(bytes.AsMemory(read), limit.Token);
+            var more = await _link.ReceiveAsync(bytes.AsMemory(read), limit.Token);
             Assert.True(more > 0, $"closed after: {Encoding.Latin1.GetString(bytes, 0, Math.Min(read, 200))}");
             read += more;
         }
@@ -114,7 +126,7 @@ internal sealed class LoopbackClient(Socket socket) : IDisposable
         using var limit = new CancellationTokenSource(Deadline);
         try
         {
-            while (await socket.ReceiveAsync(bytes, limit.Token) is var count and > 0)
+            while (await _link.ReceiveAsync(bytes, limit.Token) is var count and > 0)
             {
                 text.Append(Encoding.Latin1.GetString(bytes, 0, count));
             }
@@ -129,7 +141,7 @@ internal sealed class LoopbackClient(Socket socket) : IDisposable
 
     public void HalfClose() => socket.Shutdown(SocketShutdown.Send);
 
-    public void Dispose() => socket.Dispose();
+    public void Dispose() => _link.Dispose();
 
     private static string Show(RespReply reply) => reply.Items is { } items
         ? $"{reply.Kind}[{string.Join(',', items.Select(Show))}]"
