@@ -18,6 +18,9 @@ public static class RefusalCodes
     public const string CursorOfOtherQuery = "cursor_of_other_query";
     public const string TooManyClaims = "too_many_claims";
     public const string TooManyVotes = "too_many_votes";
+    internal const string SignatureRequired = "signature_required";
+    internal const string SignatureExpired = "signature_expired";
+    internal const string Superseded = "superseded";
 
     /// <summary>Every code with its meaning, in the order of the documentation.</summary>
     public static IReadOnlyList<(string Code, string Meaning)> All { get; } =
@@ -35,5 +38,8 @@ public static class RefusalCodes
         (CursorOfOtherQuery, "The cursor belongs to a query with other parameters."),
         (TooManyClaims, "The query matches too many claims."),
         (TooManyVotes, "The assertion has reached its limit of voters."),
+        (SignatureRequired, "The write must be signed."),
+        (SignatureExpired, "The time of the signature is too far from the node's clock."),
+        (Superseded, "A vote or review was accepted after this one was signed."),
     ];
 }

@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
@@ -36,6 +37,9 @@ public sealed class AssertionService : IDisposable
     }
 
     public NodeId Self { get; }
+
+    /// <summary>Which writes of clients must be signed.</summary>
+    internal SignaturePolicy Signatures { get; init; }
 
     public long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 

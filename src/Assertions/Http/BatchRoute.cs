@@ -67,7 +67,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
     private static int CountLines(ReadOnlySpan<byte> body) =>
         body.Count((byte)'\n') + (body.IsEmpty || body[^1] == (byte)'\n' ? 0 : 1);
 
-    private static List<BatchLine> Read(ReadOnlyMemory<byte> body, int count)
+    private List<BatchLine> Read(ReadOnlyMemory<byte> body, int count)
     {
         var lines = new List<BatchLine>(count);
         var scratch = new ByteWriter(1024);
@@ -76,7 +76,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             var end = rest.Span.IndexOf((byte)'\n');
             var text = end < 0 ? rest : rest[..end];
             rest = end < 0 ? default : rest[(end + 1)..];
-            var invalid = AssertionJson.TryRead(text.Span, scratch, out var posted) ?? posted!.CheckSignature();
+            var invalid = AssertionJson.TryRead(text.Span, scratch, out var posted) ?? service.Signatures.Check(posted!);
             lines.Add(new BatchLine { Text = text, Posted = invalid is null ? posted : null, Refusal = invalid });
         }
 

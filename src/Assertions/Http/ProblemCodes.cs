@@ -80,7 +80,8 @@ public static class ProblemCodes
         InvalidCodes.SignatureUncheckable => 503,
         RefusalCodes.UnknownAssertion => 404,
         RefusalCodes.Redacted => 410,
-        RefusalCodes.NotTheAuthor => 403,
+        RefusalCodes.NotTheAuthor or RefusalCodes.SignatureRequired => 403,
+        RefusalCodes.Superseded => 409,
         RefusalCodes.TooManyClaims or RefusalCodes.TooManyVotes => 422,
         _ => 400,
     };

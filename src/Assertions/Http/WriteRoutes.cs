@@ -27,7 +27,7 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
             return;
         }
 
-        if ((AssertionJson.TryRead(body.Span, out var posted) ?? posted!.CheckSignature()) is { } invalid)
+        if ((AssertionJson.TryRead(body.Span, out var posted) ?? service.Signatures.Check(posted!)) is { } invalid)
         {
             await exchange.RefuseAsync(invalid);
             return;
@@ -52,19 +52,22 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         {
             json.WriteString("id", vote.Id.ToString());
             json.WriteNumber("value", Ppm.ToDecimal(vote.ValuePpm));
-        });
+        },
+        signerOf: vote => (vote.Agent, vote.SignedAtMs));
 
     public Task RetractAsync(Exchange exchange) => ActAsync<PostedRetraction>(
         exchange, ActJson.TryReadRetraction, retraction => retraction.Id, AssertionEngine.Check, AssertionEngine.RecordOf,
-        (json, retraction) => json.WriteString("id", retraction.Id.ToString()));
+        (json, retraction) => json.WriteString("id", retraction.Id.ToString()),
+        signerOf: retraction => (retraction.Agent, retraction.SignedAtMs));
 
     public Task StepAsync(Exchange exchange) => ActAsync<PostedStep>(
-        exchange, ActJson.TryReadStep, step => step.Id, AssertionEngine.Check, AssertionEngine.RecordOf,
+        exchange, ActJson.TryReadStep, step => step.Id, CheckStep, AssertionEngine.RecordOf,
         (json, step) =>
         {
             json.WriteString("id", step.Id.ToString());
             json.WriteString("state", Lifecycles.NameOf(step.State));
-        });
+        },
+        signerOf: step => (step.Agent, step.SignedAtMs));
 
     public Task RetractForAllAsync(Exchange exchange) => ActAsync<PostedRemoval>(
         exchange, ActJson.TryReadRemoval, removal => removal.Id, AssertionEngine.CheckRetraction, AssertionEngine.RetractionOf,
@@ -76,9 +79,12 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
 
     private delegate Invalid? Reading<T>(ReadOnlySpan<byte> utf8, out T? posted);
 
+    private Invalid? CheckStep(AssertionReader reader, PostedStep step) =>
+        AssertionEngine.Check(reader, step) ?? service.Signatures.CheckReviewer(reader, step);
+
     private async Task ActAsync<T>(
         Exchange exchange, Reading<T> read, Func<T, AssertionId> idOf, Func<AssertionReader, T, Invalid?> check, Func<T, HybridTime, Record> recordOf,
-        Action<Utf8JsonWriter, T> answer, bool isForAll = false)
+        Action<Utf8JsonWriter, T> answer, bool isForAll = false, Func<T, (AgentKey, long?)>? signerOf = null)
         where T : class
     {
         if (await exchange.BodyAsync(ActJson.MaxBytes, InvalidCodes.BodyTooLarge) is not { } body)
@@ -87,7 +93,10 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         }
 
         var invalid = read(body.Span, out var posted);
+        var (agent, signedAtMs) = invalid is null && signerOf is not null ? signerOf(posted!) : default;
+        invalid ??= service.Signatures.Check(agent, signedAtMs, service.NowMs);
         var subject = (ConceptPath?)null;
+        Record? repeated = null;
         if (invalid is null)
         {
             // An act lives where its claim is.
@@ -98,7 +107,8 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
             }
 
             using var reader = service.Read();
-            invalid ??= check(reader, posted!);
+            invalid ??= check(reader, posted!)
+                ?? SignaturePolicy.CheckOrder(reader, recordOf(posted!, default), signedAtMs, out repeated);
         }
 
         if (invalid is not null)
@@ -108,7 +118,8 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         }
 
         var range = subject is { } about ? exchange.Map.RangeOf(about.Span) : null;
-        var write = new RangeWrite(range, (clock, records) => records.Add(recordOf(posted!, clock()))) { IsForAll = isForAll };
+        Record Make(HybridTime at) => repeated ?? SignaturePolicy.NotBefore(recordOf(posted!, at), signedAtMs);
+        var write = new RangeWrite(range, (clock, records) => records.Add(Make(clock()))) { IsForAll = isForAll };
         if (await StoreAsync(exchange, AckLevel.Quorum, write) is not { } outcome)
         {
             return;

@@ -51,13 +51,14 @@ public static class Ed25519
     }
 
     /// <summary>As <see cref="Verify(AgentKey, ReadOnlySpan{byte}, AssertionId)"/>; null if it is the agent's, else what to tell whoever sent it.</summary>
-    public static Invalid? Check(AgentKey agent, ReadOnlySpan<byte> signature, AssertionId id) => Verify(agent, signature, id) switch
-    {
-        SignatureCheck.Valid => null,
-        _ when IsSmallOrder(agent) => new Invalid(InvalidCodes.SignatureWrong, "/agent",
-            $"{agent} is a small-order Ed25519 key, whose signatures anyone can forge; generate a new key pair"),
-        _ => new Invalid(InvalidCodes.SignatureWrong, "/signature", $"it is not a signature of agent {agent} over id {id}"),
-    };
+    public static Invalid? Check(AgentKey agent, ReadOnlySpan<byte> signature, AssertionId id) =>
+        Verify(agent, signature, id) == SignatureCheck.Valid ? null : Refusal(agent, $"id {id}");
+
+    /// <summary>What to tell whoever sent a wrong signature over <paramref name="what"/>.</summary>
+    internal static Invalid Refusal(AgentKey agent, string what) => IsSmallOrder(agent)
+        ? new Invalid(InvalidCodes.SignatureWrong, "/agent",
+            $"{agent} is a small-order Ed25519 key, whose signatures anyone can forge; generate a new key pair")
+        : new Invalid(InvalidCodes.SignatureWrong, "/signature", $"it is not a signature of agent {agent} over {what}");
 
     /// <summary>Checks a signature over any message.</summary>
     public static SignatureCheck Verify(AgentKey agent, ReadOnlySpan<byte> signature, ReadOnlySpan<byte> message)

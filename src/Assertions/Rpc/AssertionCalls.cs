@@ -32,7 +32,7 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
     public async Task<RpcAnswer<GossipResponse>> GossipAsync(GossipRequest request, CancellationToken ended)
     {
         var body = request.AssertionData.Memory;
-        if ((Check(request, out var id, out var at) ?? RecordRules.CheckBody(id, body)) is { } invalid)
+        if ((Check(request, out var id, out var at) ?? RecordRules.CheckBody(id, body) ?? CheckAuthor(body)) is { } invalid)
         {
             return Refused(invalid);
         }
@@ -188,6 +188,11 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
         var shards = service.Ranges.Map.ShardCount;
         return range is null ? null : subject => range.Contains(subject) && SubjectShard.Of(subject, shards) == range.Shard;
     }
+
+    /// <summary>Gossip carries no signature, so it cannot name an agent where one is required.</summary>
+    private Invalid? CheckAuthor(ReadOnlyMemory<byte> body) => service.Signatures.IsRequired
+        ? AssertionCodec.TryDecode(body, out var claim) ?? service.Signatures.CheckUnsigned(claim!.Agent)
+        : null;
 
     private bool Contains(AssertionId id)
     {

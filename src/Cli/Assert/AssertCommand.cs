@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Trefoil.Assertions.Model;
 using Trefoil.Cli.Cluster;
 
 namespace Trefoil.Cli.Assert;
@@ -20,13 +21,18 @@ internal static class AssertCommand
             Import(time, terminal),
             Export(time),
             Watch(time),
+            Vote(time),
+            Act(time, "retract", "Permanently retract a claim, as its author.", [], (_, act, cancellation) => act.RetractAsync(cancellation)),
+            Review(time),
+            Keygen(),
         };
 
     private static Command Put(TimeProvider time)
     {
         var input = new Argument<string?>("from") { Description = "'-' reads the claim as a JSON object from stdin instead of flags.", HelpName = "-", Arity = ArgumentArity.ZeroOrOne };
         var (claim, json) = (new ClaimOptions(), Json("Print the raw JSON response."));
-        return Make(time, "put", "Write one claim. Prints its id and whether it is new.", [input, .. claim.All, json], async (parsed, client, cancellation) =>
+        var key = SigningKey.Option("Sign the claim with this private key, which becomes its agent.");
+        return Make(time, "put", "Write one claim. Prints its id and whether it is new.", [input, .. claim.All, key, json], async (parsed, client, cancellation) =>
         {
             var from = parsed.GetValue(input);
             if (from is not (null or "-") || (from is not null && claim.IsAnyGiven(parsed)))
@@ -37,10 +43,55 @@ internal static class AssertCommand
             var (body, problem) = from is null
                 ? claim.Claim(parsed)
                 : (await PutVerb.ReadAsync(Console.OpenStandardInput(), cancellation), $"the claim exceeds {LineReader.MaxLine} bytes. Use import for several claims.");
+            if (body is not null && parsed.GetValue(key) is { } signer)
+            {
+                var named = Members.Parse(body).Said("agent");
+                if (AgentKey.TryParse(named, out var agent) && !agent.IsAnonymous && agent != signer.Agent)
+                {
+                    return CliFailure.Usage($"assert put: the claim names agent {agent}, but --key is that of {signer.Agent}.");
+                }
+
+                body = signer.SignClaim(body);
+            }
+
             return body is null
                 ? CliFailure.Usage($"assert put: {problem} See `trefoil assert put --help`.")
                 : await PutVerb.RunAsync(client, body, parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation);
         });
+    }
+
+    private static Command Vote(TimeProvider time)
+    {
+        var value = new Option<decimal>("--value") { Description = "The vote, from -1 to 1.", HelpName = "V", Required = true };
+        return Act(time, "vote", "Vote on a claim. An agent's last vote counts.", [value], (parsed, act, cancellation) =>
+            act.VoteAsync(parsed.GetValue(value), cancellation));
+    }
+
+    private static Command Review(TimeProvider time)
+    {
+        var state = new Option<string>("--state") { Description = $"{string.Join(", ", Lifecycles.All)}.", HelpName = "STATE", Required = true };
+        return Act(time, "review", "Set a claim's review state. The last review counts.", [state], (parsed, act, cancellation) =>
+            act.ReviewAsync(parsed.GetRequiredValue(state), cancellation));
+    }
+
+    private static Command Act(
+        TimeProvider time, string name, string description, Option[] own,
+        Func<ParseResult, ActVerbs, CancellationToken, Task<CliFailure?>> act)
+    {
+        var id = new Argument<string>("id") { Description = "Claim id: 64 hex digits, as printed by put and query." };
+        var (key, json) = (SigningKey.Option("Sign with this private key. Default: act anonymously."), Json("Print the raw JSON response."));
+        return Make(time, name, description, [id, .. own, key, json], async (parsed, client, cancellation) =>
+            AssertionId.TryParse(parsed.GetRequiredValue(id), out var claim)
+                ? await act(parsed, new(client, claim, parsed.GetValue(key), parsed.GetValue(json), parsed.InvocationConfiguration.Output), cancellation)
+                : CliFailure.Usage($"assert {name}: an id is 64 hex digits, not '{parsed.GetRequiredValue(id)}'."));
+    }
+
+    private static Command Keygen()
+    {
+        var file = new Argument<string>("file") { Description = "New file for the private key (PEM, mode 0600)." };
+        var command = new Command("keygen", "Make an Ed25519 key for --key. Prints the public key, which is the agent.") { file };
+        command.Does((parsed, _) => SigningKey.GenerateAsync(parsed.GetRequiredValue(file), parsed.InvocationConfiguration.Output));
+        return command;
     }
 
     private static Command Get(TimeProvider time)
@@ -65,8 +116,10 @@ internal static class AssertCommand
     private static Command Import(TimeProvider time, Terminal terminal)
     {
         var file = new Argument<string>("file") { Description = "File with one JSON claim per line; '-' is stdin." };
-        return Make(time, "import", "Import claims from a file. Rejected lines go to stderr and cause exit code 1; the rest are stored.", [file], (parsed, client, cancellation) =>
-            ImportVerb.RunAsync(client, parsed.GetRequiredValue(file), terminal, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
+        var key = SigningKey.Option("Sign the claims that name this key's agent or none. The latter get the agent, and so a new id.");
+        return Make(time, "import", "Import claims from a file. Rejected lines go to stderr and cause exit code 1; the rest are stored.", [file, key], (parsed, client, cancellation) =>
+            ImportVerb.RunAsync(
+                client, parsed.GetRequiredValue(file), parsed.GetValue(key), terminal, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
     }
 
     private static Command Export(TimeProvider time)

@@ -25,7 +25,7 @@ internal sealed class ClaimOptions
     private readonly Option<decimal?> _confidence = new("--confidence") { Description = "Confidence, from 0 to 1.", HelpName = "C" };
     private readonly Option<string?> _sourceClass = new("--class") { Description = "Source class, from Regulatory to Anecdotal. Default: derived from the subject's scheme.", HelpName = "TIER" };
     private readonly Option<string?> _sourceUri = new("--source-uri") { Description = "URI of the source.", HelpName = "URI" };
-    private readonly Option<string?> _agent = new("--agent") { Description = "Author's public key (64 hex digits). To add a signature, send the claim as JSON.", HelpName = "KEY" };
+    private readonly Option<string?> _agent = new("--agent") { Description = "Author's public key (64 hex digits). Use --key to sign as well.", HelpName = "KEY" };
     private readonly Option<string?> _asserted = Time("--asserted-at", "Time of the claim: ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z.");
     private readonly Option<string?> _validFrom = Time("--valid-from", "Start of the validity period.");
     private readonly Option<string?> _validTo = Time("--valid-to", "End of the validity period.");

@@ -21,6 +21,9 @@ internal sealed class ImportRun(AssertClient client, LineReader lines, Func<Refu
     private readonly ArrayBufferWriter<byte> _batch = new();
     private long _line;
 
+    /// <summary>Signs the claims; null: they are sent as they are.</summary>
+    public SigningKey? Key { get; init; }
+
     public long Created { get; private set; }
 
     public long Known { get; private set; }
@@ -50,7 +53,7 @@ internal sealed class ImportRun(AssertClient client, LineReader lines, Func<Refu
             else if (!line.All(letter => letter is (byte)' ' or (byte)'\t'))
             {
                 _numbers.Add(_line);
-                _batch.Write(line);
+                _batch.Write(Key?.SignClaim(line) ?? line);
                 _batch.Write("\n"u8);
             }
 

@@ -11,7 +11,8 @@ internal static class ImportVerb
 
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(5);
 
-    public static async Task<CliFailure?> RunAsync(AssertClient client, string path, Terminal terminal, TextWriter output, TextWriter error, CancellationToken cancellation)
+    public static async Task<CliFailure?> RunAsync(
+        AssertClient client, string path, SigningKey? key, Terminal terminal, TextWriter output, TextWriter error, CancellationToken cancellation)
     {
         if (path.Length == 0)
         {
@@ -49,8 +50,8 @@ internal static class ImportVerb
             }
 
             var (run, failure) = await (hasBar
-                ? WithBarAsync(client, file, RefusedAsync, cancellation)
-                : WithLinesAsync(client, file, RefusedAsync, error, cancellation));
+                ? WithBarAsync(client, file, key, RefusedAsync, cancellation)
+                : WithLinesAsync(client, file, key, RefusedAsync, error, cancellation));
             foreach (var line in kept)
             {
                 await error.WriteLineAsync(Text(name, line));
@@ -68,7 +69,8 @@ internal static class ImportVerb
 
     public static string Text(string file, RefusedLine line) => $"{file}:{line.Number}: {line.Problem}";
 
-    private static async Task<(ImportRun Run, CliFailure? Failure)> WithBarAsync(AssertClient client, Stream file, Func<RefusedLine, Task> refused, CancellationToken cancellation)
+    private static async Task<(ImportRun Run, CliFailure? Failure)> WithBarAsync(
+        AssertClient client, Stream file, SigningKey? key, Func<RefusedLine, Task> refused, CancellationToken cancellation)
     {
         ImportRun? run = null;
         var failure = await AnsiConsole.Console.Progress()
@@ -76,14 +78,14 @@ internal static class ImportVerb
             .StartAsync(async context =>
             {
                 var bar = context.AddTask("import", maxValue: file.Length);
-                run = new ImportRun(client, new LineReader(file), refused, read => bar.Value = read);
+                run = new ImportRun(client, new LineReader(file), refused, read => bar.Value = read) { Key = key };
                 return await run.RunAsync(cancellation);
             });
         return (run!, failure);
     }
 
     private static async Task<(ImportRun Run, CliFailure? Failure)> WithLinesAsync(
-        AssertClient client, Stream file, Func<RefusedLine, Task> refused, TextWriter error, CancellationToken cancellation)
+        AssertClient client, Stream file, SigningKey? key, Func<RefusedLine, Task> refused, TextWriter error, CancellationToken cancellation)
     {
         var shown = client.Time.GetTimestamp();
         var run = new ImportRun(client, new LineReader(file), refused, read =>
@@ -93,7 +95,8 @@ internal static class ImportVerb
                 shown = client.Time.GetTimestamp();
                 error.WriteLine($"{Say.Bytes(read)} imported");
             }
-        });
+        })
+        { Key = key };
         return (run, await run.RunAsync(cancellation));
     }
 }

@@ -85,7 +85,10 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             return failure ?? ModelStore.Claims.Refused(((StoreOpenResult.Refused)store!).Refusal);
         }
 
-        _service = new AssertionService(recovered, source.Self, clock.Read, time, node.DiskFailed);
+        _service = new AssertionService(recovered, source.Self, clock.Read, time, node.DiskFailed)
+        {
+            Signatures = new(_config.Security.RequiresSignatures),
+        };
         _clock = clock;
         _calls = new RpcClient(new CallProof(_config.Secret), time);
         _records = new SyncClient(_calls);

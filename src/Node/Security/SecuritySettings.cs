@@ -16,6 +16,11 @@ internal sealed record SecuritySettings
 
     public string UsersFile { get; init; } = "";
 
+    /// <summary>Null: as <see cref="IsStrict"/>.</summary>
+    public bool? RequireSignatures { get; init; }
+
+    public bool RequiresSignatures => RequireSignatures ?? IsStrict;
+
     public string CertsDir { get; init; } = "";
 
     public TlsMode TlsMode { get; init; } = TlsMode.Require;
@@ -31,6 +36,8 @@ internal sealed record SecuritySettings
             c => c.Security.RequirePassFile, (c, v) => c with { Security = c.Security with { RequirePassFile = v } }),
         new Text("users_file", "With cluster_file: the users, as 'trefoil user --file' writes them. Changes apply at once.",
             c => c.Security.UsersFile, (c, v) => c with { Security = c.Security with { UsersFile = v } }),
+        new Flagged("require_signatures", "Refuse unsigned claims, votes, retractions and reviews that name an agent.",
+            c => c.Security.RequiresSignatures, (c, v) => c with { Security = c.Security with { RequireSignatures = v } }),
         new Text("certs_dir", "Directory from 'trefoil cert init'. Turns on TLS on all ports and node authentication.",
             c => c.Security.CertsDir, (c, v) => c with { Security = c.Security with { CertsDir = v } }),
         new Text("tls_mode", "With certs_dir: require TLS, or also accept plaintext while a cluster switches to TLS.",

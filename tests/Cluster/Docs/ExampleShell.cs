@@ -60,6 +60,7 @@ internal sealed partial class ExampleShell : IDisposable
             case "$*" in
                 start*) set -- "$@" --resp-port {_ports["6379"]} --line-protocol-port {_ports["8086"]} \
                     --api-port {_ports["18180"]} --rpc-port {_ports["18182"]} --swim-port {_ports["18183"]} ;;
+                'assert keygen'*) ;;
                 assert*) set -- "$@" --url http://127.0.0.1:{_ports["18180"]} ;;
                 'ts query'*) set -- "$@" --url http://127.0.0.1:{_ports["8086"]} ;;
                 cluster*--node*) ;;

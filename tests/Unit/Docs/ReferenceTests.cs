@@ -107,7 +107,8 @@ public sealed class ReferenceTests
         : key.Form.Replace("|", ", ");
 
     private static string DefaultOf(ConfigKey key) =>
-        key.Show(new NodeConfig { Placement = "auto" }) is var managed && managed != key.Default
+        key.Show(new NodeConfig { Placement = "auto", Security = new() { IsStrict = true } }) is var managed
+        && managed != key.Default
             ? $"`{managed}` (start), `{key.Default}` (serve)"
             : $"`{key.Default}`";
 

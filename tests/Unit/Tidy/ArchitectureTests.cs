@@ -31,7 +31,7 @@ public sealed class ArchitectureTests
         ["Node"] = ["Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Gateway"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries", "Wire"],
         ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
-        ["Cli"] = ["Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
+        ["Cli"] = ["Assertions", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 
     private static readonly string[] Cores =

@@ -17,11 +17,16 @@ internal static class LoneService
     /// <param name="time">The wall clock.</param>
     /// <param name="clock">Readings of the hybrid clock; null: always the same one, for records that bring their own.</param>
     /// <param name="self">Another node than <see cref="Self"/>.</param>
-    public static AssertionService Open(TimeProvider time, Func<HybridTime>? clock = null, NodeId? self = null)
+    /// <param name="requireSignatures">As the setting.</param>
+    public static AssertionService Open(
+        TimeProvider time, Func<HybridTime>? clock = null, NodeId? self = null, bool requireSignatures = false)
     {
         var opened = (StoreOpenResult.Opened)AssertionStore.Open(
             new MemoryDisk(), StoreWorld.LogDirectory, new MemoryOrderedStore(), new AssertionStoreOptions());
         var node = self ?? Self;
-        return new AssertionService(opened.Store, node, clock ?? (() => new HybridTime(1, 0, node)), time, error => throw error);
+        return new AssertionService(opened.Store, node, clock ?? (() => new HybridTime(1, 0, node)), time, error => throw error)
+        {
+            Signatures = new(requireSignatures),
+        };
     }
 }

@@ -66,6 +66,24 @@ public sealed class AssertionCallTests : CallTests
     }
 
     [Fact]
+    public async Task Gossip_cannot_name_an_agent_where_signatures_are_required()
+    {
+        using var strict = LoneService.Open(Service.Time, requireSignatures: true);
+        var calls = new AssertionCalls(strict, null, Observed.Add);
+        var anonymous = Claim("a", "p", "v", ms: 1);
+        Assert.Null(AssertionCodec.TryDecode(anonymous.Body, out var assertion));
+        var body = AssertionCodec.Encode(assertion! with { Agent = Ed25519.PublicKeyOf(new byte[32]) });
+        var named = Gossip(anonymous with { Id = AssertionCodec.IdOf(body), Body = body }, NowMs);
+
+        var refused = await calls.GossipAsync(named, Cancellation);
+
+        Assert.StartsWith("signature_required: ", refused.Message!.Error, StringComparison.Ordinal);
+        Assert.Equal(0, strict.Counts.Records);
+        Assert.True((await calls.GossipAsync(Gossip(anonymous, NowMs), Cancellation)).Message!.Accepted);
+        Assert.True((await _calls.GossipAsync(named, Cancellation)).Message!.Accepted);
+    }
+
+    [Fact]
     public async Task What_is_kept_elsewhere_is_passed_on_once_and_not_stored_here()
     {
         using var cluster = new SilentCluster(Service, () => MapOf(new RangeCluster(3, [2, 3]), 1));
