@@ -24,7 +24,10 @@ public sealed record ClusterClientOptions
     /// <summary>2 or 3: the form of RESP in which nodes reply.</summary>
     public int Protocol { get; init; } = 2;
 
-    /// <summary>What the nodes ask for (requirepass), read for each connection; empty: nothing.</summary>
+    /// <summary>The user to log in as; empty: the default user, or the owner of a token.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>The user's password or token, read for each connection; empty: nothing.</summary>
     public Func<string> Password { get; init; } = () => "";
 
     /// <summary>Connect with TLS. A node's certificate must be valid for the host that is dialed.</summary>
@@ -39,6 +42,12 @@ public sealed record ClusterClientOptions
         get => field ?? (UseTls || TlsAuthorities is not null ? new(() => TlsAuthorities) : null);
         init;
     }
+
+    /// <summary>See <see cref="RespSocket.NodePassword"/>.</summary>
+    internal string? NodePassword { get; init; }
+
+    /// <summary>Called when a node refuses the credentials of a new connection.</summary>
+    internal Action? Refused { get; init; }
 
     /// <summary>
     /// No proxy stands before the nodes: an unknown endpoint means the node's own address, not the host that was asked.

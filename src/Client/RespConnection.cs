@@ -69,10 +69,15 @@ public sealed partial class RespConnection : IAsyncDisposable
     internal static async Task<(RespConnection? Connection, string? Failure)> OpenAsync(
         HostPort address, ClusterClientOptions options, TimeProvider time, IReplyReceiver? unasked, CancellationToken cancellation)
     {
-        var socket = new RespSocket(time, options.Dialer);
+        var socket = new RespSocket(time, options.Dialer) { User = options.User, NodePassword = options.NodePassword };
         if (!await socket.DialAsync(address, options.ConnectTimeout, cancellation, options.Password(), options.Protocol))
         {
             socket.Dispose();
+            if (socket.Failure.StartsWith("WRONGPASS", StringComparison.Ordinal))
+            {
+                options.Refused?.Invoke();
+            }
+
             return (null, socket.Failure);
         }
 

@@ -24,6 +24,12 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     private readonly RespReplyReader _replies = new();
     private byte[]? _buffer;
 
+    /// <summary>The user of the handshake; empty for the default user.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>Tried first, as a node's login. Nodes of release 0.1.0 refuse it, and get the usual handshake.</summary>
+    public string? NodePassword { get; init; }
+
     /// <summary>How the last socket operation ended.</summary>
     public SocketError Error { get; private set; }
 
@@ -49,19 +55,24 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
             return false;
         }
 
-        if (Handshake(password, protocol) is not { } handshake)
+        var reply = (RespReply?)null;
+        if (NodePassword is not null
+            && (reply = await CallAsync(Handshake(Security.User.NodeName, NodePassword, protocol)!)) is not { IsError: true })
+        {
+            return reply is not null;
+        }
+
+        if (Handshake(User, password, protocol) is not { } handshake)
         {
             return true;
         }
 
-        if (!await SendAsync(handshake, timeout, cancellation)
-            || await ReceiveAsync(timeout, cancellation) is not { } reply)
-        {
-            return false;
-        }
+        reply = await CallAsync(handshake);
+        Failure = reply is null ? Failure : reply.IsError ? reply.Text! : "";
+        return reply is { IsError: false };
 
-        Failure = reply.IsError ? reply.Text! : "";
-        return !reply.IsError;
+        async Task<RespReply?> CallAsync(RespCommand command) =>
+            await SendAsync(command, timeout, cancellation) ? await ReceiveAsync(timeout, cancellation) : null;
     }
 
     /// <summary>Sends one command without waiting for its reply.</summary>
@@ -123,11 +134,12 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     /// <inheritdoc/>
     public void Dispose() => _socket.Dispose();
 
-    private static RespCommand? Handshake(string password, int protocol) => (protocol, password) switch
+    private static RespCommand? Handshake(string user, string password, int protocol) => (protocol, user, password) switch
     {
-        (3, { Length: > 0 }) => new RespCommand("HELLO", "3", "AUTH", "default", password),
-        (3, _) => new RespCommand("HELLO", "3"),
-        (_, { Length: > 0 }) => new RespCommand("AUTH", password),
+        (3, "", "") => new RespCommand("HELLO", "3"),
+        (3, _, _) => new RespCommand("HELLO", "3", "AUTH", user.Length > 0 ? user : "default", password),
+        (_, { Length: > 0 }, _) => new RespCommand("AUTH", user, password),
+        (_, _, { Length: > 0 }) => new RespCommand("AUTH", password),
         _ => null,
     };
 

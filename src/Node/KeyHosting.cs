@@ -8,6 +8,7 @@ using Trefoil.Node.Configuration;
 using Trefoil.Node.Migrations;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Replicas;
+using Trefoil.Security;
 using Trefoil.Storage;
 
 namespace Trefoil.Node;
@@ -34,7 +35,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         }
 
         stops.Push(NodeHost.Stop(storage.Dispose));
-        var settings = SettingsOf(config);
+        var settings = SettingsOf(config, node.Security.Access);
         if (source is ConsensusClusterSource member)
         {
             member.Password = () => settings.Password;
@@ -98,12 +99,14 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         }
     }
 
-    private static ServerSettings SettingsOf(NodeConfig config)
+    private static ServerSettings SettingsOf(NodeConfig config, AccessControl access)
     {
         var settings = new ServerSettings
         {
             ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
             MemoryRoom = HeapLimit.KeyRoom,
+            Access = access,
+            EnablesDebug = config.Security.EnablesDebug,
             Bind = config.Bind,
             Port = config.RespPort,
             Directory = config.DataDir,

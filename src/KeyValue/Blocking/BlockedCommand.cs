@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Connections;
 using Trefoil.Wire.Resp;
 
@@ -16,6 +17,9 @@ internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
 
     public Connection Client => client;
 
+    /// <summary>A copy of the command, to check it again when permissions change.</summary>
+    public QueuedCommand? Command { get; private set; }
+
     /// <summary>Answered, or about to be.</summary>
     public bool IsOver => Volatile.Read(ref _claimed) != 0;
 
@@ -29,6 +33,7 @@ internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
     /// <param name="timeout">After which it is answered as timed out; <see cref="Timeout.InfiniteTimeSpan"/>: never.</param>
     public void Begin(TimeSpan timeout)
     {
+        Command = client.Context.Keep(client.Context.Command);
         client.Blocked = this;
         client.Context.Server.Blocked.Add(this);
         if (timeout != Timeout.InfiniteTimeSpan)

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands.Cluster;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Commands.Server;
@@ -14,6 +15,7 @@ internal static class AllCommands
     [
         .. ConnectionCommands.Bindings,
         .. ClientCommands.Bindings,
+        .. AclCommands.Bindings,
         .. TransactionCommands.Bindings,
         .. ServerCommands.Bindings,
         .. SaveCommands.Bindings,

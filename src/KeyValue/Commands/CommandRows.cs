@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Trefoil.KeyValue.Acl;
 
 namespace Trefoil.KeyValue.Commands;
 
@@ -22,7 +23,7 @@ internal static class CommandRows
             using var lines = new StreamReader(stream);
             while (lines.ReadLine() is { } line)
             {
-                var spec = Row(JsonDocument.Parse(line).RootElement);
+                var spec = Row(JsonDocument.Parse(line).RootElement, rows.Count);
                 rows.Add(spec.Name, spec);
             }
         }
@@ -30,12 +31,14 @@ internal static class CommandRows
         return [.. rows.Values];
     }
 
-    private static CommandSpec Row(JsonElement row)
+    private static CommandSpec Row(JsonElement row, int index)
     {
         var flags = Strings(row, "flags").Aggregate(CommandFlags.None, (sum, name) => sum | FlagNames[name]);
         return new CommandSpec
         {
             Name = Text(row, "name"),
+            Index = index,
+            IsAudited = AdminAudit.Covers(Text(row, "name"), Strings(row, "acl")),
             Arity = row.GetProperty("arity").GetInt32(),
             Flags = flags,
             Keys = row.TryGetProperty("keys", out var keys) ? new KeySpec(keys[0].GetInt32(), keys[1].GetInt32(), keys[2].GetInt32()) : KeySpec.None,

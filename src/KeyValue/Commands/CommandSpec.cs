@@ -48,6 +48,12 @@ public sealed class CommandSpec
     /// <summary>History, arguments and deprecation as COMMAND DOCS prints them; undefined if the row has none.</summary>
     internal JsonElement Documentation { get; init; }
 
+    /// <summary>The row's position in the table, and so its bit in a user's permissions.</summary>
+    internal int Index { get; init; }
+
+    /// <summary>It goes to the audit log when it runs.</summary>
+    internal bool IsAudited { get; init; }
+
     internal NameIndex? SubcommandIndex { get; set; }
 
     /// <summary>Served calls and the ticks they took, for INFO commandstats.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands.Session;
@@ -187,6 +188,12 @@ internal sealed class Dispatcher
     public void RunQueued(CommandContext context, CommandSpec spec)
     {
         var mark = context.Reply.Length;
+        if (_server.Guard.Refuse(context, spec))
+        {
+            _server.Statistics.Rejected(spec, context.Reply, mark);
+            return;
+        }
+
         if (context.Slot >= 0)
         {
             context.Store.Table(context.Slot).IsUntouched = LeavesNoTrace(context, spec);
@@ -202,6 +209,11 @@ internal sealed class Dispatcher
     private void Note(CommandContext context, CommandSpec spec, int mark, long ticks)
     {
         _server.Statistics.Ran(spec, context.Reply, mark, ticks);
+        if (spec.IsAudited)
+        {
+            AdminAudit.Record(context, spec);
+        }
+
         if (ticks >= _server.SlowTicks)
         {
             _server.NoteSlow(context, spec, ticks);
@@ -285,7 +297,7 @@ internal sealed class Dispatcher
         return child;
     }
 
-    /// <summary>Arity, a missing AUTH, a write while this node is offered to another cluster.</summary>
+    /// <summary>Arity, a missing login or permission, a write while this node is offered to another cluster.</summary>
     private bool Refuse(CommandContext context, CommandSpec spec)
     {
         if (!spec.AcceptsArity(context.Count) || spec.Handler is null)
@@ -294,9 +306,8 @@ internal sealed class Dispatcher
             return true;
         }
 
-        if (!context.Client.Authenticated && _server.Settings.Password.Length > 0 && !spec.Has(CommandFlags.NoAuth))
+        if (_server.Guard.Refuse(context, spec))
         {
-            context.Reply.Error("NOAUTH Authentication required."u8);
             return true;
         }
 

@@ -64,7 +64,7 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
         client.ParkedUntil = _resumed ? client.ParkedUntil : 0;
         _resumed = false;
         _parser.Limits = server.Settings.Limits;
-        _parser.Unauthenticated = !client.Authenticated && server.Settings.Password.Length > 0;
+        _parser.Unauthenticated = !client.Authenticated && server.Guard.NeedsLogin;
         if (client.Running is not null && RunOn(context) is var paused and not LoopState.Hungry)
         {
             return paused;

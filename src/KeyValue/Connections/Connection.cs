@@ -1,6 +1,8 @@
+using System.Net;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Connections;
@@ -19,7 +21,7 @@ public sealed partial class Connection
         Address = address;
         LocalAddress = localAddress;
         CreatedMs = LastInteractionMs = server.NowMs;
-        Authenticated = server.Settings.Password.Length == 0;
+        Authenticated = !server.Guard.NeedsLogin;
         Context = new CommandContext(this, server);
         Loop = new CommandLoop(this, server);
     }
@@ -47,6 +49,21 @@ public sealed partial class Connection
     public string LibraryVersion { get; internal set; } = "";
 
     public bool Authenticated { get; internal set; }
+
+    /// <summary>Its login; null if it gave no credentials, or the port password.</summary>
+    internal Caller? Caller { get; private set; }
+
+    internal bool GavePortPassword { get; private set; }
+
+    internal string UserName => Caller?.Name ?? User.DefaultName;
+
+    internal IPAddress? Ip => IPEndPoint.TryParse(Address, out var endpoint) ? endpoint.Address : null;
+
+    /// <summary>The users under which it was found to have every right. While they are in force, nothing is checked.</summary>
+    internal UserTable? UnrestrictedIn { get; set; }
+
+    /// <summary>It waits for its own ACL command, whose reply it gets even if that revokes its login.</summary>
+    internal bool IsChangingUsers { get; set; }
 
     /// <summary>READONLY was said: replicas may answer reads.</summary>
     public bool ReadOnly { get; internal set; }
@@ -99,6 +116,9 @@ public sealed partial class Connection
     /// <summary>Closes without waiting for what is written; from any thread, at any time.</summary>
     public void Abort() => _abort();
 
+    internal void LogIn(Caller? caller, bool gavePortPassword = false) =>
+        (Caller, GavePortPassword, UnrestrictedIn, Authenticated) = (caller, gavePortPassword, null, true);
+
     /// <summary>Back to what a new connection is (RESET).</summary>
     internal void Reset(bool authenticated)
     {
@@ -110,7 +130,7 @@ public sealed partial class Connection
         Context.Server.Monitors.Remove(this);
         DropWatches();
         Context.Server.PubSub.Forget(this);
-        Authenticated = authenticated;
+        (Authenticated, Caller, GavePortPassword, UnrestrictedIn) = (authenticated, null, false, null);
     }
 
     /// <summary>True once more than the soft limit has been unread for its whole time.</summary>

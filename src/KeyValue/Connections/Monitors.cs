@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Diagnostics;
 
 namespace Trefoil.KeyValue.Connections;
 
@@ -57,10 +58,9 @@ internal sealed class Monitors
         }
         else
         {
-            var secret = FirstSecret(context, spec);
             for (var i = 0; i < context.Count; i++)
             {
-                Append(line, i >= secret.Start && i < secret.End ? "(redacted)"u8 : context[i]);
+                Append(line, SlowArguments.IsSecret(context, spec, i) ? "(redacted)"u8 : context[i]);
             }
         }
 
@@ -73,35 +73,6 @@ internal sealed class Monitors
                 monitor.Deliver(bytes);
             }
         }
-    }
-
-    /// <summary>Which arguments are a user's name and password.</summary>
-    private static (int Start, int End) FirstSecret(CommandContext context, CommandSpec spec)
-    {
-        if (spec.Name == "auth")
-        {
-            return (1, context.Count);
-        }
-
-        if (spec.Name is not ("hello" or "migrate"))
-        {
-            return default;
-        }
-
-        for (var i = 2; i < context.Count; i++)
-        {
-            if (context.Is(i, "AUTH"u8) || context.Is(i, "AUTH2"u8))
-            {
-                return (i + 1, i + (spec.Name == "hello" || context.Is(i, "AUTH2"u8) ? 3 : 2));
-            }
-
-            if (context.Is(i, "KEYS"u8))
-            {
-                break;
-            }
-        }
-
-        return default;
     }
 
     /// <summary>Quoted as Redis' sdscatrepr does it.</summary>

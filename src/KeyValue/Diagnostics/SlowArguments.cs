@@ -30,12 +30,14 @@ internal static class SlowArguments
         ? argument.ToArray()
         : [.. argument[..MaxLength], .. Text($"... ({argument.Length - MaxLength} more bytes)")];
 
-    private static bool IsSecret(CommandContext context, CommandSpec spec, int index) => spec.Name switch
+    /// <summary>True for an argument that may hold credentials or ACL rules.</summary>
+    public static bool IsSecret(CommandContext context, CommandSpec spec, int index) => spec.Name switch
     {
         "auth" => index > 0,
         "acl|setuser" => index > 2,
-        "config|set" => index > 2 && index % 2 == 1 && SecretParameters.Contains(Encoding.Latin1.GetString(context[index - 1]).ToLowerInvariant()),
-        "hello" => (index > 2 && context.Is(index - 1, "AUTH"u8)) || (index > 3 && context.Is(index - 2, "AUTH"u8)),
+        "acl|dryrun" => index > 3,
+        "config|set" => index > 2 && SecretParameters.Contains(Encoding.Latin1.GetString(context[index - 1]).ToLowerInvariant()),
+        "hello" => (index > 1 && context.Is(index - 1, "AUTH"u8)) || (index > 2 && context.Is(index - 2, "AUTH"u8)),
         "migrate" => (index > 5 && (context.Is(index - 1, "AUTH"u8) || context.Is(index - 1, "AUTH2"u8))) || (index > 6 && context.Is(index - 2, "AUTH2"u8)),
         _ => false,
     };

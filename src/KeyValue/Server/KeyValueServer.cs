@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
@@ -39,6 +40,7 @@ public sealed class KeyValueServer : IDisposable
         RunId = $"{random.Next():x16}{random.Next():x16}{(uint)random.Next():x8}";
         StartedMs = NowMs;
         Table = CommandTable.Served();
+        Guard = new Guard(this, settings.Access ?? AccessControl.Open(time));
         Dispatcher = new Dispatcher(this);
         Handover = new SlotHandover(this);
         Migrations = new Migrations(time);
@@ -141,6 +143,8 @@ public sealed class KeyValueServer : IDisposable
 
     internal Dispatcher Dispatcher { get; }
 
+    internal Guard Guard { get; }
+
     /// <summary>Commands that took long.</summary>
     internal SlowLog SlowLog { get; } = new();
 
@@ -234,6 +238,7 @@ public sealed class KeyValueServer : IDisposable
         Statistics.Sample(now);
         Memory.Tick(now);
         Clients.Tick(this, now);
+        Guard.Sweep();
         PubSub.DropMoved(View);
         Blocked.DropMoved();
         Publishes.Tick();

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
@@ -89,6 +90,12 @@ public sealed class ServerSettings
 
     /// <summary>The default user's password (requirepass); empty: none is asked for.</summary>
     public string Password { get; set; } = "";
+
+    /// <summary>Whether DEBUG may run (enable-debug-command).</summary>
+    internal bool EnablesDebug { get; init; } = true;
+
+    /// <summary>The users of the node around this server; null if there is none.</summary>
+    internal AccessControl? Access { get; init; }
 
     /// <summary>Address bound, for CONFIG GET and INFO.</summary>
     public string Bind { get; init; } = "127.0.0.1";

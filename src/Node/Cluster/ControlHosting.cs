@@ -96,7 +96,9 @@ internal sealed class ControlHosting(
                 + "Make sure that all other seeds are up, delete the file and start again."));
         }
 
-        var links = new ConnectionPool(new() { Password = () => source.Password(), Dialer = source.Dialer }, time);
+        var links = new ConnectionPool(
+            new() { Password = () => source.Password(), NodePassword = security.Access.NodePassword, Dialer = source.Dialer },
+            time);
         stops.Push(links.DisposeAsync);
         source.TakeThrough(new SlotTaking(source, links, log, time));
         if (core.IsOffered)

@@ -1,3 +1,4 @@
+using Trefoil.Client;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
@@ -18,10 +19,11 @@ internal static class IdentityCheck
     {
         var (stored, self, _) = control.AtStart;
         var password = RewrittenSettings.ValueOf(control.Disk, "requirepass") ?? config["requirepass"];
-        var tls = control.Source.Dialer;
+        var (tls, nodePassword) = (control.Source.Dialer, control.Security.Access.NodePassword);
+        var login = new ClusterClientOptions { Password = () => password, NodePassword = nodePassword, Dialer = tls };
         var peers = stored.Nodes.Where(node => node.Id != self).OrderBy(node => node.MemberId).Take(MostPeers);
         var views = await Task.WhenAll(
-            peers.Select(peer => PeerQuery.TopologyAsync(AddressOf(peer), password, tls, Timeout, time, cancellation)));
+            peers.Select(peer => PeerQuery.TopologyAsync(AddressOf(peer), login, Timeout, time, cancellation)));
 
         // If another process has this node's own address, binding it fails.
         var addresses = views.Append(stored).Select(view => view?.Find(self)).OfType<NodeRecord>().Select(AddressOf)

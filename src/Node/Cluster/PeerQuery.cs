@@ -16,7 +16,7 @@ internal static class PeerQuery
     public static async Task<(SeedAnswer? Answer, string Problem)> AskAsync(
         HostPort address, TlsDialer? tls, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        var (reply, problem) = await CallAsync(address, "", new RespCommand("TREFOIL.PEER"), tls, timeout, time, cancellation);
+        var (reply, problem) = await CallAsync(address, new() { Dialer = tls }, new("TREFOIL.PEER"), timeout, time, cancellation);
         if (reply is { IsError: true } && reply.Text!.Contains("requires TLS", StringComparison.Ordinal))
         {
             return (null, $"{address} requires TLS: set certs_dir on this node, with tls_mode prefer or require");
@@ -27,17 +27,16 @@ internal static class PeerQuery
             : (null, $"{address} is not a Trefoil node");
     }
 
-    /// <summary>The topology that a node shows; null if it does not answer, or refuses the password.</summary>
+    /// <summary>The topology that a member shows; null if it does not answer, or refuses the login.</summary>
     public static async Task<Topology?> TopologyAsync(
-        HostPort address, string password, TlsDialer? tls, TimeSpan timeout, TimeProvider time,
-        CancellationToken cancellation)
+        HostPort address, ClusterClientOptions login, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
         // A node without a password refuses AUTH, so it is sent only on demand.
         var command = new RespCommand("TREFOIL.TOPOLOGY", "0");
-        var (reply, _) = await CallAsync(address, "", command, tls, timeout, time, cancellation);
-        if (reply is { IsError: true } && password.Length > 0)
+        var (reply, _) = await CallAsync(address, new() { Dialer = login.Dialer }, command, timeout, time, cancellation);
+        if (reply is { IsError: true })
         {
-            (reply, _) = await CallAsync(address, password, command, tls, timeout, time, cancellation);
+            (reply, _) = await CallAsync(address, login, command, timeout, time, cancellation);
         }
 
         return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)
@@ -46,14 +45,14 @@ internal static class PeerQuery
     }
 
     private static async Task<(RespReply? Reply, string Problem)> CallAsync(
-        HostPort address, string password, RespCommand command, TlsDialer? tls, TimeSpan timeout, TimeProvider time,
+        HostPort address, ClusterClientOptions login, RespCommand command, TimeSpan timeout, TimeProvider time,
         CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         try
         {
-            var options = new ClusterClientOptions { ConnectTimeout = timeout, Password = () => password, Dialer = tls };
+            var options = login with { ConnectTimeout = timeout };
             var (connection, failure) = await RespConnection.OpenAsync(address, options, time, null, either.Token);
             if (connection is null)
             {

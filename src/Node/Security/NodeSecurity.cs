@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Trefoil.KeyValue.Acl;
 using Trefoil.Node.Configuration;
 using Trefoil.Security;
 
@@ -62,6 +63,7 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
         ];
         var audit = logs.CreateLogger("trefoil.audit");
         var access = new AccessControl(secrets, entry => SecurityLog.Write(audit, entry), time);
+        access.CommandProblem = Permissions.Problem;
         access.SetRequirePass(config["requirepass"]);
         var users = settings.UsersFile.Length > 0 ? new WatchedUsersFile(settings.UsersFile, access, log) : null;
         access.Writer = (_, _, _) => Task.FromResult<string?>(

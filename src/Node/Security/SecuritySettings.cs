@@ -7,6 +7,8 @@ namespace Trefoil.Node.Security;
 /// <summary>The settings for users and TLS, with their keys.</summary>
 internal sealed record SecuritySettings
 {
+    private readonly bool? _enablesDebug;
+
     /// <summary>Set by <c>trefoil start</c>, whose defaults are secure. Those of <c>serve</c> are release 0.1.0's.</summary>
     public bool IsStrict { get; init; }
 
@@ -28,6 +30,8 @@ internal sealed record SecuritySettings
     /// <summary>Secrets that are accepted but not used, separated by commas.</summary>
     public string AcceptedSecrets { get; init; } = "";
 
+    public bool EnablesDebug { get => _enablesDebug ?? !IsStrict; init => _enablesDebug = value; }
+
     public static ConfigKey[] Keys =>
     [
         new Flagged("insecure", "Let 'trefoil start' bind a network address without credentials or node authentication.",
@@ -38,6 +42,8 @@ internal sealed record SecuritySettings
             c => c.Security.UsersFile, (c, v) => c with { Security = c.Security with { UsersFile = v } }),
         new Flagged("require_signatures", "Refuse unsigned claims, votes, retractions and reviews that name an agent.",
             c => c.Security.RequiresSignatures, (c, v) => c with { Security = c.Security with { RequireSignatures = v } }),
+        new Flagged("enable_debug_command", "Allow the Redis command DEBUG, which can stall a node.",
+            c => c.Security.EnablesDebug, (c, v) => c with { Security = c.Security with { EnablesDebug = v } }),
         new Text("certs_dir", "Directory from 'trefoil cert init'. Turns on TLS on all ports and node authentication.",
             c => c.Security.CertsDir, (c, v) => c with { Security = c.Security with { CertsDir = v } }),
         new Text("tls_mode", "With certs_dir: require TLS, or also accept plaintext while a cluster switches to TLS.",

@@ -30,6 +30,19 @@ public sealed class RespSocketTests
         Assert.Equal([sent], node.Heard);
     }
 
+    [Theory]
+    [InlineData(true, "secret", "AUTH @node n")]
+    [InlineData(false, "secret", "AUTH @node n,AUTH secret")]
+    [InlineData(false, "", "AUTH @node n")]
+    public async Task A_node_falls_back_to_the_password_if_its_own_login_is_unknown(bool isKnown, string password, string sent)
+    {
+        await using var node = new ScriptedNode(command => isKnown || command[1] != "@node" ? "+OK\r\n" : "-WRONGPASS\r\n");
+        using var socket = new RespSocket(TimeProvider.System) { NodePassword = "n" };
+
+        Assert.True(await socket.DialAsync(node.Address, Long, Cancellation, password));
+        Assert.Equal(sent.Split(','), node.Heard);
+    }
+
     [Fact]
     public async Task Closing_a_pool_ends_a_handshake_that_is_not_answered()
     {

@@ -59,9 +59,10 @@ internal static class ConfigTable
 
     private static ConfigParameter[] Clients() =>
     [
-        Text("requirepass", "Password that Redis clients must send with AUTH (empty = none). Use the same one on all nodes. "
-            + "It protects only resp_port, not the HTTP ports. Other local users can see flags: prefer the file or variable.",
-            AnyText, s => s.Password, (server, value) => server.Settings.Password = value),
+        Text("requirepass", "Password of the default user (empty = none). Use the same one on all nodes. Given at start, it "
+            + "guards every client port; otherwise CONFIG SET guards only resp_port. Other local users can see flags: "
+            + "prefer the file or variable.",
+            AnyText, s => s.Password, (server, value) => server.Guard.SetPassword(value)),
         Text("maxclients", "Maximum Redis client connections.", Whole(1, uint.MaxValue),
             s => Format(s.MaxClients), SetMaxClients) with { Key = "max_clients" },
         Number("timeout", "Seconds after which an idle Redis client is disconnected (0 = never).", Whole(0),

@@ -30,7 +30,13 @@ internal static class DebugCommands
 
     public static void Run(CommandContext context)
     {
-        if (context.Count == 3 && !context.Is(1, "DIGEST-VALUE"u8) ? !TryWithArgument(context) : !TryOther(context))
+        if (!context.Server.Settings.EnablesDebug)
+        {
+            context.Reply.Error("ERR DEBUG command not allowed. If the enable-debug-command option is set to \"local\", "
+                + "you can run it from a local connection, otherwise you need to set this option in the configuration "
+                + "file, and then restart the server.");
+        }
+        else if (context.Count == 3 && !context.Is(1, "DIGEST-VALUE"u8) ? !TryWithArgument(context) : !TryOther(context))
         {
             context.Reply.Error([.. "ERR unknown subcommand or wrong number of arguments for '"u8, .. context[1], .. "'. Try DEBUG HELP."u8]);
         }

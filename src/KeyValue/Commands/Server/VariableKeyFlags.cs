@@ -8,27 +8,27 @@ internal static class VariableKeyFlags
     private static readonly string[] Reads = ["RO", "access"];
 
     /// <summary>The flags of a key specification, as true of the command that begins at argument <paramref name="offset"/>.</summary>
-    public static IReadOnlyList<string> Of(CommandContext context, int offset, IReadOnlyList<string> flags)
+    public static IReadOnlyList<string> Of(CommandArguments words, int offset, IReadOnlyList<string> flags)
     {
         if (!flags.Contains(Marker))
         {
             return flags;
         }
 
-        var isSet = context.Is(offset, "SET"u8);
-        if (isSet && !ReturnsOld(context, offset))
+        var isSet = words.Is(offset, "SET"u8);
+        if (isSet && !ReturnsOld(words, offset))
         {
             return Overwrites;
         }
 
-        return !isSet && OnlyReads(context, offset) ? Reads : [.. flags.Where(flag => flag != Marker)];
+        return !isSet && OnlyReads(words, offset) ? Reads : [.. flags.Where(flag => flag != Marker)];
     }
 
-    private static bool ReturnsOld(CommandContext context, int offset)
+    private static bool ReturnsOld(CommandArguments words, int offset)
     {
-        for (var i = offset + 3; i < context.Count; i++)
+        for (var i = offset + 3; i < words.Count; i++)
         {
-            if (context.Is(i, "GET"u8))
+            if (words.Is(i, "GET"u8))
             {
                 return true;
             }
@@ -38,16 +38,16 @@ internal static class VariableKeyFlags
     }
 
     /// <summary>Only whole GET steps and OVERFLOWs: anything else may write.</summary>
-    private static bool OnlyReads(CommandContext context, int offset)
+    private static bool OnlyReads(CommandArguments words, int offset)
     {
-        for (var i = offset + 2; i < context.Count;)
+        for (var i = offset + 2; i < words.Count;)
         {
-            var left = context.Count - i - 1;
-            if (context.Is(i, "GET"u8) && left >= 2)
+            var left = words.Count - i - 1;
+            if (words.Is(i, "GET"u8) && left >= 2)
             {
                 i += 3;
             }
-            else if (context.Is(i, "OVERFLOW"u8) && left >= 1)
+            else if (words.Is(i, "OVERFLOW"u8) && left >= 1)
             {
                 i += 2;
             }

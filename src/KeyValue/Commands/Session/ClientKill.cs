@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Connections;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands.Session;
@@ -120,9 +121,9 @@ internal static class ClientKill
 
         if (context.Is(at, "USER"u8))
         {
-            if (value == "default")
+            if (value == User.NodeName || context.Server.Guard.Access.Users.Find(value) is not null)
             {
-                return _ => true;
+                return client => client.UserName == value;
             }
 
             context.Reply.Error([.. "ERR No such user '"u8, .. context[at + 1], .. "'"u8]);

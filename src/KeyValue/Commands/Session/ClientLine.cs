@@ -29,7 +29,7 @@ internal static class ClientLine
         text.Append(CultureInfo.InvariantCulture, $" ssub={Count(client, SubscriptionKind.Shard)} multi={client.Transaction?.Commands.Count ?? -1}");
         text.Append(CultureInfo.InvariantCulture, $" qbuf={client.QueryBytes} qbuf-free={Math.Max(0, client.QueryCapacity - client.QueryBytes)}");
         text.Append(CultureInfo.InvariantCulture, $" argv-mem=0 multi-mem={client.Transaction?.Bytes ?? 0} rbs={client.Output.Capacity} rbp={pending} obl={pending} oll=0");
-        text.Append(CultureInfo.InvariantCulture, $" omem={pending} tot-mem={reserved} events=r cmd={client.LastCommand?.Name ?? "NULL"} user=default");
+        text.Append(CultureInfo.InvariantCulture, $" omem={pending} tot-mem={reserved} events=r cmd={client.LastCommand?.Name ?? "NULL"} user={client.UserName}");
         text.Append(CultureInfo.InvariantCulture, $" redir=-1 resp={client.Output.Protocol} lib-name={client.LibraryName} lib-ver={client.LibraryVersion}\n");
     }
 

@@ -1,5 +1,6 @@
-using System.Security.Cryptography;
 using System.Text;
+using Trefoil.KeyValue.Acl;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands.Session;
@@ -62,55 +63,62 @@ internal static class ConnectionCommands
             protocol = (int)asked;
         }
 
-        if (!HelloOptions(context, out var name))
+        var (login, name, problem) = HelloOptions(context);
+        if (login == 0)
         {
-            return;
+            Finish(null);
+        }
+        else
+        {
+            context.Server.Guard.LogIn(context, Encoding.UTF8.GetString(context[login]), context[login + 1], Finish);
         }
 
-        if (!context.Client.Authenticated && context.Server.Settings.Password.Length > 0)
+        void Finish(string? refusal)
         {
-            context.Reply.Error("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"u8);
-            return;
+            if ((refusal ?? problem) is { } error)
+            {
+                context.Reply.Error(Encoding.Latin1.GetBytes(error));
+            }
+            else if (context.Server.Guard.UserOf(context.Client) is null)
+            {
+                context.Reply.Error("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"u8);
+            }
+            else
+            {
+                context.Client.Name = name ?? context.Client.Name;
+                context.Reply.Protocol = protocol;
+                DescribeServer(context);
+            }
         }
-
-        context.Client.Name = name ?? context.Client.Name;
-        context.Reply.Protocol = protocol;
-        DescribeServer(context);
     }
 
-    private static bool HelloOptions(CommandContext context, out string? name)
+    /// <summary>Reads up to the first wrong option. The login is the position of the user's name, or 0.</summary>
+    private static (int Login, string? Name, string? Problem) HelloOptions(CommandContext context)
     {
-        name = null;
+        var (login, name) = (0, (string?)null);
         for (var i = 2; i < context.Count; i++)
         {
             var left = context.Count - i - 1;
             if (context.Is(i, "AUTH"u8) && left >= 2)
             {
-                if (!Authenticate(context, context[i + 1], context[i + 2]))
-                {
-                    return false;
-                }
-
+                login = i + 1;
                 i += 2;
             }
-            else if (context.Is(i, "SETNAME"u8) && left >= 1)
+            else if (!context.Is(i, "SETNAME"u8) || left == 0)
             {
-                if (!ClientNames.Accept(context, context[i + 1], "Client names cannot contain spaces, newlines or special characters."))
-                {
-                    return false;
-                }
-
-                name = Encoding.Latin1.GetString(context[i + 1]);
-                i++;
+                return (login, null, $"ERR Syntax error in HELLO option '{Encoding.Latin1.GetString(context[i])}'");
+            }
+            else if (ClientNames.IsValid(context[++i]))
+            {
+                name = Encoding.Latin1.GetString(context[i]);
             }
             else
             {
-                context.Reply.Error([.. "ERR Syntax error in HELLO option '"u8, .. context[i], .. "'"u8]);
-                return false;
+                return (login, null, "ERR Client names cannot contain spaces, newlines or special characters.");
             }
         }
 
-        return true;
+        return (login, name, null);
     }
 
     private static void DescribeServer(CommandContext context)
@@ -135,37 +143,32 @@ internal static class ConnectionCommands
 
     private static void Auth(CommandContext context)
     {
-        switch (context.Count)
+        var guard = context.Server.Guard;
+        if (context.Count > 3)
         {
-            case 2 when context.Server.Settings.Password.Length == 0:
-                context.Reply.Error("ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"u8);
-                return;
-            case > 3:
-                context.SyntaxError();
-                return;
-            default:
-                var named = context.Count == 3;
-                if (Authenticate(context, named ? context[1] : "default"u8, context[named ? 2 : 1]))
-                {
-                    context.Reply.Ok();
-                }
-
-                return;
+            context.SyntaxError();
         }
-    }
-
-    private static bool Authenticate(CommandContext context, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
-    {
-        var expected = context.Server.Settings.Password;
-        if (user.SequenceEqual("default"u8)
-            && (expected.Length == 0 || CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(expected), password)))
+        else if (context.Count == 2 && !guard.NeedsLogin && !guard.IsToken(context[1]))
         {
-            context.Client.Authenticated = true;
-            return true;
+            context.Reply.Error(Guard.NoPassword);
+        }
+        else
+        {
+            var name = context.Count == 3 ? Encoding.UTF8.GetString(context[1]) : User.DefaultName;
+            guard.LogIn(context, name, context[context.Count - 1], Finish);
         }
 
-        context.Reply.Error("WRONGPASS invalid username-password pair or user is disabled."u8);
-        return false;
+        void Finish(string? refusal)
+        {
+            if (refusal is null)
+            {
+                context.Reply.Ok();
+            }
+            else
+            {
+                context.Reply.Error(refusal);
+            }
+        }
     }
 
     private static void Select(CommandContext context)
@@ -192,7 +195,7 @@ internal static class ConnectionCommands
 
     private static void Reset(CommandContext context)
     {
-        context.Client.Reset(context.Server.Settings.Password.Length == 0);
+        context.Client.Reset(!context.Server.Guard.NeedsLogin);
         context.Reply.Simple("RESET"u8);
     }
 
@@ -212,10 +215,12 @@ internal static class ConnectionCommands
 /// <summary>What may be a client's or a library's name.</summary>
 internal static class ClientNames
 {
+    public static bool IsValid(ReadOnlySpan<byte> name) => name.IndexOfAnyExceptInRange((byte)'!', (byte)'~') < 0;
+
     /// <summary>True for printable ASCII without blanks; otherwise replies with <paramref name="complaint"/>.</summary>
     public static bool Accept(CommandContext context, ReadOnlySpan<byte> name, string complaint)
     {
-        if (name.IndexOfAnyExceptInRange((byte)'!', (byte)'~') < 0)
+        if (IsValid(name))
         {
             return true;
         }

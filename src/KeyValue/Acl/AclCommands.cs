@@ -1,0 +1,278 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Unicode;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Commands.Session;
+using Trefoil.Security;
+using Trefoil.Wire.Resp;
+
+namespace Trefoil.KeyValue.Acl;
+
+/// <summary>The subcommands of ACL, and TREFOIL.RIGHTS for gateways.</summary>
+internal static class AclCommands
+{
+    private const int MaxPasswordBits = 4096;
+
+    public static IEnumerable<CommandBinding> Bindings =>
+    [
+        new("acl|setuser", SetUser),
+        new("acl|deluser", DeleteUsers),
+        new("acl|getuser", GetUser),
+        new("acl|list", context => Texts(
+            context.Reply, [.. UsersOf(context).All.Select(user => $"user {user.Name} {UserRules.Write(user)}")])),
+        new("acl|users", context => Texts(context.Reply, [.. UsersOf(context).All.Select(user => user.Name)])),
+        new("acl|whoami", context => context.Reply.Bulk(context.Client.UserName)),
+        new("acl|cat", Categories),
+        new("acl|genpass", GeneratePassword),
+        new("acl|dryrun", DryRun),
+        new("acl|log", Log),
+        new("acl|save", NoFile),
+        new("acl|load", NoFile),
+        new("acl|help", HelpText.Subcommands),
+        new("trefoil.rights", OwnRights),
+    ];
+
+    private static UserTable UsersOf(CommandContext context) => context.Server.Guard.Access.Users;
+
+    private static string[] TextsFrom(CommandContext context, int first) =>
+        [.. Enumerable.Range(first, context.Count - first).Select(i => Encoding.UTF8.GetString(context[i]))];
+
+    private static void Texts(RespWriter reply, IReadOnlyList<string> texts)
+    {
+        reply.Array(texts.Count);
+        foreach (var text in texts)
+        {
+            reply.Bulk(text);
+        }
+    }
+
+    private static void SetUser(CommandContext context)
+    {
+        var (words, server) = (TextsFrom(context, 2), context.Server);
+        var problem = words[0].AsSpan().ContainsAny(' ', '\0') ? "Usernames can't contain spaces or null characters"
+            : Enumerable.Range(2, words.Length).Any(i => !Utf8.IsValid(context[i]))
+                ? "Rules must be UTF-8. Give a binary password as '#' and its SHA-256"
+            : words.Skip(1).Any(rule => rule.StartsWith('('))
+                ? "Trefoil has no ACL selectors. Create one user for each set of permissions"
+            : null;
+        if (problem is not null)
+        {
+            context.Reply.Error($"ERR {problem}");
+            return;
+        }
+
+        Change(context, async () =>
+            await server.Guard.Access.ChangeAsync(words[0], words[1..], server.Stopping) is { } refusal
+                ? reply => reply.Error($"ERR {refusal}")
+                : reply => reply.Ok());
+    }
+
+    private static void DeleteUsers(CommandContext context)
+    {
+        var (names, server) = (TextsFrom(context, 2), context.Server);
+        if (names.Contains(User.DefaultName))
+        {
+            context.Reply.Error("ERR The 'default' user cannot be removed"u8);
+            return;
+        }
+
+        Change(context, async () =>
+        {
+            var (access, deleted) = (server.Guard.Access, 0);
+            foreach (var name in names.Where(name => access.Users.Find(name) is not null))
+            {
+                var refusal = await access.DeleteAsync(name, server.Stopping);
+                if (refusal is not null && access.Users.Find(name) is not null)
+                {
+                    return reply => reply.Error($"ERR {refusal}");
+                }
+
+                deleted += refusal is null ? 1 : 0;
+            }
+
+            return reply => reply.Integer(deleted);
+        });
+    }
+
+    private static void Change(CommandContext context, Func<Task<Action<RespWriter>>> change)
+    {
+        context.Client.IsChangingUsers = true;
+        context.Defer(RunAsync());
+
+        async ValueTask<Action<RespWriter>> RunAsync()
+        {
+            var answer = await change();
+            return reply =>
+            {
+                answer(reply);
+                context.Server.Guard.EndChange(context.Client);
+            };
+        }
+    }
+
+    /// <summary>Redis' fields, then the names of tokens and the rights on the other ports, if the user has any.</summary>
+    private static void GetUser(CommandContext context)
+    {
+        var reply = context.Reply;
+        if (UsersOf(context).Find(Encoding.UTF8.GetString(context[2])) is not { } user)
+        {
+            reply.Null();
+            return;
+        }
+
+        var rights = string.Join(' ', UserRules.RightsOf(user));
+        reply.Map(6 + (user.Tokens.IsEmpty ? 0 : 1) + (rights.Length == 0 ? 0 : 1));
+        reply.Bulk("flags"u8);
+        reply.Set(user.NoPass ? 2 : 1);
+        reply.Bulk(user.IsEnabled ? "on"u8 : "off"u8);
+        if (user.NoPass)
+        {
+            reply.Bulk("nopass"u8);
+        }
+
+        reply.Bulk("passwords"u8);
+        Texts(reply, user.Passwords);
+        Field("commands", string.Join(' ', user.Commands is ["+@all", ..] ? user.Commands : ["-@all", .. user.Commands]));
+        Field("keys", string.Join(' ', user.Keys));
+        Field("channels", string.Join(' ', user.Channels));
+        reply.Bulk("selectors"u8);
+        reply.Array(0);
+        if (!user.Tokens.IsEmpty)
+        {
+            reply.Bulk("tokens"u8);
+            Texts(reply, [.. user.Tokens.Keys]);
+        }
+
+        if (rights.Length > 0)
+        {
+            Field("rights", rights);
+        }
+
+        void Field(string name, string value)
+        {
+            reply.Bulk(name);
+            reply.Bulk(value);
+        }
+    }
+
+    private static void Categories(CommandContext context)
+    {
+        if (HasTooManyArguments(context))
+        {
+            return;
+        }
+
+        if (TextsFrom(context, 2) is not [var name])
+        {
+            Texts(context.Reply, Permissions.Categories);
+        }
+        else if (name.ToLowerInvariant() is var category && Permissions.Categories.Contains(category))
+        {
+            var members = context.Server.Table.All.Where(spec => spec.AclCategories.Contains(category));
+            Texts(context.Reply, [.. members.Select(spec => spec.Name)]);
+        }
+        else
+        {
+            context.Reply.Error($"ERR Unknown category '{name[..Math.Min(name.Length, 128)]}'");
+        }
+    }
+
+    private static void GeneratePassword(CommandContext context)
+    {
+        var bits = 256L;
+        if (HasTooManyArguments(context) || (context.Count == 3 && !context.TryInteger(2, out bits)))
+        {
+            return;
+        }
+
+        if (bits is <= 0 or > MaxPasswordBits)
+        {
+            context.Reply.Error("ERR ACL GENPASS argument must be the number of bits for the output password, "
+                + $"a positive number up to {MaxPasswordBits}");
+            return;
+        }
+
+        context.Reply.Bulk(RandomNumberGenerator.GetHexString(((int)bits + 3) / 4, lowercase: true));
+    }
+
+    private static void DryRun(CommandContext context)
+    {
+        const int Offset = 3;
+        var spec = context.Server.Table.Find(context[Offset]);
+        if (spec is { Subcommands.Count: > 0 } && context.Count > Offset + 1)
+        {
+            spec = CommandTable.Find(spec, context[Offset + 1]);
+        }
+
+        if (UsersOf(context).Find(Encoding.UTF8.GetString(context[2])) is not { } user)
+        {
+            context.Reply.Error([.. "ERR User '"u8, .. context[2], .. "' not found"u8]);
+        }
+        else if (spec is null)
+        {
+            context.Reply.Error([.. "ERR Command '"u8, .. context[Offset], .. "' not found"u8]);
+        }
+        else if (!spec.AcceptsArity(context.Count - Offset))
+        {
+            context.Reply.Error($"ERR wrong number of arguments for '{spec.Name}' command");
+        }
+        else if (Permissions.Of(user).Check(spec, context.Words, Offset) is var (reason, subject))
+        {
+            context.Reply.Bulk(Encoding.Latin1.GetBytes(
+                $"This user has no permissions to {(reason == "command" ? "run" : "access")} the '{subject}' {reason}"));
+        }
+        else
+        {
+            context.Reply.Ok();
+        }
+    }
+
+    private static void Log(CommandContext context)
+    {
+        var (log, count) = (context.Server.Guard.Log, 10L);
+        if (context.Count == 3 && context.Is(2, "RESET"u8))
+        {
+            log.Reset();
+            context.Reply.Ok();
+        }
+        else if (!HasTooManyArguments(context) && (context.Count == 2 || context.TryInteger(2, out count)))
+        {
+            log.Write(context.Reply, count, context.NowMs);
+        }
+    }
+
+    private static void NoFile(CommandContext context) => context.Reply.Error(
+        "ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER "
+        + "command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store "
+        + "users in the Redis configuration.");
+
+    /// <summary>The caller's name, whether it gave a credential, and its rules for commands, keys and channels.</summary>
+    /// <remarks>Without a login it answers as it would a new connection, since a gateway's stands for new clients.</remarks>
+    private static void OwnRights(CommandContext context)
+    {
+        var (client, guard) = (context.Client, context.Server.Guard);
+        var isProven = client.GavePortPassword || client.Caller is { IsProven: true };
+        if (guard.UserOf(client) is not { } user || (!isProven && user.Name == User.DefaultName && guard.NeedsLogin))
+        {
+            context.Reply.Error(Guard.NoAuth);
+            return;
+        }
+
+        context.Reply.Array(3);
+        context.Reply.Bulk(user.Name);
+        context.Reply.Integer(isProven ? 1 : 0);
+        Texts(context.Reply, [.. user.Commands, .. user.Keys, .. user.Channels]);
+    }
+
+    private static bool HasTooManyArguments(CommandContext context)
+    {
+        if (context.Count > 3)
+        {
+            context.Reply.Error(
+                [.. "ERR unknown subcommand or wrong number of arguments for '"u8, .. context[1], .. "'. Try ACL HELP."u8]);
+        }
+
+        return context.Count > 3;
+    }
+}

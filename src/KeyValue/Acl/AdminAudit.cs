@@ -1,0 +1,41 @@
+using System.Text;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Commands.Server;
+using Trefoil.Security;
+
+namespace Trefoil.KeyValue.Acl;
+
+/// <summary>Writes admin commands to the audit log: their names and those of users or parameters, never values.</summary>
+internal static class AdminAudit
+{
+    /// <summary>Admin commands that change nothing, or that nodes send all the time.</summary>
+    private static readonly string[] Quiet =
+    [
+        "acl|dryrun", "acl|getuser", "acl|list", "acl|users", "client|list", "client|no-evict",
+        "cluster|count-failure-reports", "cluster|getslotmigrations", "cluster|replicas", "cluster|slaves", "config|get",
+        "lastsave", "latency|doctor", "latency|graph", "latency|histogram", "latency|history", "latency|latest",
+        "module|list", "replconf", "role", "slowlog|get", "slowlog|len", "trefoil.deliver", "trefoil.topology",
+    ];
+
+    public static bool Covers(string name, string[] categories) =>
+        name is "flushall" or "flushdb" || (categories.Contains("admin") && !Quiet.Contains(name));
+
+    public static void Record(CommandContext context, CommandSpec spec)
+    {
+        var client = context.Client;
+        var rest = Enumerable.Range(2, Math.Clamp(context.Count - 2, 0, 32))
+            .Select(i => Encoding.Latin1.GetString(context[i][..Math.Min(context[i].Length, 128)]));
+        var names = spec.Name switch
+        {
+            "acl|setuser" => rest.Take(1).Where(name => name is not ['>' or '<' or '#' or '!', ..]),
+            "acl|deluser" => rest,
+            "acl|log" => context.Count == 3 && context.Is(2, "RESET"u8) ? ["reset"] : null,
+            "config|set" => rest.Where((name, i) => i % 2 == 0 && ConfigTable.Find(name) is not null),
+            _ => [],
+        };
+        if (names is not null && client.UserName != User.NodeName)
+        {
+            context.Server.Guard.Access.Audit.Admin(client.UserName, client.Ip, string.Join(' ', names.Prepend(spec.Name)));
+        }
+    }
+}

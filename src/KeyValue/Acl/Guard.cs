@@ -1,0 +1,220 @@
+using System.Security.Cryptography;
+using System.Text;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.PubSub;
+using Trefoil.KeyValue.Server;
+using Trefoil.Security;
+
+namespace Trefoil.KeyValue.Acl;
+
+/// <summary>Logins, permission checks and revocation on the RESP port.</summary>
+/// <remarks>
+/// If <c>requirepass</c> was given at start, it belongs to <see cref="Access"/> and guards every port. Otherwise
+/// <see cref="ServerSettings.Password"/> is the port password: one more password of the default user, on this port only.
+/// </remarks>
+internal sealed class Guard(KeyValueServer server, AccessControl access)
+{
+    public const string NoAuth = "NOAUTH Authentication required.";
+    public const string WrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
+    public const string Throttled = "ERR too many failed logins. Try again in a few seconds";
+
+    public const string NoPassword = "ERR AUTH <password> called without any password configured for the default user. "
+        + "Are you sure your configuration is correct?";
+
+    private readonly bool _sharesPassword = access.Users.RequirePass is not null;
+    private readonly LoginThrottle _throttle = new(burst: 20, TimeSpan.FromSeconds(1), server.Time);
+    private UserTable _swept = access.Users;
+    private bool _sweepsAgain;
+
+    public AccessControl Access => access;
+
+    public AclLog Log { get; } = new();
+
+    /// <summary>True if a new connection must log in.</summary>
+    public bool NeedsLogin => !access.Users.IsOpen || PortPassword.Length > 0;
+
+    private string PortPassword => _sharesPassword ? "" : server.Settings.Password;
+
+    public void SetPassword(string password)
+    {
+        server.Settings.Password = password;
+        if (_sharesPassword)
+        {
+            access.SetRequirePass(password);
+        }
+    }
+
+    /// <summary>The client's user; null if it must log in, or its login was revoked.</summary>
+    public User? UserOf(Connection client) => !client.Authenticated && NeedsLogin ? null
+        : !client.GavePortPassword ? (client.Caller ?? access.Anonymous).User
+        : access.Users.Default is { IsEnabled: true } user ? user
+        : null;
+
+    public bool IsToken(ReadOnlySpan<byte> secret) =>
+        access.Users.OwnerOfToken(Convert.ToHexStringLower(SHA256.HashData(secret))) is { IsEnabled: true };
+
+    /// <summary>True, with the error written, if the client may not run the command in the context.</summary>
+    public bool Refuse(CommandContext context, CommandSpec spec) =>
+        context.Client.UnrestrictedIn != access.Users && Check(context, spec);
+
+    /// <summary>Checks credentials, at once or deferred, and then calls back on the client's flow with any error.</summary>
+    /// <remarks>A token names its own user, so it may be sent as the default user's password.</remarks>
+    public void LogIn(CommandContext context, string name, ReadOnlySpan<byte> secret, Action<string?> answer)
+    {
+        var client = context.Client;
+        var isForPort = name == User.DefaultName && PortPassword.Length > 0;
+        var isThrottled = isForPort && _throttle.IsThrottled(client.Ip, name);
+        if (isForPort && !isThrottled && access.Users.Default.IsEnabled
+            && CryptographicOperations.FixedTimeEquals(
+                SHA256.HashData(Encoding.UTF8.GetBytes(PortPassword)), SHA256.HashData(secret)))
+        {
+            client.LogIn(null, gavePortPassword: true);
+            answer(null);
+            return;
+        }
+
+        var pending = access.LoginAsync(name == User.DefaultName ? null : name, secret, client.Ip);
+        if (pending.IsCompletedSuccessfully)
+        {
+            Finish(pending.Result);
+        }
+        else
+        {
+            context.Defer(FinishAsync(pending));
+        }
+
+        async ValueTask<Action<Wire.Resp.RespWriter>> FinishAsync(ValueTask<Login> checking)
+        {
+            var login = await checking;
+            return _ => Finish(login);
+        }
+
+        void Finish(Login login)
+        {
+            if (isForPort && login.Caller is { IsProven: false })
+            {
+                login = new(null, isThrottled);
+                access.Audit.Refused(name, client.Ip, "login", isThrottled ? "too many failed logins" : "wrong credentials");
+                if (!isThrottled)
+                {
+                    _throttle.Failed(client.Ip, name);
+                }
+            }
+
+            if (login.Caller is not null)
+            {
+                client.LogIn(login.Caller);
+            }
+            else
+            {
+                // An unknown name may be a password in the wrong field.
+                Log.Add(client, new("auth", "auth"), access.Users.Find(name)?.Name ?? "(unknown)");
+            }
+
+            answer(login.Caller is not null ? null : login.IsThrottled ? Throttled : WrongPassword);
+        }
+    }
+
+    /// <summary>After a change of users, ends what open connections may no longer do.</summary>
+    /// <remarks>The next call sweeps once more, for a command that another thread had checked but not yet run.</remarks>
+    public void Sweep()
+    {
+        var users = access.Users;
+        if (users == _swept && !_sweepsAgain)
+        {
+            return;
+        }
+
+        (_sweepsAgain, _swept) = (users != _swept, users);
+        foreach (var client in server.Clients.All.Where(client => !client.IsChangingUsers))
+        {
+            if (IsRevoked(client))
+            {
+                client.Abort();
+            }
+            else if (client.Blocked is { Command: { } command } blocked && UserOf(client) is { } user
+                && Permissions.Of(user).Check(command.Spec, new(command.Arguments, command.Ranges)) is { } denial)
+            {
+                blocked.End(reply => reply.Error(denial.Error));
+            }
+        }
+    }
+
+    /// <summary>The client's own change of users has ended. If that revoked its login, it still gets its reply.</summary>
+    public void EndChange(Connection client)
+    {
+        Sweep();
+        if (IsRevoked(client))
+        {
+            server.PubSub.Forget(client);
+            server.Monitors.Remove(client);
+            client.CloseAfterReply = true;
+        }
+        else
+        {
+            client.IsChangingUsers = false;
+        }
+    }
+
+    private bool Check(CommandContext context, CommandSpec spec)
+    {
+        var (client, users) = (context.Client, access.Users);
+        if (spec.Has(CommandFlags.NoAuth))
+        {
+            return false;
+        }
+
+        if (UserOf(client) is not { } user)
+        {
+            context.Reply.Error(NoAuth);
+            access.Audit.Refused(client.Caller?.Name, client.Ip, spec.Name, "not authenticated");
+            return true;
+        }
+
+        var permissions = Permissions.Of(user);
+        if (permissions.IsUnrestricted)
+        {
+            client.UnrestrictedIn = client.Authenticated ? users : null;
+            return false;
+        }
+
+        if (permissions.Check(spec, context.Words) is not { } denial)
+        {
+            return false;
+        }
+
+        context.Reply.Error(client.Running is null ? denial.Error
+            : "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. "
+                + "This command is no longer allowed for the following reason: no permission to "
+                + denial.Reason switch
+                {
+                    "command" => "execute the command or subcommand",
+                    "key" => "touch the specified keys",
+                    _ => "access one of the channels used as arguments",
+                });
+        Log.Add(client, denial, user.Name);
+        access.Audit.Refused(user.Name, client.Ip, spec.Name, $"no permission for the {denial.Reason}");
+        return true;
+    }
+
+    /// <summary>True if the client has lost its login, or the right to something that keeps sending it data.</summary>
+    private bool IsRevoked(Connection client)
+    {
+        if (UserOf(client) is not { } user)
+        {
+            return client.Authenticated || client.IsSubscribed || client.IsMonitor || client.Blocked is not null;
+        }
+
+        var permissions = Permissions.Of(user);
+        return (client.IsMonitor && !MayRun("monitor"u8)) || (client.Streaming is not null && !MayRun("sync"u8))
+            || !MayListen(SubscriptionKind.Channel, "subscribe"u8) || !MayListen(SubscriptionKind.Shard, "ssubscribe"u8)
+            || !MayListen(SubscriptionKind.Pattern, "psubscribe"u8);
+
+        bool MayRun(ReadOnlySpan<byte> command) => permissions.MayRun(server.Table.Find(command)!);
+
+        bool MayListen(SubscriptionKind kind, ReadOnlySpan<byte> command) =>
+            !client.IsSubscribed || server.PubSub.NamesOf(client, kind) is not { Length: > 0 } names
+            || (MayRun(command) && names.All(name => permissions.MayUseChannel(name, kind == SubscriptionKind.Pattern)));
+    }
+}

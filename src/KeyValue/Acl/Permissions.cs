@@ -1,0 +1,164 @@
+using System.Collections;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Commands.Server;
+using Trefoil.Security;
+
+namespace Trefoil.KeyValue.Acl;
+
+/// <summary>Why a command is refused.</summary>
+/// <param name="Reason">As in ACL LOG: <c>command</c>, <c>key</c> or <c>channel</c>.</param>
+/// <param name="Subject">The command, key or channel, in Latin-1.</param>
+internal sealed record Denial(string Reason, string Subject)
+{
+    public string Error => Reason == "command"
+        ? $"NOPERM this user has no permissions to run the '{Subject}' command"
+        : $"NOPERM this user has no permissions to access one of the {Reason}s used as arguments";
+}
+
+/// <summary>A user's rules for commands, keys and channels, compiled. Immutable.</summary>
+internal sealed class Permissions
+{
+    /// <summary>In Redis' order.</summary>
+    public static readonly string[] Categories =
+    [
+        "keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap", "hyperloglog", "geo",
+        "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection", "transaction", "scripting",
+    ];
+
+    private const int MaxSubjectBytes = 1024;
+
+    private static readonly ConditionalWeakTable<User, Permissions> Compiled = [];
+
+    [ThreadStatic]
+    private static List<(int Position, KeySpecification Specification)>? _found;
+
+    private readonly BitArray _commands = new(CommandRows.All.Length);
+    private readonly (Rights Rights, byte[] Pattern)[] _keys;
+    private readonly byte[][] _channels;
+    private readonly bool _allKeys;
+    private readonly bool _allChannels;
+
+    private Permissions(User user)
+    {
+        foreach (var rule in user.Commands)
+        {
+            foreach (var row in RowsOf(rule))
+            {
+                _commands[row.Index] = rule[0] == '+';
+            }
+        }
+
+        _keys =
+        [
+            .. user.Keys.Select(rule => rule.Split('~', 2)).Select(parts => (
+                parts[0] switch { "%R" => Rights.Read, "%W" => Rights.Write, _ => Rights.Read | Rights.Write },
+                Encoding.UTF8.GetBytes(parts[1]))),
+        ];
+        _channels = [.. user.Channels.Select(rule => Encoding.UTF8.GetBytes(rule[1..]))];
+        (_allKeys, _allChannels) = (user.Keys.Contains("~*"), user.Channels.Contains("&*"));
+        IsUnrestricted = _allKeys && _allChannels && _commands.HasAllSet();
+    }
+
+    public bool IsUnrestricted { get; }
+
+    public static Permissions Of(User user) => Compiled.GetValue(user, static user => new(user));
+
+    /// <summary>Why a user's command rules are wrong; null if they are right.</summary>
+    public static string? Problem(User user) => user.Commands.FirstOrDefault(rule => !RowsOf(rule).Any()) is { } unknown
+        ? $"Error in ACL SETUSER modifier '{unknown}': Unknown command or category name in ACL"
+        : null;
+
+    public bool MayRun(CommandSpec spec) => _commands[spec.Index] || spec.Has(CommandFlags.NoAuth);
+
+    /// <summary>As in Redis, a subscription's pattern must equal one of the user's.</summary>
+    public bool MayUseChannel(ReadOnlySpan<byte> channel, bool isPattern)
+    {
+        foreach (var allowed in _channels)
+        {
+            if (isPattern ? channel.SequenceEqual(allowed) : GlobPattern.IsMatch(allowed, channel))
+            {
+                return true;
+            }
+        }
+
+        return _allChannels;
+    }
+
+    /// <summary>Checks the command that begins at argument <paramref name="offset"/>; null if it may run.</summary>
+    public Denial? Check(CommandSpec spec, CommandArguments words, int offset = 0) =>
+        !MayRun(spec) ? new("command", spec.Name)
+        : (_allKeys || spec.KeySpecs.Count == 0 ? null : CheckKeys(spec, words, offset))
+            ?? (_allChannels || !spec.Has(CommandFlags.PubSub) ? null : CheckChannels(spec, words, offset));
+
+    private static IEnumerable<CommandSpec> RowsOf(string rule) => rule[1..] switch
+    {
+        "@all" => CommandRows.All,
+        ['@', .. var category] => CommandRows.All.Where(row => row.AclCategories.Contains(category)),
+        var name => CommandRows.All.Where(
+            row => row.Name == name || row.Name.StartsWith(name + '|', StringComparison.Ordinal)),
+    };
+
+    private static Denial Denied(string reason, ReadOnlySpan<byte> subject) =>
+        new(reason, Encoding.Latin1.GetString(subject[..Math.Min(subject.Length, MaxSubjectBytes)]));
+
+    private Denial? CheckKeys(CommandSpec spec, CommandArguments words, int offset)
+    {
+        var found = _found ??= [];
+        found.Clear();
+        if (!KeyExtractor.TryFind(spec, words, offset, found))
+        {
+            return Denied("key", []); // Keys that cannot be found cannot be checked.
+        }
+
+        foreach (var (position, specification) in found)
+        {
+            var flags = VariableKeyFlags.Of(words, offset, specification.Flags);
+            var needed = (flags.Contains("access") ? Rights.Read : Rights.None)
+                | (flags.Contains("update") || flags.Contains("insert") || flags.Contains("delete")
+                    ? Rights.Write
+                    : Rights.None);
+            if (!MayUseKey(words[offset + position], needed) && !flags.Contains("not_key"))
+            {
+                return Denied("key", words[offset + position]);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>As in Redis, one pattern must give all the rights that are needed.</summary>
+    private bool MayUseKey(ReadOnlySpan<byte> key, Rights needed)
+    {
+        foreach (var (rights, pattern) in _keys)
+        {
+            if ((rights & needed) == needed && (pattern is [(byte)'*'] || GlobPattern.IsMatch(pattern, key)))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private Denial? CheckChannels(CommandSpec spec, CommandArguments words, int offset)
+    {
+        var end = spec.Name switch
+        {
+            "publish" or "spublish" or "trefoil.deliver" => offset + 2,
+            "subscribe" or "ssubscribe" or "psubscribe" => words.Count,
+            _ => 0,
+        };
+        for (var i = offset + 1; i < end; i++)
+        {
+            if (!MayUseChannel(words[i], spec.Name == "psubscribe"))
+            {
+                return Denied("channel", words[i]);
+            }
+        }
+
+        return null;
+    }
+}

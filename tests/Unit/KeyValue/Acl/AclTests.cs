@@ -1,0 +1,246 @@
+using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Security;
+using Trefoil.Unit.KeyValue.Server;
+using Xunit;
+
+namespace Trefoil.Unit.KeyValue.Acl;
+
+public sealed class AclTests : IDisposable
+{
+    private const string Ok = "+OK\r\n";
+    private const string NoAuth = "-NOAUTH Authentication required.\r\n";
+    private const string NoKey = "-NOPERM this user has no permissions to access one of the keys used as arguments\r\n";
+
+    private readonly List<AuditEvent> _audit = [];
+    private readonly AccessControl _access;
+    private readonly KeyValueServer _server;
+    private readonly RespSession _admin;
+
+    public AclTests()
+    {
+        _access = new(["secret"], _audit.Add, TimeProvider.System) { CommandProblem = Permissions.Problem };
+        _access.Writer = (name, edit, _) =>
+        {
+            var (user, problem) = edit(_access.Users.Stored.FirstOrDefault(stored => stored.Name == name));
+            if (problem is null)
+            {
+                _access.SetStored([.. _access.Users.Stored.Where(old => old.Name != name).Append(user).OfType<User>()]);
+            }
+
+            return Task.FromResult(problem);
+        };
+        _server = ServerOf(_access);
+        _admin = Connect();
+    }
+
+    public void Dispose()
+    {
+        _admin.Dispose();
+        _server.Dispose();
+    }
+
+    [Theory]
+    [InlineData("+@read ~*", "GET a", "")]
+    [InlineData("+@read ~*", "SET a 1", "run the 'set' command")]
+    [InlineData("+@all -@dangerous +keys", "KEYS *", "")]
+    [InlineData("+@all -config +config|get", "CONFIG GET port", "")]
+    [InlineData("+config -config|set", "CONFIG SET timeout 0", "run the 'config|set' command")]
+    [InlineData("+@all -@admin", "TREFOIL.TOPOLOGY 0", "run the 'trefoil.topology' command")]
+    [InlineData("+@all ~{a}x*", "MGET {a}x1 {a}y", "access the '{a}y' key")]
+    [InlineData("+@all %W~a", "SET a 1", "")]
+    [InlineData("+@all %W~a", "SET a 1 GET", "access the 'a' key")]
+    [InlineData("+@all %W~a", "STRLEN a", "")]
+    [InlineData("+@all %R~a %W~a*", "INCR a", "access the 'a' key")]
+    [InlineData("+@all %R~a", "BITFIELD a GET u8 0", "")]
+    [InlineData("+@all %R~a", "BITFIELD a SET u8 0 1", "access the 'a' key")]
+    [InlineData("+@all %R~*", "SORT a STORE {a}b", "access the '{a}b' key")]
+    [InlineData("+@all ~a", "ZUNION 2 a {a}b", "access the '{a}b' key")]
+    [InlineData("+@all ~a", "MIGRATE 127.0.0.1 1 b 0 1", "access the 'b' key")]
+    [InlineData("+@all &c*", "SPUBLISH c1 x", "")]
+    [InlineData("+@all &c*", "PUBLISH d x", "access the 'd' channel")]
+    [InlineData("+@all &c*", "SUBSCRIBE c1 d", "access the 'd' channel")]
+    [InlineData("+@all &c*", "PSUBSCRIBE c*", "")]
+    [InlineData("+@all &c*", "PSUBSCRIBE c1*", "access the 'c1*' channel")]
+    public void Rules_decide_what_runs_and_DRYRUN_agrees(string rules, string command, string refusal)
+    {
+        using var user = LogIn(rules);
+
+        Assert.Contains(refusal.Length == 0 ? Ok : $"no permissions to {refusal}", _admin.Call($"ACL DRYRUN u {command}"));
+        Assert.Equal(refusal.Length > 0, user.Call(command).StartsWith("-NOPERM", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("ACL SETUSER u +nope", "modifier '+nope': Unknown command or category")]
+    [InlineData("ACL SETUSER u -@nope", "modifier '-@nope': Unknown command or category")]
+    [InlineData("ACL SETUSER u (+get ~a)", "no ACL selectors")]
+    [InlineData("ACL SETUSER u >\u00ff", "must be UTF-8")]
+    [InlineData("ACL DELUSER u default", "cannot be removed")]
+    [InlineData("ACL CAT nope", "Unknown category 'nope'")]
+    [InlineData("ACL GENPASS 4097", "up to 4096")]
+    [InlineData("ACL LOG 1 2", "wrong number of arguments")]
+    [InlineData("ACL DRYRUN nobody GET a", "User 'nobody' not found")]
+    [InlineData("ACL SAVE", "not configured to use an ACL file")]
+    public void Bad_input_is_refused_and_changes_nothing(string command, string error)
+    {
+        Assert.Contains(error, _admin.CallAndWait(command));
+        Assert.Empty(_access.Users.Stored);
+    }
+
+    [Fact]
+    public void Users_are_listed_described_and_deleted()
+    {
+        using var user = LogIn("%R~a &c +get +acl|whoami");
+
+        Assert.Contains("user u on nopass %R~a &c -@all +get +acl|whoami\r\n", _admin.Call("ACL LIST"));
+        Assert.Equal(
+            "*12 $5 flags *2 $2 on $6 nopass $9 passwords *0 $8 commands $22 -@all +get +acl|whoami $4 keys $4 %R~a "
+            + "$8 channels $2 &c $9 selectors *0 ", _admin.Call("ACL GETUSER u").Replace("\r\n", " "));
+        Assert.Equal("$1\r\nu\r\n", user.Call("ACL WHOAMI"));
+        Assert.Contains(" user=u ", _admin.Call("CLIENT LIST"));
+        Assert.Equal(":1\r\n", _admin.Call("CLIENT KILL USER u"));
+        Assert.Equal(":1\r\n", _admin.CallAndWait("ACL DELUSER u nobody"));
+        Assert.Equal("*1\r\n$7\r\ndefault\r\n", _admin.Call("ACL USERS"));
+    }
+
+    [Fact]
+    public void Passwords_and_tokens_log_in_by_AUTH_and_HELLO()
+    {
+        var (token, rule) = UserRules.NewToken("t");
+        Assert.Equal(Ok, _admin.CallAndWait($"ACL SETUSER u on >pw {rule} +@all"));
+        using var client = Connect();
+
+        Assert.StartsWith("-WRONGPASS", client.CallAndWait("HELLO 3 AUTH u wrong"));
+        Assert.StartsWith("%7", client.CallAndWait("HELLO 3 AUTH u pw SETNAME n"));
+        Assert.Equal("$1\r\nu\r\n", client.Call("ACL WHOAMI"));
+        client.Call("RESET");
+        Assert.Equal("$7\r\ndefault\r\n", client.Call("ACL WHOAMI"));
+        Assert.Equal(Ok, client.Call($"AUTH {token}"));
+        Assert.Equal("$1\r\nu\r\n", client.Call("ACL WHOAMI"));
+    }
+
+    [Fact]
+    public void A_transaction_is_checked_when_queued_and_again_at_EXEC()
+    {
+        using var user = LogIn("+@all ~a");
+        user.Call("MULTI");
+        Assert.Equal(NoKey, user.Call("SET b 1"));
+        Assert.StartsWith("-EXECABORT", user.Call("EXEC"));
+
+        user.Call("MULTI");
+        user.Call("SET a 1");
+        _admin.CallAndWait("ACL SETUSER u -set");
+
+        Assert.StartsWith("*1\r\n-NOPERM ACLs rules changed", user.Call("EXEC"));
+        Assert.Equal(":0\r\n", _admin.Call("EXISTS a"));
+        Assert.Contains("context $5 multi $6 object $3 set $8 username $1 u", _admin.Call("ACL LOG 1").Replace("\r\n", " "));
+    }
+
+    [Theory]
+    [InlineData("PING", "off", true)]
+    [InlineData("BLPOP a 0", "resetpass", true)]
+    [InlineData("SUBSCRIBE c", "resetchannels &d", true)]
+    [InlineData("SUBSCRIBE c", "resetchannels &c", false)]
+    [InlineData("MONITOR", "-monitor", true)]
+    [InlineData("PING", "-ping", false)]
+    public void Revocation_closes_open_connections(string command, string change, bool closes)
+    {
+        using var user = LogIn("+@all ~* &*");
+        user.Call(command);
+
+        Assert.Equal(Ok, _admin.CallAndWait($"ACL SETUSER u {change}"));
+
+        Assert.Equal(closes, user.WasAborted);
+    }
+
+    [Fact]
+    public void A_blocked_command_that_lost_its_key_takes_nothing()
+    {
+        using var user = LogIn("+@all ~* &*");
+        user.Call("BLPOP a 0");
+
+        _admin.CallAndWait("ACL SETUSER u resetkeys");
+        _admin.Call("RPUSH a x");
+
+        Assert.Equal(NoKey, user.Resume());
+        Assert.Equal(":1\r\n", _admin.Call("LLEN a"));
+    }
+
+    [Fact]
+    public void A_client_that_revokes_itself_gets_its_reply()
+    {
+        Assert.Equal(Ok, _admin.CallAndWait("ACL SETUSER default off"));
+        _server.Tick();
+
+        Assert.Equal((true, false), (_admin.Closes, _admin.WasAborted));
+        using var next = Connect();
+        Assert.Equal(NoAuth, next.Call("PING"));
+    }
+
+    [Fact]
+    public void A_password_set_at_run_time_guards_only_this_port_and_keeps_open_connections()
+    {
+        _admin.Call("CONFIG SET requirepass pw");
+        _server.Tick();
+        using var next = Connect();
+
+        Assert.True(_access.Users.IsOpen);
+        Assert.Equal("+PONG\r\n", _admin.Call("PING"));
+        Assert.StartsWith("-WRONGPASS", next.Call("AUTH default wrong"));
+        Assert.Equal(NoAuth, next.Call("PING"));
+        Assert.Equal(Ok, next.Call("AUTH pw"));
+    }
+
+    [Fact]
+    public void A_password_given_at_start_changes_for_all_ports()
+    {
+        _access.SetRequirePass("old");
+        using var server = ServerOf(_access);
+        using var client = new RespSession(_admin.Cluster, server);
+        Assert.Equal(Ok, client.Call("AUTH old"));
+
+        client.Call("CONFIG SET requirepass new");
+
+        Assert.True(_access.Users.IsRequirePass(System.Security.Cryptography.SHA256.HashData("new"u8)));
+        Assert.StartsWith("-WRONGPASS", client.Call("AUTH old"));
+    }
+
+    [Fact]
+    public void Logs_name_what_was_done_and_hold_no_secret()
+    {
+        using var monitor = Connect();
+        monitor.Call("MONITOR");
+        _admin.Call("CONFIG SET slowlog-log-slower-than 0 requirepass hush");
+        _admin.CallAndWait("ACL SETUSER u on nopass ~hush");
+        _admin.Call("CONFIG GET port");
+        _admin.Call("FLUSHALL");
+        _admin.Call("HELLO 2 SETNAME keys AUTH default hush");
+        _admin.Call("HELLO AUTH default hush");
+        using var user = Connect();
+        user.Call("AUTH u hush");
+        user.Call("GET hush");
+
+        Assert.Equal(
+            ["default monitor ", "default config|set slowlog-log-slower-than requirepass ", "default acl|setuser u ",
+                "default flushall ", "u get no permission for the command"],
+            _audit.Select(entry => $"{entry.User} {entry.Action} {entry.Refusal}"));
+        var shown = monitor.Send("") + _admin.Call("SLOWLOG GET -1");
+        Assert.Contains("\"HELLO\"", shown);
+        Assert.DoesNotContain("hush", shown);
+    }
+
+    private static KeyValueServer ServerOf(AccessControl access) =>
+        new(new Keyspace(), RespSession.Whole(), TimeProvider.System, new ServerSettings { Access = access }, new Prng(1));
+
+    private RespSession Connect() => new((ScriptedCluster)_server.Cluster, _server);
+
+    private RespSession LogIn(string rules)
+    {
+        Assert.Equal(Ok, _admin.CallAndWait($"ACL SETUSER u on nopass {rules}"));
+        var session = Connect();
+        Assert.Equal(Ok, session.Call("AUTH u any"));
+        return session;
+    }
+}
