@@ -11,21 +11,13 @@ internal sealed class AssertClient : IDisposable
     private const int MostAttempts = 10;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BusyPause = TimeSpan.FromSeconds(1);
     private readonly HttpClient _http;
 
-    public AssertClient(Uri node, TimeProvider time)
+    public AssertClient(Uri node, TimeProvider time, ServerAccess? access = null)
     {
-        Node = node;
-        Time = time;
-
-        // A node is reached directly, as everything else that belongs to a cluster: a proxy in the environment is meant for the web.
-        _http = new HttpClient(new SocketsHttpHandler { ConnectTimeout = ConnectPatience, UseProxy = false, AllowAutoRedirect = false })
-        {
-            BaseAddress = node,
-            Timeout = Timeout.InfiniteTimeSpan,
-        };
+        _http = (access ?? ServerAccess.Plain).Http(node, Timeout.InfiniteTimeSpan);
+        (Node, Time) = (_http.BaseAddress!, time);
     }
 
     public Uri Node { get; }
@@ -67,10 +59,9 @@ internal sealed class AssertClient : IDisposable
                     return (answer, null);
                 }
 
-                var problem = Problem.Read(answer);
-                if (problem?.Code != "busy" || attempt == MostAttempts)
+                if (Problem.Read(answer)?.Code != "busy" || attempt == MostAttempts)
                 {
-                    return ([], problem is null ? Strange($"status {(int)response.StatusCode} without an error message") : CliFailure.Failed(problem.ToString()));
+                    return ([], Refusal(response, answer));
                 }
             }
             catch (Exception error) when (IsOfTheConnection(error))
@@ -100,15 +91,16 @@ internal sealed class AssertClient : IDisposable
                 return (response, null, false);
             }
 
-            var problem = Problem.Read(await response.Content.ReadAsByteArrayAsync(cancellation));
+            var refusal = Refusal(response, await response.Content.ReadAsByteArrayAsync(cancellation));
             var mayPass = response.StatusCode == HttpStatusCode.ServiceUnavailable;
             response.Dispose();
-            return (null, problem is null ? Strange($"status {(int)response.StatusCode} without an error message") : CliFailure.Failed(problem.ToString()), mayPass);
+            return (null, refusal, mayPass);
         }
         catch (Exception error) when (IsOfTheConnection(error))
         {
             response?.Dispose();
-            return (null, Unreachable(error), true);
+            var failure = Unreachable(error);
+            return (null, failure, failure.ExitCode == ExitCodes.Unreachable);
         }
     }
 
@@ -146,6 +138,11 @@ internal sealed class AssertClient : IDisposable
 
     private string Shown => Node.GetLeftPart(UriPartial.Authority);
 
-    private CliFailure Unreachable(Exception error) => CliFailure.Unreachable(
+    private CliFailure Refusal(HttpResponseMessage response, byte[] answer) => ServerAccess.Explain(Shown, response, answer)
+        ?? (Problem.Read(answer) is { } problem
+            ? CliFailure.Failed(problem.ToString())
+            : Strange($"status {(int)response.StatusCode} without an error message"));
+
+    private CliFailure Unreachable(Exception error) => ServerAccess.Explain(Shown, (error.InnerException ?? error).Message) ?? CliFailure.Unreachable(
         $"cannot connect to {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Check that a node with assertions runs there, or set --url.");
 }

@@ -184,9 +184,9 @@ internal static class AssertCommand
             }
         }
 
-        command.Does(async (parsed, cancellation) =>
+        ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
         {
-            using var client = new AssertClient(parsed.GetValue(url) ?? new Uri(DefaultUrl), time);
+            using var client = new AssertClient(parsed.GetValue(url) ?? new Uri(DefaultUrl), time, access);
             return await work(parsed, client, cancellation);
         });
         return command;

@@ -10,7 +10,7 @@ internal static class ClusterCommand
     public static Command Build(TimeProvider time, Terminal terminal)
     {
         var common = new ClusterOptions(time, terminal);
-        return new Command("cluster", "Inspect and change a running cluster through any node. Reads the password from REDISCLI_AUTH.")
+        return new Command("cluster", "Inspect and change a running cluster through any node.")
         {
             common.Looking("status", "Show shards, their data and running migrations.", LookVerbs.StatusAsync),
             common.Looking("nodes", "Show every node: its role, health, slots, keys, memory, zone and version.", LookVerbs.NodesAsync),

@@ -8,7 +8,6 @@ namespace Trefoil.Cli.Cluster;
 /// <summary>Options that the subcommands share, and what turns them into a session.</summary>
 internal sealed class ClusterOptions(TimeProvider time, Terminal terminal)
 {
-    private const string PasswordVariable = "REDISCLI_AUTH";
     private static readonly HostPort DefaultNode = new("127.0.0.1", 6379);
 
     public delegate Task<CliFailure?> Work(ParseResult parsed, ClusterSession session, CancellationToken cancellation);
@@ -74,9 +73,9 @@ internal sealed class ClusterOptions(TimeProvider time, Terminal terminal)
             }
         }
 
-        command.Does(async (parsed, cancellation) =>
+        ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
         {
-            await using var calls = new NodeCalls(time, Environment.GetEnvironmentVariable(PasswordVariable) ?? "");
+            await using var calls = new NodeCalls(time, access);
             var seed = hasSeed && parsed.GetResult(node) is not null ? parsed.GetValue(node) : DefaultNode;
             return await work(
                 parsed,

@@ -167,7 +167,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
     /// <summary>Sends one command to one node; what it refuses is the failure.</summary>
     public async Task<CliFailure?> TellAsync(NodeDirectory node, CancellationToken cancellation, params string[] command)
     {
-        await using var calls = new NodeCalls(time, password: "");
+        await using var calls = new NodeCalls(time, ServerAccess.Plain);
         var reply = await calls.InsistAsync(RespOf(node), command, cancellation);
         return reply.IsError ? CliFailure.Failed($"node {node.Index} refused {string.Join(' ', command)}: {reply.Text}") : null;
     }

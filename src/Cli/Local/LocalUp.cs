@@ -70,6 +70,11 @@ internal static class LocalUp
                 return (settings, CliFailure.Usage("--set requirepass: local clusters have no password. Use `trefoil start`."));
             }
 
+            if (text.Split('=')[0].Trim() is "certs_dir" or "tls_mode")
+            {
+                return (settings, CliFailure.Usage($"--set {text}: local clusters have no TLS. Use `trefoil start`."));
+            }
+
             if (settings.Add(text) is { } problem)
             {
                 return (settings, CliFailure.Usage($"--set {text}: {problem}"));

@@ -11,16 +11,11 @@ internal sealed class TsClient : IDisposable
     private const int MostAttempts = 30;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6); // a query may take five
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BusyPause = TimeSpan.FromSeconds(1);
-    private readonly Uri _node;
     private readonly HttpClient _http;
 
-    public TsClient(Uri node, TimeProvider time)
-    {
-        (_node, Time) = (node, time);
-        _http = new HttpClient(new SocketsHttpHandler { ConnectTimeout = ConnectPatience, UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = node, Timeout = Patience };
-    }
+    public TsClient(Uri node, TimeProvider time, ServerAccess? access = null) =>
+        (_http, Time) = ((access ?? ServerAccess.Plain).Http(node, Patience), time);
 
     public TimeProvider Time { get; }
 
@@ -68,16 +63,17 @@ internal sealed class TsClient : IDisposable
         try
         {
             using var response = await _http.PostAsync(target, body, cancellation);
-            return (response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation), null);
+            var answer = await response.Content.ReadAsByteArrayAsync(cancellation);
+            return (response.StatusCode, answer, ServerAccess.Explain(Shown, response, answer));
         }
         catch (Exception error) when (error is HttpRequestException or IOException || (error is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
-            return (default, [], CliFailure.Unreachable(
+            return (default, [], ServerAccess.Explain(Shown, (error.InnerException ?? error).Message) ?? CliFailure.Unreachable(
                 $"cannot connect to {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Check that a node with time series runs there, or set --url."));
         }
     }
 
-    private string Shown => _node.GetLeftPart(UriPartial.Authority);
+    private string Shown => _http.BaseAddress!.GetLeftPart(UriPartial.Authority);
 
     private CliFailure Strange => CliFailure.Failed($"{Shown} answered something that is not JSON: is it the line_protocol_port of a trefoil node?");
 

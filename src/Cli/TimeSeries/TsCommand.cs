@@ -17,7 +17,7 @@ internal static class TsCommand
             Write(time, terminal),
             Query(time),
             Databases(time),
-            new ClusterOptions(time, terminal).Looking("shards", "Show the owners of each shard, in a cluster without a cluster file. Reads the password from REDISCLI_AUTH.", ShardsVerb.RunAsync),
+            new ClusterOptions(time, terminal).Looking("shards", "Show the owners of each shard, in a cluster without a cluster file.", ShardsVerb.RunAsync),
             new Command("config", "Inspect static cluster files.") { CheckConfig() },
         };
 
@@ -103,9 +103,9 @@ internal static class TsCommand
             }
         }
 
-        command.Does(async (parsed, cancellation) =>
+        ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
         {
-            using var client = new TsClient(parsed.GetValue(url) ?? new Uri(DefaultUrl), time);
+            using var client = new TsClient(parsed.GetValue(url) ?? new Uri(DefaultUrl), time, access);
             return await work(parsed, client, cancellation);
         });
         return command;

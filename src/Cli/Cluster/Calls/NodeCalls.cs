@@ -7,8 +7,8 @@ namespace Trefoil.Cli.Cluster.Calls;
 
 /// <summary>One connection to each node that is spoken to. Never throws for what a network does: that is an error reply.</summary>
 /// <param name="time">For deadlines.</param>
-/// <param name="password">Sent as AUTH on every new connection; "" for none.</param>
-internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisposable
+/// <param name="access">TLS and credentials.</param>
+internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsyncDisposable
 {
     /// <summary>A change waits for a majority, perhaps through an election, before it is answered.</summary>
     private static readonly TimeSpan ToChange = 2 * Patience.Reply;
@@ -18,7 +18,7 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
 
     private const int MaxAttempts = 3;
     private const string LostCode = "CONNECTIONLOST";
-    private readonly ConnectionPool _connections = new(new() { ConnectTimeout = Patience.Reply, Password = () => password }, time);
+    private readonly ConnectionPool _connections = new(access.Options with { ConnectTimeout = Patience.Reply }, time);
 
     public TimeProvider Time => time;
 
@@ -69,7 +69,7 @@ internal sealed class NodeCalls(TimeProvider time, string password) : IAsyncDisp
 
         var text = reply.Text ?? "";
         var why = text[(text.IndexOf(' ', StringComparison.Ordinal) + 1)..];
-        return text.StartsWith("NOAUTH", StringComparison.Ordinal) ? CliFailure.Usage($"{node} requires a password. Set REDISCLI_AUTH.")
+        return ServerAccess.Explain(node, text.StartsWith(UnreachableCode, StringComparison.Ordinal) ? why : text) is { } denied ? denied
             : text.StartsWith(UnreachableCode, StringComparison.Ordinal) ? CliFailure.Unreachable($"{node} cannot be reached: {why}.")
             : text.StartsWith(LostCode, StringComparison.Ordinal)
                 ? CliFailure.Unreachable($"{node} did not answer {string.Join(' ', command)}: {why}. It may still have taken effect; run `trefoil cluster check`.")

@@ -15,8 +15,8 @@ public sealed class CallsTests
     public async Task A_password_is_sent_before_anything_else_and_a_wrong_one_is_unreachable()
     {
         await using var node = new ScriptedNode(command => command[0] != "AUTH" ? "+PONG\r\n" : command[1] == "right" ? "+OK\r\n" : "-WRONGPASS invalid\r\n");
-        await using var right = new NodeCalls(TimeProvider.System, "right");
-        await using var wrong = new NodeCalls(TimeProvider.System, "wrong");
+        await using var right = new NodeCalls(TimeProvider.System, new(new() { Password = () => "right" }));
+        await using var wrong = new NodeCalls(TimeProvider.System, new(new() { Password = () => "wrong" }));
 
         Assert.Equal("PONG", (await right.LookAsync(node.Address, TestContext.Current.CancellationToken, "PING")).Text);
         Assert.Equal("UNREACHABLE WRONGPASS invalid", (await wrong.LookAsync(node.Address, TestContext.Current.CancellationToken, "PING")).Text);
