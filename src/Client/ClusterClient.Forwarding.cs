@@ -115,7 +115,7 @@ public sealed partial class ClusterClient
             hop < options.MostRedirects && await RedirectOfAsync(reply, node, cancellation) is { } redirect;
             hop++)
         {
-            Interlocked.Increment(ref _redirects);
+            Interlocked.Increment(ref (Guide ?? this)._redirects);
             node = redirect.Target;
             if (!redirect.Ask)
             {

@@ -47,9 +47,11 @@ public sealed partial class ClusterClient
                     return ClientErrors.Unreachable(owner, failure!);
                 }
 
-                // Both in one packet, the map last: what the node still owns after the scan it owned during it.
-                var replies = await connection.ExchangeAsync([scan, ClusterSlots], cancellation);
-                map = SlotMap.Parse(Wire.Resp.RespReply.Parse(replies[1]), owner, options.IsDirect);
+                // The map comes last: what the node still owns after the scan it owned during it.
+                var reader = MapReader;
+                var replies = await connection.ExchangeAsync(reader == this ? [scan, ClusterSlots] : [scan], cancellation);
+                var slots = reader == this ? replies[1] : await reader.ForwardToAsync(owner, ClusterSlots, cancellation);
+                map = SlotMap.Parse(Wire.Resp.RespReply.Parse(slots), owner, options.IsDirect);
                 return map?.OwnerOf(slot) == owner ? replies[0] : ClientErrors.Error($"TRYAGAIN {owner} does not own slot {slot} any more");
             },
             repeatable: true,

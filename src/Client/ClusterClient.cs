@@ -14,6 +14,7 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     private readonly Lock _lock = new();
     private Task<bool> _refreshing = Task.FromResult(false); // under _lock
     private volatile SlotMap _map = SlotMap.Empty;
+    private volatile bool _isRefused; // the nodes did not show this client the map
     private long _redirects;
 
     /// <summary>The map as far as it is known; <see cref="RefreshAsync"/> fetches it.</summary>
@@ -21,6 +22,11 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
 
     /// <summary>Redirects followed so far.</summary>
     public long RedirectsFollowed => Interlocked.Read(ref _redirects);
+
+    /// <summary>A client that fetches the slot map for this one, whose user may lack the right. It counts the redirects.</summary>
+    internal ClusterClient? Guide { get; init; }
+
+    private ClusterClient MapReader => Guide is { _isRefused: false } ? Guide : this;
 
     /// <summary>Sends a command whose first argument after the name is its key.</summary>
     public Task<RespReply> SendAsync(params ReadOnlySpan<string> arguments)
@@ -81,7 +87,7 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
         }
 
         // Where the slot has moved again meanwhile, the same node is asked once more.
-        var nodes = await SendToAsync(asked, new RespCommand("CLUSTER", "NODES"), cancellation);
+        var nodes = await MapReader.SendToAsync(asked, new RespCommand("CLUSTER", "NODES"), cancellation);
         var host = NodeList.HostOf(nodes.Text ?? "", hostless);
         return hostless with { Target = host is null ? asked : hostless.Target with { Host = host } };
     }
@@ -91,6 +97,21 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     /// <summary>Those first that are connected: one that is gone may take its time to say nothing.</summary>
     private async Task<bool> AskForMapAsync()
     {
+        if (Guide is not null && await Guide.RefreshAsync(CancellationToken.None))
+        {
+            lock (_lock)
+            {
+                _map = Guide.Map;
+            }
+
+            return true;
+        }
+
+        if (MapReader != this)
+        {
+            return false;
+        }
+
         var known = _map.Nodes.Concat(seeds).Distinct().OrderBy(node => _pool.OpenTo(node) is null).ToList();
         foreach (var node in known)
         {
@@ -98,11 +119,13 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
             try
             {
                 var reply = await SendToAsync(node, ClusterSlots, patience.Token);
+                _isRefused |= reply.IsError && (reply.Text!.StartsWith("NO", StringComparison.Ordinal)
+                    || reply.Text.Contains("WRONGPASS", StringComparison.Ordinal));
                 if (SlotMap.Parse(reply, node, options.IsDirect) is { Nodes.Count: > 0 } map)
                 {
                     lock (_lock)
                     {
-                        _map = map;
+                        (_map, _isRefused) = (map, false);
                     }
 
                     return true;

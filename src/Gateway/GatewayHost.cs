@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Trefoil.Client;
 using Trefoil.Gateway.Http;
 using Trefoil.Gateway.Keys;
 using Trefoil.Http;
@@ -38,7 +39,13 @@ public sealed class GatewayHost : IAsyncDisposable
             return (null, $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {failure}; choose another with --resp-port");
         }
 
-        var host = new GatewayHost(log, keys, new TopologyFollower(config.Seeds, config.Password, config.Tls?.Dialer, time));
+        var login = new ClusterClientOptions
+        {
+            Password = config.Password,
+            NodePassword = config.Access.NodePassword,
+            Dialer = config.Tls?.Dialer,
+        };
+        var host = new GatewayHost(log, keys, new TopologyFollower(config.Seeds, login, time));
         try
         {
             var http = new IPEndPoint(config.Bind, config.HttpPort);

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Trefoil.Client;
 using Trefoil.Primitives;
-using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
@@ -31,14 +30,14 @@ public sealed class TopologyFollower : IAsyncDisposable
     /// <param name="password">What they ask for.</param>
     /// <param name="time">For time-outs.</param>
     public TopologyFollower(IReadOnlyList<HostPort> seeds, Func<string> password, TimeProvider time)
-        : this(seeds, password, null, time)
+        : this(seeds, new ClusterClientOptions { Password = password }, time)
     {
     }
 
-    internal TopologyFollower(IReadOnlyList<HostPort> seeds, Func<string> password, TlsDialer? tls, TimeProvider time)
+    internal TopologyFollower(IReadOnlyList<HostPort> seeds, ClusterClientOptions options, TimeProvider time)
     {
         _seeds = seeds;
-        _nodes = new ClusterClient(seeds, new() { Password = password, ConnectTimeout = Patience, Dialer = tls }, time);
+        _nodes = new ClusterClient(seeds, options with { ConnectTimeout = Patience }, time);
         _following = FollowAsync(time);
     }
 

@@ -27,8 +27,6 @@ public sealed class KeyProxy : IAsyncDisposable
     private readonly Socket _listener;
     private readonly TlsGate? _gate;
     private readonly ILogger _log;
-    private readonly IReadOnlyList<HostPort> _seeds;
-    private readonly ClusterClient[] _clusters;
     private readonly ConcurrentDictionary<int, Session> _sessions = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly int _mostClients;
@@ -41,13 +39,11 @@ public sealed class KeyProxy : IAsyncDisposable
 
     private KeyProxy(Socket listener, GatewayConfig config, ILogger log, TimeProvider time, Prng random)
     {
-        var seeds = config.Seeds;
-        (_listener, _seeds, _log, Time, _random) = (listener, seeds, log, time, random);
-        (Password, _mostClients) = (config.Password, config.MaxClients);
+        (_listener, _log, Time, _random, _mostClients) = (listener, log, time, random, config.MaxClients);
         BufferLimit = Math.Min(config.QueryBufferLimit, MaxBufferLimit);
-        var options = new ClusterClientOptions { Deadline = Patience, Password = Password, IsDirect = true };
+        var options = new ClusterClientOptions { Deadline = Patience, IsDirect = true };
         (options, _gate) = (options with { Dialer = config.Tls?.Dialer }, TlsGate.ForResp(config.Tls));
-        _clusters = [new ClusterClient(seeds, options, time), new ClusterClient(seeds, options with { Protocol = 3 }, time)];
+        Logins = new(config, options, time) { Revoked = CloseSessionsOf };
         _accepting = AcceptAsync();
         _tending = TendAsync(time);
     }
@@ -65,13 +61,12 @@ public sealed class KeyProxy : IAsyncDisposable
     public long Commands => Interlocked.Read(ref _commands);
 
     /// <summary>Redirects and the like that clients did not see.</summary>
-    public long Redirects => _clusters.Sum(cluster => cluster.RedirectsFollowed);
+    public long Redirects => Logins.Own.RedirectsFollowed;
 
     /// <summary>Connected to all nodes that serve slots, a second ago at most.</summary>
     public bool IsReady => Volatile.Read(ref _isReady);
 
-    /// <summary>What nodes ask for, and so what clients have to know; empty: nothing.</summary>
-    internal Func<string> Password { get; }
+    internal NodeLogins Logins { get; }
 
     /// <summary>For time-outs.</summary>
     internal TimeProvider Time { get; }
@@ -129,16 +124,9 @@ public sealed class KeyProxy : IAsyncDisposable
             session.Close();
         }
 
-        foreach (var cluster in _clusters)
-        {
-            await cluster.DisposeAsync();
-        }
-
+        await Logins.DisposeAsync();
         _stop.Dispose();
     }
-
-    /// <summary>Connections to the nodes on which they reply in this form of RESP.</summary>
-    internal ClusterClient Cluster(int protocol) => _clusters[protocol - 2];
 
     internal ulong Draw()
     {
@@ -149,6 +137,14 @@ public sealed class KeyProxy : IAsyncDisposable
     }
 
     internal void Count(long commands) => Interlocked.Add(ref _commands, commands);
+
+    private void CloseSessionsOf(NodeLogin login)
+    {
+        foreach (var session in _sessions.Values.Where(session => session.Login == login))
+        {
+            session.Close();
+        }
+    }
 
     private async Task AcceptAsync()
     {
@@ -194,13 +190,8 @@ public sealed class KeyProxy : IAsyncDisposable
         {
             do
             {
-                foreach (var cluster in _clusters)
-                {
-                    cluster.EndSilent(MostSilence);
-                    cluster.CloseOthers([.. cluster.Map.Nodes, .. _seeds]);
-                }
-
-                var used = _clusters[0];
+                Logins.Tend();
+                var used = Logins.Own;
                 var isKnown = used.Map.Nodes.Count > 0 || await used.RefreshAsync(_stop.Token);
                 Volatile.Write(ref _isReady, isKnown && await used.ConnectAsync().WaitAsync(_stop.Token) == used.Map.Nodes.Count);
             }

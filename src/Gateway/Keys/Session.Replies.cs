@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Net;
-using System.Security.Cryptography;
 using System.Text;
+using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
@@ -10,8 +11,11 @@ namespace Trefoil.Gateway.Keys;
 /// <summary>What the gateway answers itself: who it is, and what concerns this connection.</summary>
 internal sealed partial class Session
 {
-    private bool _isAuthenticated;
+    private IPAddress? _address;
     private string _name = "";
+
+    /// <summary>Null if the client must log in.</summary>
+    private Permissions? Rights => Login == _proxy.Logins.Anonymous && _proxy.Logins.HasPassword ? null : Login.Rights;
 
     private Step AnswerHere(CommandSpec spec, CommandArguments words)
     {
@@ -27,9 +31,10 @@ internal sealed partial class Session
                 return Hello(words);
             case "auth":
                 return words.Count > 3 ? Error("ERR syntax error")
-                    : _proxy.Password().Length == 0 && words.Count == 2
-                        ? Error("ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?")
-                    : Authenticate(words.Count == 3 ? words[1] : "default"u8, words[^1]) ? Ok() : Error(WrongPassword);
+                    : LogIn(words.Count == 3 ? Encoding.UTF8.GetString(words[1]) : null, words[^1], _own.Ok);
+            case "acl|whoami":
+                _own.Bulk(Login.Name);
+                break;
             case "select" when !words[1].SequenceEqual("0"u8):
                 return Error("ERR DB index is out of range: a cluster has only database 0");
             case "quit":
@@ -60,21 +65,65 @@ internal sealed partial class Session
         return Respond();
     }
 
-    private static string WrongPassword => "WRONGPASS invalid username-password pair or user is disabled.";
-
     private Step Ok()
     {
         _own.Ok();
         return Respond();
     }
 
-    private bool Authenticate(ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
+    /// <summary>The error for a command that this client may not run; null if it may. The nodes check again.</summary>
+    private string? Refusal(CommandSpec? spec, CommandArguments words)
     {
-        var expected = Encoding.UTF8.GetBytes(_proxy.Password());
-        var isRight = user.SequenceEqual("default"u8) && (expected.Length == 0 || CryptographicOperations.FixedTimeEquals(expected, password));
-        _isAuthenticated |= isRight;
-        _parser.Unauthenticated = !_isAuthenticated;
-        return isRight;
+        if (Rights is not { } rights)
+        {
+            _proxy.Logins.Audit.Refused(null, _address, spec?.Name ?? "unknown command", "not authenticated");
+            return Guard.NoAuth;
+        }
+
+        if (spec is null || rights.Check(spec, words) is not { } denial)
+        {
+            return null;
+        }
+
+        _proxy.Logins.Audit.Refused(Login.Name, _address, spec.Name, $"no permission for the {denial.Reason}");
+        return denial.Error;
+    }
+
+    /// <summary>Has a node check the credentials. If they are right, <paramref name="answer"/> writes the reply.</summary>
+    private Step LogIn(string? name, ReadOnlySpan<byte> secret, Action answer)
+    {
+        var (password, logins) = (Encoding.UTF8.GetString(secret), _proxy.Logins);
+        _alone = async _ =>
+        {
+            var (login, error) = await logins.LogInAsync(name ?? User.DefaultName, password, _address);
+            if (login is null || (login == logins.Anonymous && name is null))
+            {
+                _own.Error(login is null ? error : Guard.NoPassword);
+            }
+            else if (login != Login && (_subscription is not null || _transaction.IsWatching))
+            {
+                logins.Release(login);
+                _own.Error("ERR send RESET first: through a gateway, subscriptions and watches belong to one login"u8);
+            }
+            else
+            {
+                Use(login);
+                answer();
+            }
+
+            var reply = _own.Written.ToArray();
+            _own.Drain(_own.Length);
+            return reply;
+        };
+        return Step.Alone;
+    }
+
+    private void Use(NodeLogin login)
+    {
+        _proxy.Logins.Release(Login);
+        Login = login;
+        _parser.Unauthenticated = Rights is null;
+        Speak(_own.Protocol);
     }
 
     private Step Hello(CommandArguments words)
@@ -95,20 +144,17 @@ internal sealed partial class Session
             return Error("NOPROTO unsupported protocol version");
         }
 
+        var (login, name) = (0, _name);
         for (var i = 2; i < words.Count; i++)
         {
             if (words.Is(i, "AUTH"u8) && i + 2 < words.Count)
             {
-                if (!Authenticate(words[i + 1], words[i + 2]))
-                {
-                    return Error(WrongPassword);
-                }
-
+                login = i + 1;
                 i += 2;
             }
             else if (words.Is(i, "SETNAME"u8) && i + 1 < words.Count)
             {
-                _name = Encoding.Latin1.GetString(words[++i]);
+                name = Encoding.Latin1.GetString(words[++i]);
             }
             else
             {
@@ -116,23 +162,34 @@ internal sealed partial class Session
             }
         }
 
-        if (!_isAuthenticated)
+        if (login > 0)
+        {
+            return LogIn(Encoding.UTF8.GetString(words[login]), words[login + 1], Greet);
+        }
+
+        if (Rights is null)
         {
             return Error("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
         }
 
-        Speak((int)protocol);
-        Describe();
+        Greet();
         return Respond();
+
+        void Greet()
+        {
+            _name = name;
+            Speak((int)protocol);
+            Describe();
+        }
     }
 
     /// <summary>Nodes reply in the client's form, so what they say can be passed on as it is.</summary>
     private void Speak(int protocol)
     {
-        if (protocol != _own.Protocol)
+        if (Login.Cluster(protocol) != _routes.Cluster)
         {
             _own.Protocol = protocol;
-            _routes = new Routes(_proxy.Cluster(protocol));
+            _routes = new Routes(Login.Cluster(protocol));
             _routes.Renew();
         }
     }
@@ -166,8 +223,7 @@ internal sealed partial class Session
         _subscription = null;
         _transaction.Dispose();
         _name = "";
-        _isAuthenticated = _proxy.Password().Length == 0;
-        _parser.Unauthenticated = !_isAuthenticated;
+        Use(_proxy.Logins.Anonymous);
         Speak(2);
         _own.Simple("RESET"u8);
         return Respond();

@@ -40,6 +40,19 @@ internal sealed partial class Session
         }
     }
 
+    /// <summary>As on a node, a refused command voids the transaction, and a refused EXEC discards it.</summary>
+    private Step Refuse(CommandSpec? spec, string error)
+    {
+        if (spec?.Name == "exec")
+        {
+            _transaction.Dispose();
+            return Error($"EXECABORT Transaction discarded because of: {error}");
+        }
+
+        _transaction.IsVoid = _transaction.IsOpen;
+        return Error(error);
+    }
+
     /// <summary>A command between MULTI and EXEC.</summary>
     private Step Enqueue(CommandSpec? spec, Treatment treatment, CommandArguments words)
     {

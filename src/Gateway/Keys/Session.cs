@@ -1,3 +1,4 @@
+using System.Net;
 using Trefoil.Client;
 using Trefoil.Http;
 using Trefoil.KeyValue.Commands;
@@ -39,14 +40,13 @@ internal sealed partial class Session : IDisposable
     public Session(KeyProxy proxy, SecureSocket socket, int id)
     {
         (_proxy, _socket, Id) = (proxy, socket, id);
-        _routes = new Routes(proxy.Cluster(2));
+        Login = proxy.Logins.Anonymous;
+        _routes = new Routes(Login.Cluster(2));
         _replies = new ReplyQueue(
             socket, request => _routes.Cluster.ForwardAsync(request.Slot, CommandOf(request), CancellationToken.None))
         {
             MaxUnreadBytes = proxy.BufferLimit,
         };
-        _isAuthenticated = proxy.Password().Length == 0;
-        _parser.Unauthenticated = !_isAuthenticated;
     }
 
     private enum Step
@@ -70,6 +70,9 @@ internal sealed partial class Session : IDisposable
     /// <summary>Small, positive, never given twice.</summary>
     public int Id { get; }
 
+    /// <summary>Whose connections to the nodes its commands take.</summary>
+    public NodeLogin Login { get; private set; }
+
     /// <summary>Where keyless commands go: the same node for all of one client.</summary>
     private int HomeSlot => Id % HashSlot.Count;
 
@@ -77,6 +80,8 @@ internal sealed partial class Session : IDisposable
     {
         const int MostRounds = 64;
         var rounds = 0;
+        _address = (_socket.RemoteEndPoint as IPEndPoint)?.Address;
+        await _proxy.Logins.FirstCheck.WaitAsync(stop);
         while (!_replies.IsClosed)
         {
             var step = Work();
@@ -122,12 +127,14 @@ internal sealed partial class Session : IDisposable
         _transaction.Dispose();
         _query.Dispose();
         _own.Dispose();
+        _proxy.Logins.Release(Login);
         _proxy.Count(_commands);
     }
 
     /// <summary>Runs what has arrived, until something has to be waited for.</summary>
     private Step Work()
     {
+        _parser.Unauthenticated = Rights is null;
         if (_replies.IsIdle)
         {
             _routes.Renew();
@@ -186,9 +193,10 @@ internal sealed partial class Session : IDisposable
 
         var words = Words;
         var spec = _proxy.Treatments.Find(words);
-        if (!_isAuthenticated && spec?.Has(CommandFlags.NoAuth) != true)
+        if (Rights is not { IsUnrestricted: true } && spec?.Name is not ("auth" or "hello" or "quit" or "reset")
+            && Refusal(spec, words) is { } refusal)
         {
-            return Error("NOAUTH Authentication required.");
+            return Refuse(spec, refusal);
         }
 
         var treatment = spec is null ? Treatment.Anywhere : _proxy.Treatments[spec];

@@ -59,7 +59,8 @@ internal sealed class Subscription : IReplyReceiver, IDisposable
     public Action? Receive(ReadOnlySpan<byte> reply)
     {
         var listens = reply.SequenceEqual(_pongOfListener);
-        if (listens || reply.SequenceEqual(_pong))
+        if (listens || reply.SequenceEqual(_pong)
+            || (reply.StartsWith("-NOPERM "u8) && reply.EndsWith("'ping' command\r\n"u8)))
         {
             IsExclusive = _isResp2 && listens;
             _passed?.TrySetResult();

@@ -98,7 +98,11 @@ internal sealed class Transaction : IDisposable
         if (_watching is { } connection)
         {
             (_watching, _watchedSlot) = (null, NoSlot);
-            await connection.SendAsync("UNWATCH");
+            if ((await connection.SendAsync("UNWATCH")).IsError)
+            {
+                await connection.DisposeAsync(); // It still watches.
+            }
+
             await cluster.ReturnAsync(connection);
         }
 

@@ -38,7 +38,7 @@ internal sealed class Treatments
 {
     private static readonly string[] Own =
         ["ping", "echo", "hello", "auth", "select", "quit", "reset", "readonly", "readwrite", "info", "client|id", "client|getname", "client|setname",
-         "client|setinfo", "client|info", "client|list", "client|no-evict", "client|no-touch"];
+         "client|setinfo", "client|info", "client|list", "client|no-evict", "client|no-touch", "acl|whoami"];
 
     private static readonly string[] ForAnyNode = ["time", "publish", "lolwut", "object|help"];
     private static readonly string[] ForAllNodes = ["keys", "scan", "dbsize", "randomkey", "flushall", "flushdb"];

@@ -45,7 +45,7 @@ public static class ConfigKeys
         Find("bind")!,
         Find("resp_port")! with { Summary = "Port for Redis clients without cluster support." },
         Find("gateway_port")! with { Summary = "Port for the HTTP API of the whole cluster." },
-        new Text("password", "The nodes' requirepass. Redis clients of the gateway must send it too (empty = none).",
+        new Text("password", "The nodes' requirepass. Redis clients must then log in, with it or as a user (empty = none).",
             c => c.Password, (c, v) => c with { Password = v }),
         Find("certs_dir")!, Find("tls_mode")!, Find("secret")!,
         Find("max_clients")!, Find("client_query_buffer_limit")!,

@@ -23,11 +23,14 @@ internal sealed class GatewayProcess : IDisposable
     public int HttpPort { get; }
 
     /// <summary>Starts it and returns when it listens.</summary>
-    public static async Task<GatewayProcess> StartAsync(LocalCluster cluster)
+    public static Task<GatewayProcess> StartAsync(LocalCluster cluster) => StartAsync(cluster.Indexes.Select(cluster.Resp));
+
+    public static async Task<GatewayProcess> StartAsync(IEnumerable<int> seedPorts, params string[] flags)
     {
         var (port, httpPort) = (Ports.Take(), Ports.Take());
-        var seeds = string.Join(',', cluster.Indexes.Select(node => $"127.0.0.1:{cluster.Resp(node)}"));
-        var process = Tool.Start(Tool.Trefoil, "gateway", "--seeds", seeds, "--resp-port", $"{port}", "--gateway-port", $"{httpPort}");
+        var seeds = string.Join(',', seedPorts.Select(seed => $"127.0.0.1:{seed}"));
+        var process = Tool.Start(
+            Tool.Trefoil, ["gateway", "--seeds", seeds, "--resp-port", $"{port}", "--gateway-port", $"{httpPort}", .. flags]);
         if (await process.StandardOutput.ReadLineAsync() is null)
         {
             Assert.Fail($"the gateway did not start: {await process.StandardError.ReadToEndAsync()}");

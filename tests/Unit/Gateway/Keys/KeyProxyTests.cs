@@ -103,7 +103,7 @@ public sealed class KeyProxyTests
         Assert.Equal(
             "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n:2\r\n",
             await AskAsync(proxy, "MULTI\r\nSET a 1\r\nINCR a\r\nEXEC\r\n", lines: 6));
-        Assert.Equal(["MULTI", "SET a 1", "INCR a", "EXEC"], behind.High.Heard.Where(command => command != "CLUSTER SLOTS"));
+        Assert.Equal(["MULTI", "SET a 1", "INCR a", "EXEC"], behind.High.Heard.Where(command => command is not ("CLUSTER SLOTS" or "TREFOIL.RIGHTS")));
     }
 
     [Fact]
@@ -239,6 +239,7 @@ public sealed class KeyProxyTests
         {
             "CLUSTER" => ScriptedNode.Slots((0, Middle - 1, Low.Address), (Middle, 16383, High.Address)),
             "AUTH" => "+OK\r\n",
+            "TREFOIL.RIGHTS" => "-ERR unknown command 'TREFOIL.RIGHTS'\r\n", // as in release 0.1.0
             _ => null,
         };
     }
