@@ -6,7 +6,7 @@ public static class SwimLimits
     /// <summary>Bytes of a UDP packet as it leaves the node, seal included: below every common MTU. Larger ones are dropped.</summary>
     public const int MaxPacketBytes = 1400;
 
-    /// <summary>Bytes of a packet that the core leaves to the driver's seal (HMAC-SHA256: 33; AES-GCM with a key id: 30).</summary>
+    /// <summary>Bytes of a packet that the core leaves to the driver's seal (HMAC-SHA256: 33; AES-GCM: 40).</summary>
     public const int SealBytes = 40;
 
     /// <summary>Bytes of one message on a stream, seal included: 16384 members with 400 bytes of metadata each. Larger ones close the stream.</summary>

@@ -89,6 +89,7 @@ internal static class FuzzTargets
         ["control"] = () => Binary(input => _ = (ControlCodec.Read(input), Identity.Decode(input))),
         ["replication"] = () => Binary(input => _ = (ReplicaCodec.Read(input), MigrationCodec.Read(input))),
         ["envelope"] = () => new(Envelope) { Examples = [.. Golden("Wire", "peer-envelope")] },
+        ["gossip-cipher"] = () => new(Gossip) { Examples = [Cipher().Seal("ping"u8, 1000), Cipher().Seal([], 0)] },
     };
 
     public static string Text(byte[] input) => Encoding.UTF8.GetString(input);
@@ -206,4 +207,8 @@ internal static class FuzzTargets
 
     private static void Envelope(byte[] input) =>
         _ = (PeerEnvelope.Read(input, out _), new PacketSeal("", "fuzz").TryOpen(input, out _));
+
+    private static PacketCipher Cipher() => new(["new", "old"], "fuzz", new byte[PacketCipher.SessionBytes]);
+
+    private static void Gossip(byte[] input) => _ = Cipher().Open(input, 1000, out _, out _);
 }
