@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Trefoil.Membership;
 using Trefoil.Primitives;
-using Trefoil.Wire.Peer;
 
 namespace Trefoil.Drivers;
 
@@ -25,7 +24,7 @@ public sealed class SwimDriver : IDisposable
 
     private readonly Swim _core;
     private readonly SwimSockets _sockets;
-    private readonly PacketSeal _seal;
+    private readonly SwimSeal _seal;
     private readonly Action<SwimEvent> _onEvent;
     private readonly TimeProvider _time;
     private readonly long _start;
@@ -45,7 +44,7 @@ public sealed class SwimDriver : IDisposable
     {
         (_core, _sockets, _onEvent, _time) = (core, sockets, onEvent, time);
         _start = time.GetTimestamp();
-        _seal = new PacketSeal(config.Secret, "swim packet");
+        _seal = new SwimSeal(config.Security ?? new(config.Secret), "swim packet", time);
         _unreadable = config.Unreadable;
         _inbox = new SwimInbox(config.InboxPackets, config.InboxCommands);
         _addresses = new SwimAddressBook(sockets.LocalEndPoint.AddressFamily, time);
@@ -225,11 +224,11 @@ public sealed class SwimDriver : IDisposable
         {
             _tally.Oversized();
         }
-        else if (!_seal.TryOpen(datagram, out var payload))
+        else if (_seal.Open(datagram, from) is not { } payload)
         {
             _tally.BadSeal();
         }
-        else if (!_inbox.TryPostPacket(new SwimInput.PacketReceived(AddressOf(from), payload.ToArray())))
+        else if (!_inbox.TryPostPacket(new SwimInput.PacketReceived(AddressOf(from), payload)))
         {
             _tally.InboxFull();
         }

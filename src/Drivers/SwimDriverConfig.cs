@@ -1,4 +1,5 @@
 using System.Net;
+using Trefoil.Security;
 
 namespace Trefoil.Drivers;
 
@@ -19,6 +20,9 @@ public sealed record SwimDriverConfig
 
     /// <summary>Told the name of each newer protocol version that a packet carries, once per version.</summary>
     internal Action<string, EndPoint?>? Unreadable { get; init; }
+
+    /// <summary>If set, it replaces <see cref="Secret"/>.</summary>
+    internal PeerSecurity? Security { get; init; }
 
     private static int Positive(int value)
     {

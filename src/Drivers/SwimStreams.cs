@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Trefoil.Membership;
-using Trefoil.Wire.Peer;
 
 namespace Trefoil.Drivers;
 
@@ -13,7 +12,7 @@ internal sealed class SwimStreams : IDisposable
     private readonly SwimInbox _inbox;
     private readonly SwimAddressBook _addresses;
     private readonly SwimDriverTally _tally;
-    private readonly PacketSeal _seal;
+    private readonly SwimSeal _seal;
     private readonly TimeProvider _time;
     private readonly TimeSpan _patience;
     private readonly CancellationTokenSource _stop = new();
@@ -26,7 +25,7 @@ internal sealed class SwimStreams : IDisposable
         SwimSockets sockets, SwimInbox inbox, SwimAddressBook addresses, SwimDriverTally tally, SwimDriverConfig config, TimeSpan patience, TimeProvider time)
     {
         (_sockets, _inbox, _addresses, _tally, _patience, _time) = (sockets, inbox, addresses, tally, patience, time);
-        _seal = new PacketSeal(config.Secret, "swim stream");
+        _seal = new SwimSeal(config.Security ?? new(config.Secret), "swim stream", time);
         _served = new SemaphoreSlim(config.MaxServedStreams);
         _acceptor = new Thread(Accept) { IsBackground = true, Name = "swim-accept" };
         _acceptor.Start();
@@ -70,13 +69,13 @@ internal sealed class SwimStreams : IDisposable
             return failed;
         }
 
-        if (!_seal.TryOpen(frame, out var answer))
+        if (_seal.Open(frame, to) is not { } answer)
         {
             _tally.BadSeal();
             return failed;
         }
 
-        return new SwimInput.StreamAnswered(open.Exchange, answer.ToArray());
+        return new SwimInput.StreamAnswered(open.Exchange, answer);
     }
 
     private void Accept()
@@ -150,14 +149,14 @@ internal sealed class SwimStreams : IDisposable
             return false;
         }
 
-        if (!_seal.TryOpen(frame, out var request))
+        if (_seal.Open(frame, remote) is not { } request)
         {
             _tally.BadSeal();
             return true;
         }
 
         var (id, pending) = Register();
-        _inbox.TryPostStream(new SwimInput.StreamRequested(id, SwimDriver.AddressOf(remote), request.ToArray()));
+        _inbox.TryPostStream(new SwimInput.StreamRequested(id, SwimDriver.AddressOf(remote), request));
         var answer = pending.Await(_patience, _stop.Token);
         Answer(id, null);
         return answer is not { } bytes || stream.TryWriteFrame(_seal.Seal(bytes.Span));

@@ -253,8 +253,7 @@ public sealed class NodeHost : IAsyncDisposable
             return failure;
         }
 
-        node.Calls = await PeerCalls.ServeAsync(
-            config, transport ?? control!.Transport, node.Log, node.Time, node.Stops, cancellation);
+        node.Calls = await PeerCalls.ServeAsync(node, transport ?? control!.Transport, cancellation);
         if (control?.Source is { } source)
         {
             node.Calls.Refusal = () => Readiness.Removal(source.Topology, source.Self);

@@ -46,7 +46,7 @@ internal static class StaticNode
     {
         var config = node.Config;
         var transport = PeerTransport.Listen(
-            config.ClusterName, config.Secret, node.Endpoint(config.RpcPort), (_, _) => { }, out var problem);
+            config.ClusterName, node.Security.Peers, node.Endpoint(config.RpcPort), (_, _) => { }, out var problem);
         if (transport is null)
         {
             return (null, StartFailure.Failed(problem!));

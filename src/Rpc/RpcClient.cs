@@ -6,7 +6,9 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Trefoil.Drivers.Peers;
+using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;
@@ -31,26 +33,36 @@ public sealed class RpcClient : IDisposable
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<HostPort, CallInvoker> _channels = [];
     private readonly ConcurrentDictionary<object, IMethod> _methods = []; // a channel caches by instance
-    private readonly HttpClient _http = new(new TimeoutHandler(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        AutomaticDecompression = DecompressionMethods.None,
-        ConnectCallback = ConnectAsync,
-        ConnectTimeout = ConnectTimeout,
-        EnableMultipleHttp2Connections = true,
-        InitialHttp2StreamWindowSize = 8 << 20,
-        KeepAlivePingDelay = Ping,
-        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-        KeepAlivePingTimeout = Ping,
-        PooledConnectionIdleTimeout = IdleTimeout,
-        UseCookies = false,
-        UseProxy = false,
-    }))
-    { Timeout = Timeout.InfiniteTimeSpan };
+    private readonly PeerSecurity? _tls; // null if calls are plaintext
+    private readonly HttpClient _http;
 
     /// <param name="proof">Of the cluster's secret.</param>
     /// <param name="time">Deadlines run on it.</param>
-    public RpcClient(CallProof proof, TimeProvider time) => (_proof, _time) = (proof, time);
+    public RpcClient(CallProof proof, TimeProvider time)
+        : this(proof, time, null)
+    {
+    }
+
+    internal RpcClient(CallProof proof, TimeProvider time, PeerSecurity? security)
+    {
+        (_proof, _time, _tls) = (proof, time, security is { Tls.DialsTls: true } ? security : null);
+        _http = new(new TimeoutHandler(new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            AutomaticDecompression = DecompressionMethods.None,
+            ConnectCallback = _tls is null ? ConnectAsync : ConnectWithTlsAsync,
+            ConnectTimeout = _tls is null ? ConnectTimeout : TlsGate.Deadline,
+            EnableMultipleHttp2Connections = true,
+            InitialHttp2StreamWindowSize = 8 << 20,
+            KeepAlivePingDelay = Ping,
+            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+            KeepAlivePingTimeout = Ping,
+            PooledConnectionIdleTimeout = IdleTimeout,
+            UseCookies = false,
+            UseProxy = false,
+        }))
+        { Timeout = Timeout.InfiniteTimeSpan };
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
@@ -106,7 +118,7 @@ public sealed class RpcClient : IDisposable
         ArgumentNullException.ThrowIfNull(take);
         using var deadline = new CancellationTokenSource(within, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
-        var (message, headers) = Prepare(method.Path, method.IsForMembers, request, within);
+        var (message, headers) = Prepare(method.Path, request, within);
         var bound = (Method<byte[], TResponse>)_methods.GetOrAdd(
             method, static (_, known) => Describe<TResponse>(known.Service, known.Name), method);
         try
@@ -154,6 +166,14 @@ public sealed class RpcClient : IDisposable
         }
     }
 
+    private async ValueTask<Stream> ConnectWithTlsAsync(SocketsHttpConnectionContext context, CancellationToken ended)
+    {
+        using var connecting = CancellationTokenSource.CreateLinkedTokenSource(ended);
+        connecting.CancelAfter(ConnectTimeout);
+        var connection = await ConnectAsync(context, connecting.Token);
+        return await RpcTls.DialAsync(connection, context.DnsEndPoint.Host.Trim('[', ']'), _tls!, ended);
+    }
+
     /// <summary>A unary call is the same on the wire as a stream of one message.</summary>
     private static Method<byte[], TResponse> Describe<TResponse>(string service, string name)
         where TResponse : IMessage, new()
@@ -178,7 +198,7 @@ public sealed class RpcClient : IDisposable
     }
 
     /// <summary>Serializes the request before the call, because the HMAC in the headers covers its bytes.</summary>
-    private (byte[] Message, Metadata Headers) Prepare(string path, bool isForMembers, IMessage request, TimeSpan within)
+    private (byte[] Message, Metadata Headers) Prepare(string path, IMessage request, TimeSpan within)
     {
         var message = request.ToByteArray();
         if (message.Length > GrpcFrame.MaxMessageBytes)
@@ -187,7 +207,7 @@ public sealed class RpcClient : IDisposable
         }
 
         Metadata headers = new() { { TimeoutEntry, GrpcTimeout.Write(within) } };
-        if (isForMembers && _proof.Of(path, new ReadOnlySequence<byte>(message)) is { } shown)
+        if (_proof.Of(path, new ReadOnlySequence<byte>(message)) is { } shown)
         {
             headers.Add(CallProof.Header, shown);
         }
@@ -205,7 +225,7 @@ public sealed class RpcClient : IDisposable
         }
 
         return _channels[peer] = GrpcChannel.ForAddress(
-            $"http://{peer}",
+            $"{(_tls is null ? "http" : "https")}://{peer}",
             new() { HttpClient = _http, MaxReceiveMessageSize = GrpcFrame.MaxMessageBytes, CompressionProviders = [] })
             .CreateCallInvoker();
     }

@@ -8,10 +8,12 @@ namespace Trefoil.Rpc;
 
 /// <summary>The server side of one call: what Trefoil adds around the gRPC library's handling of it.</summary>
 internal sealed class RpcExchange(
-    HttpContext context, CallProof proof, Action<Exception> faulted, Func<GrpcStatus> whyEnded, CancellationToken ended)
+    HttpContext context, RpcGuard guard, RpcRight right, Action<Exception> faulted, Func<GrpcStatus> whyEnded,
+    CancellationToken ended)
 {
     private static readonly AsyncLocal<RpcExchange> Ambient = new();
     private volatile bool _hasRequest;
+    private RpcDenial? _denial; // stands unless the message proves that a node sent it
 
     /// <summary>The call being served. The library gives a marshaller no other way to reach it.</summary>
     public static RpcExchange Current => Ambient.Value!;
@@ -20,6 +22,13 @@ internal sealed class RpcExchange(
     public async Task<GrpcStatus?> ServeAsync(RequestDelegate endpoint, bool isStandard)
     {
         Ambient.Value = this;
+
+        // Reflection does not pass through Parse, so its denial cannot wait for the message.
+        _denial = await guard.CheckAsync(context, right);
+        if (_denial is not null && (isStandard || !guard.MayBePeer(context)))
+        {
+            return guard.Refuse(context, _denial);
+        }
 
         // The library reads the request without a cancellation token.
         using var abort = ended.Register(() =>
@@ -46,14 +55,12 @@ internal sealed class RpcExchange(
     }
 
     /// <summary>Checks the HMAC over the bytes as they were sent, then parses them.</summary>
-    public TRequest Parse<TRequest>(string name, bool isForMembers, in ReadOnlySequence<byte> message)
+    public TRequest Parse<TRequest>(string name, in ReadOnlySequence<byte> message)
         where TRequest : IMessage, new()
     {
-        if (isForMembers && !proof.Holds(context.Request.Path.Value!, message, context.Request.Headers[CallProof.Header]))
+        if (_denial is not null && !guard.IsPeer(context, message))
         {
-            throw Failure(new(
-                GrpcCode.Unauthenticated,
-                $"{name} is for members of the cluster: the HMAC in {CallProof.Header} is missing or does not match the secret"));
+            throw Failure(guard.Refuse(context, _denial));
         }
 
         try

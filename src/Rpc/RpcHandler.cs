@@ -8,13 +8,16 @@ namespace Trefoil.Rpc;
 /// <summary>A method and what answers it.</summary>
 public sealed class RpcHandler
 {
-    internal RpcHandler(string service, string name, Func<FileDescriptor> file, Func<ServerServiceDefinition> define) =>
-        (Path, Service, File, Define) = ($"/{service}/{name}", service, file, define);
+    internal RpcHandler(
+        string service, string name, RpcRight right, Func<FileDescriptor> file, Func<ServerServiceDefinition> define) =>
+        (Path, Service, Right, File, Define) = ($"/{service}/{name}", service, right, file, define);
 
     /// <summary>The path of the requests that it answers.</summary>
     public string Path { get; }
 
     internal string Service { get; }
+
+    internal RpcRight Right { get; }
 
     /// <summary>The .proto file of the request, where reflection looks for the service.</summary>
     internal Func<FileDescriptor> File { get; }
@@ -56,11 +59,11 @@ public sealed class RpcHandler
         where TResponse : class, IMessage<TResponse>, new()
     {
         ArgumentNullException.ThrowIfNull(method);
-        return new RpcHandler(method.Service, method.Name, () => new TRequest().Descriptor.File, () =>
+        return new RpcHandler(method.Service, method.Name, method.Right, () => new TRequest().Descriptor.File, () =>
         {
             var requests = new Marshaller<TRequest>(
                 (_, _) => throw new NotSupportedException(),
-                input => RpcExchange.Current.Parse<TRequest>(method.Name, method.IsForMembers, input.PayloadAsReadOnlySequence()));
+                input => RpcExchange.Current.Parse<TRequest>(method.Name, input.PayloadAsReadOnlySequence()));
             var responses = new Marshaller<TResponse>(
                 (message, output) => RpcExchange.Current.Serialize(message, output), _ => throw new NotSupportedException());
             return add(ServerServiceDefinition.CreateBuilder(), new(type, method.Service, method.Name, requests, responses)).Build();

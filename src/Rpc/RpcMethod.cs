@@ -12,6 +12,14 @@ public sealed record RpcMethod<TRequest, TResponse>(string Service, string Name,
     where TRequest : IMessage<TRequest>, new()
     where TResponse : IMessage<TResponse>, new()
 {
+    private readonly RpcRight _declared = RpcRight.Admin;
+
+    /// <summary>Every method of Trefoil is declared with its right.</summary>
+    internal RpcMethod(string service, string name, RpcRight right)
+        : this(service, name, right == RpcRight.Peer) => _declared = right;
+
+    internal RpcRight Right => IsForMembers ? RpcRight.Peer : _declared;
+
     /// <summary>The path of the HTTP/2 request.</summary>
     public string Path { get; } = $"/{Service}/{Name}";
 }

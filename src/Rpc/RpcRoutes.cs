@@ -32,7 +32,8 @@ internal sealed class RpcRoutes(IServiceProvider services) : IEndpointRouteBuild
         _routes = routes;
     }
 
-    public RequestDelegate? Find(string path) => _routes.TryGetValue(path, out var route) ? route.Endpoint.Value : null;
+    public (RequestDelegate Endpoint, RpcRight Right)? Find(string path) =>
+        _routes.TryGetValue(path, out var route) ? (route.Endpoint.Value, route.Handler.Right) : null;
 
     private RequestDelegate Bind(RpcHandler handler)
     {

@@ -7,11 +7,12 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Http;
+using Trefoil.Security;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;
 
-/// <summary>Answers gRPC calls on connections that others accept: a Kestrel host of its own, HTTP/2 in clear text.</summary>
+/// <summary>Answers gRPC calls on connections that others accept: a Kestrel host of its own, for HTTP/2.</summary>
 /// <remarks>The port belongs to the transport between nodes, whose threads wait for nobody; whoever begins with HTTP/2 on it is handed over to here.</remarks>
 public sealed class RpcServer : IAsyncDisposable
 {
@@ -25,7 +26,7 @@ public sealed class RpcServer : IAsyncDisposable
 
     private const int WindowBytes = 8 << 20; // of a connection and of a call: a message of the greatest length comes without a pause
 
-    private readonly CallProof _proof;
+    private readonly RpcGuard _guard;
     private readonly TimeProvider _time;
     private readonly Action<Exception> _faulted;
     private readonly CancellationTokenSource _stopping = new();
@@ -36,8 +37,8 @@ public sealed class RpcServer : IAsyncDisposable
     private HttpHost _host = null!;
     private bool _isDisposed;
 
-    private RpcServer(CallProof proof, TimeProvider time, Action<Exception> faulted) =>
-        (_proof, _time, _faulted) = (proof, time, faulted);
+    private RpcServer(RpcGuard guard, TimeProvider time, Action<Exception> faulted) =>
+        (_guard, _time, _faulted) = (guard, time, faulted);
 
     /// <summary>Why every call gets <see cref="GrpcCode.Unavailable"/> now; null if calls are answered.</summary>
     internal Func<string?> Refusal { get; set; } = static () => null;
@@ -48,11 +49,16 @@ public sealed class RpcServer : IAsyncDisposable
     /// <param name="time">Deadlines run on it.</param>
     /// <param name="faulted">Told of an exception that a call ended in.</param>
     /// <param name="cancellation">Of the start.</param>
-    public static async Task<RpcServer> StartAsync(
-        IPEndPoint port, CallProof proof, TimeProvider time, Action<Exception> faulted, CancellationToken cancellation)
+    public static Task<RpcServer> StartAsync(
+        IPEndPoint port, CallProof proof, TimeProvider time, Action<Exception> faulted, CancellationToken cancellation) =>
+        StartAsync(port, new RpcGuard(proof, AccessControl.Open(time), new()), time, faulted, cancellation);
+
+    /// <summary>The same with users and TLS.</summary>
+    internal static async Task<RpcServer> StartAsync(
+        IPEndPoint port, RpcGuard guard, TimeProvider time, Action<Exception> faulted, CancellationToken cancellation)
     {
-        var server = new RpcServer(proof, time, faulted);
-        var host = new HttpHostOptions(port, server._sockets, listen => listen.Protocols = HttpProtocols.Http2)
+        var server = new RpcServer(guard, time, faulted);
+        var host = new HttpHostOptions(port, server._sockets, server.Listen)
         {
             Limits = limits =>
             {
@@ -95,6 +101,15 @@ public sealed class RpcServer : IAsyncDisposable
         _stopping.Dispose();
     }
 
+    private void Listen(ListenOptions listen)
+    {
+        listen.Protocols = HttpProtocols.Http2;
+        if (_guard.Security.Tls is not null)
+        {
+            listen.Use(next => connection => RpcTls.ServeAsync(connection, next, _guard.Security));
+        }
+    }
+
     private async Task HandleAsync(HttpContext context)
     {
         if (!HttpMethods.IsPost(context.Request.Method) || context.Request.ContentType?.StartsWith(ContentType, StringComparison.Ordinal) != true)
@@ -115,7 +130,7 @@ public sealed class RpcServer : IAsyncDisposable
         try
         {
             var refusal = !isStandard && Refusal() is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason)
-                : _routes.Find(path) is { } endpoint ? await AnswerAsync(context, endpoint, isStandard)
+                : _routes.Find(path) is var (endpoint, right) ? await AnswerAsync(context, endpoint, right, isStandard)
                 : new GrpcStatus(GrpcCode.Unimplemented, $"there is no {context.Request.Path} here");
             if (refusal is { } status)
             {
@@ -128,7 +143,7 @@ public sealed class RpcServer : IAsyncDisposable
         }
     }
 
-    private async Task<GrpcStatus?> AnswerAsync(HttpContext context, RequestDelegate endpoint, bool isStandard)
+    private async Task<GrpcStatus?> AnswerAsync(HttpContext context, RequestDelegate endpoint, RpcRight right, bool isStandard)
     {
         var (isLimited, left) = (false, TimeSpan.Zero);
         if (context.Request.Headers[GrpcTimeout.Header] is [{ } text] && !(isLimited = GrpcTimeout.TryRead(text, out left)))
@@ -140,7 +155,7 @@ public sealed class RpcServer : IAsyncDisposable
         context.Request.Headers.Remove(GrpcTimeout.Header);
         using var deadline = isLimited && left < MaxTimer ? new CancellationTokenSource(left, _time) : new CancellationTokenSource();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, deadline.Token, _stopping.Token);
-        return await new RpcExchange(context, _proof, _faulted, WhyEnded, ended.Token).ServeAsync(endpoint, isStandard);
+        return await new RpcExchange(context, _guard, right, _faulted, WhyEnded, ended.Token).ServeAsync(endpoint, isStandard);
 
         // Kestrel may throw before it cancels the request's token, so that token is not asked.
         GrpcStatus WhyEnded() =>

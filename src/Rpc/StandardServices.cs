@@ -21,11 +21,13 @@ internal sealed class StandardServices(RpcRoutes routes, Func<bool> isServing, T
 
     public RpcHandler[] Handlers =>
     [
-        RpcHandler.Unary<HealthCheckRequest, HealthCheckResponse>(new(Health, "Check"), CheckAsync),
-        RpcHandler.Streaming<HealthCheckRequest, HealthCheckResponse>(new(Health, "Watch"), WatchAsync),
-        new("grpc.reflection.v1.ServerReflection", Reflect, () => V1.ServerReflection.Descriptor.File,
+        RpcHandler.Unary<HealthCheckRequest, HealthCheckResponse>(new(Health, "Check", RpcRight.Open), CheckAsync),
+        RpcHandler.Streaming<HealthCheckRequest, HealthCheckResponse>(new(Health, "Watch", RpcRight.Open), WatchAsync),
+        new("grpc.reflection.v1.ServerReflection", Reflect, RpcRight.ReadClaims,
+            () => V1.ServerReflection.Descriptor.File,
             () => V1.ServerReflection.BindService(new Reflection(this))),
-        new("grpc.reflection.v1alpha.ServerReflection", Reflect, () => V1Alpha.ServerReflection.Descriptor.File,
+        new("grpc.reflection.v1alpha.ServerReflection", Reflect, RpcRight.ReadClaims,
+            () => V1Alpha.ServerReflection.Descriptor.File,
             () => V1Alpha.ServerReflection.BindService(new AlphaReflection(this))),
     ];
 

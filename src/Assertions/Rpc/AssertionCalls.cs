@@ -13,7 +13,7 @@ using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Assertions.Rpc;
 
-/// <summary>The five calls that know assertions only. Whoever reaches the port may call them: what they bring is judged by its content.</summary>
+/// <summary>The five calls that know assertions only. Clients may call them too: what they bring is judged by its content.</summary>
 /// <remarks>
 /// An assertion that is learnt here gets a reading of our own clock, never the sender's time: that would let anybody put a claim before all others.
 /// The members' calls bring the true time later, which is the earlier one and therefore stays.

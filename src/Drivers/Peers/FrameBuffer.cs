@@ -17,7 +17,7 @@ internal sealed class FrameBuffer
     public bool IsMalformed { get; private set; }
 
     /// <summary>Blocks for more bytes; false at the end of the stream.</summary>
-    public bool Fill(Socket socket)
+    public bool Fill(Socket socket, PeerTls? tls)
     {
         if (_start > 0)
         {
@@ -35,7 +35,7 @@ internal sealed class FrameBuffer
             Array.Resize(ref _bytes, _bytes.Length * 2);
         }
 
-        var count = socket.Receive(_bytes.AsSpan(_end));
+        var count = tls?.Read(_bytes.AsSpan(_end)) ?? socket.Receive(_bytes.AsSpan(_end));
         _end += count;
         return count > 0;
     }

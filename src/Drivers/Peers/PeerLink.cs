@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.Drivers.Peers;
 
@@ -20,12 +21,16 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     private readonly Lock _lock = new();
     private readonly Queue<byte[]> _queue = new();
     private Socket? _socket;
+    private PeerTls? _tls; // of the worker while there is one, else under the lock
+    private ReadOnlyMemory<byte> _unsent; // the rest of a frame that the kernel took in part, encrypted already
     private long _queuedBytes;
     private long _notBefore;
     private bool _working;
     private bool _disposed;
 
     public Func<string, IPAddress[]> Resolve { get; init; } = Dns.GetHostAddresses;
+
+    public PeerSecurity? Security { get; init; }
 
     /// <summary>Sends now if the connection takes it, else queues, else drops.</summary>
     public void Send(byte[] frame)
@@ -37,15 +42,14 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
                 return;
             }
 
-            if (!_working && _socket is { } socket && TrySendAll(socket, frame, out var sent))
+            if (!_working && _socket is { } socket && TrySend(socket, frame))
             {
-                if (sent == frame.Length)
+                if (_unsent.IsEmpty)
                 {
                     Interlocked.Increment(ref counters.SentFrames);
                     return;
                 }
 
-                Enqueue(frame[sent..]);
                 StartWork();
                 return;
             }
@@ -68,6 +72,10 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
             _disposed = true;
             _socket?.Dispose();
             _queue.Clear();
+            if (!_working)
+            {
+                _tls?.Dispose();
+            }
         }
     }
 
@@ -83,11 +91,9 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         _queuedBytes += frame.Length;
     }
 
-    /// <summary>False when the connection is broken (and closed); else says how much the kernel took without blocking.</summary>
-    private bool TrySendAll(Socket socket, byte[] frame, out int sent)
+    /// <summary>False when the connection is broken (and closed); else keeps what the kernel did not take at once.</summary>
+    private bool TrySend(Socket socket, byte[] frame)
     {
-        sent = 0;
-
         // We never read here, so anything readable is the peer's goodbye: without this look the first frame after a
         // peer's restart would vanish into a dead connection.
         if (socket.Poll(0, SelectMode.SelectRead))
@@ -96,15 +102,11 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
             return false;
         }
 
-        sent = socket.Send(frame, 0, frame.Length, SocketFlags.None, out var error);
-        if (error is SocketError.Success)
+        var bytes = Encode(frame);
+        var sent = socket.Send(bytes.Span, SocketFlags.None, out var error);
+        if (error is SocketError.Success or SocketError.WouldBlock)
         {
-            return true;
-        }
-
-        if (error is SocketError.WouldBlock)
-        {
-            sent = Math.Max(sent, 0);
+            _unsent = sent == bytes.Length ? default : bytes[Math.Max(sent, 0)..];
             return true;
         }
 
@@ -112,10 +114,14 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         return false;
     }
 
+    /// <summary>Frames are encrypted only as they leave, since TLS survives no dropped record.</summary>
+    private ReadOnlyMemory<byte> Encode(byte[] frame) => _tls?.Encrypt(frame) ?? frame;
+
     private void CloseSocket()
     {
         _socket?.Dispose();
-        _socket = null;
+        _tls?.Dispose();
+        (_socket, _tls, _unsent) = (null, null, default);
     }
 
     private void StartWork()
@@ -132,13 +138,25 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     {
         try
         {
-            var socket = _socket ?? Connect();
+            var socket = _socket ?? Secure(Connect());
+            if (!_unsent.IsEmpty)
+            {
+                WriteAll(socket, _unsent.Span);
+                _unsent = default;
+                Interlocked.Increment(ref counters.SentFrames);
+            }
+
             while (true)
             {
                 byte[] frame;
                 lock (_lock)
                 {
                     _socket = socket;
+                    if (_disposed)
+                    {
+                        CloseSocket();
+                    }
+
                     if (_disposed || !_queue.TryDequeue(out frame!))
                     {
                         _working = false;
@@ -148,7 +166,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
                     _queuedBytes -= frame.Length;
                 }
 
-                WriteAll(socket, frame);
+                WriteAll(socket, Encode(frame).Span);
                 Interlocked.Increment(ref counters.SentFrames);
             }
         }
@@ -165,6 +183,20 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
             }
 
             unreachable(address);
+        }
+    }
+
+    private Socket Secure(Socket socket)
+    {
+        try
+        {
+            _tls = Security is { Tls.DialsTls: true } ? PeerTls.Dial(socket, address.Host, Security) : null;
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
         }
     }
 
@@ -220,11 +252,11 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         }
     }
 
-    private static void WriteAll(Socket socket, byte[] frame)
+    internal static void WriteAll(Socket socket, ReadOnlySpan<byte> frame)
     {
         for (var sent = 0; sent < frame.Length;)
         {
-            var count = socket.Send(frame, sent, frame.Length - sent, SocketFlags.None, out var error);
+            var count = socket.Send(frame[sent..], SocketFlags.None, out var error);
             if (error is SocketError.WouldBlock)
             {
                 if (!socket.Poll(WriteTimeoutMs * 1000, SelectMode.SelectWrite))

@@ -6,6 +6,7 @@ using Trefoil.ControlPlane;
 using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Security;
 using Trefoil.Wire.Peer;
 
 namespace Trefoil.Drivers.Peers;
@@ -44,10 +45,10 @@ public sealed class PeerTransport : IDisposable
     private const int MaxConnections = 2048;
     private static readonly TimeSpan FirstFrameDeadline = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
-    private static readonly byte[] Http2 = "PRI "u8.ToArray(); // what every client begins with (RFC 9113, 3.4)
 
     private readonly object _backOff = new();
     private readonly string _clusterName;
+    private readonly PeerSecurity _security;
     private readonly PacketSeal _seal;
     private readonly Socket _listener;
     private readonly Action<PeerIdentity, ControlMessage> _received;
@@ -58,10 +59,11 @@ public sealed class PeerTransport : IDisposable
     private volatile bool _stopped;
 
     private PeerTransport(
-        string clusterName, string secret, Socket listener, Action<PeerIdentity, ControlMessage> received)
+        string clusterName, PeerSecurity security, Socket listener, Action<PeerIdentity, ControlMessage> received)
     {
         _clusterName = clusterName;
-        _seal = new PacketSeal(secret, "peer frame");
+        _security = security;
+        _seal = new PacketSeal(security.Secrets, "peer frame");
         _listener = listener;
         _received = received;
     }
@@ -78,7 +80,7 @@ public sealed class PeerTransport : IDisposable
     /// <summary>The same, with what the other ends of migrations say.</summary>
     public Action<PeerIdentity, MigrationMessage>? MigrationReceived { get; set; }
 
-    /// <summary>Takes over connections that begin with HTTP/2, of which nothing has been read; null: they are closed.</summary>
+    /// <summary>Takes over connections for gRPC, with or without TLS, of which nothing has been read; null: they are closed.</summary>
     public Action<Socket>? Http2Accepted { get; set; }
 
     /// <summary>A connection whose descriptor is this high is closed: the rest is reserved for files.</summary>
@@ -94,7 +96,13 @@ public sealed class PeerTransport : IDisposable
     /// <param name="received">Called from reader threads, one frame at a time per connection.</param>
     /// <param name="problem">Why it could not listen.</param>
     public static PeerTransport? Listen(
-        string clusterName, string secret, IPEndPoint bind, Action<PeerIdentity, ControlMessage> received, out string? problem)
+        string clusterName, string secret, IPEndPoint bind, Action<PeerIdentity, ControlMessage> received, out string? problem) =>
+        Listen(clusterName, new PeerSecurity(secret), bind, received, out problem);
+
+    /// <summary>The same with several secrets and TLS.</summary>
+    internal static PeerTransport? Listen(
+        string clusterName, PeerSecurity security, IPEndPoint bind, Action<PeerIdentity, ControlMessage> received,
+        out string? problem)
     {
         ArgumentNullException.ThrowIfNull(bind);
         var listener = new Socket(bind.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -113,7 +121,7 @@ public sealed class PeerTransport : IDisposable
         }
 
         problem = null;
-        var transport = new PeerTransport(clusterName, secret, listener, received);
+        var transport = new PeerTransport(clusterName, security, listener, received);
         new Thread(transport.Accept) { IsBackground = true, Name = "peer-accept" }.Start();
         return transport;
     }
@@ -169,7 +177,8 @@ public sealed class PeerTransport : IDisposable
     private PeerLink LinkTo(HostPort to, ConcurrentDictionary<HostPort, PeerLink> links) =>
         links.TryGetValue(to, out var link)
             ? link
-            : links.GetOrAdd(to, static (address, self) => new PeerLink(address, self.Counters, self.OnUnreachable), this);
+            : links.GetOrAdd(
+                to, static (address, self) => new(address, self.Counters, self.OnUnreachable) { Security = self._security }, this);
 
     /// <summary>The frame as it goes out: a length, then the sealed body.</summary>
     private byte[] Frame(ByteWriter writer)
@@ -224,42 +233,28 @@ public sealed class PeerTransport : IDisposable
         {
             socket.NoDelay = true;
             socket.ReceiveTimeout = (int)FirstFrameDeadline.TotalMilliseconds;
-            if (Http2Accepted is { } accepted && IsHttp2(socket))
+            if (FirstBytes.Of(socket) is not var (isTls, isHttp2) || !Admits(socket, isTls))
+            {
+                return;
+            }
+
+            if (isHttp2 && Http2Accepted is { } accepted)
             {
                 isOurs = false;
                 accepted(socket);
                 return;
             }
 
-            PeerSockets.FailWhenSilent(socket);
-            var buffer = new FrameBuffer();
-            var first = true;
-            while (!_stopped && buffer.Fill(socket))
+            if (isHttp2)
             {
-                while (buffer.TryTake(out var frame))
-                {
-                    if (!Take(frame))
-                    {
-                        Report(frame, socket);
-                        Interlocked.Increment(ref Counters.BadFrames);
-                        return;
-                    }
-
-                    if (first)
-                    {
-                        first = false;
-                        socket.ReceiveTimeout = 0; // A peer that has shown itself may be silent for as long as it likes.
-                    }
-                }
-
-                if (buffer.IsMalformed)
-                {
-                    Interlocked.Increment(ref Counters.BadFrames);
-                    return;
-                }
+                return; // The gRPC server has not started yet.
             }
+
+            PeerSockets.FailWhenSilent(socket);
+            using var tls = isTls ? PeerTls.Accept(socket, _security) : null;
+            ReadFrames(socket, tls);
         }
-        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        catch (Exception error) when (error is SocketException or ObjectDisposedException or IOException)
         {
             // The peer is gone: whatever mattered is sent again over its next connection.
         }
@@ -273,29 +268,60 @@ public sealed class PeerTransport : IDisposable
         }
     }
 
-    /// <summary>Looks at the first bytes without taking them.</summary>
-    private static bool IsHttp2(Socket socket)
+    private bool Admits(Socket socket, bool isTls)
     {
-        // The kernel waits until there are four, however the sender cuts them. Elsewhere they are taken to come at once, as every sender here sends them.
-        if (OperatingSystem.IsLinux())
+        if (isTls ? _security.Tls is not null : _security.Tls is not { AcceptsPlaintext: false })
         {
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReceiveLowWater, Http2.Length);
+            return true;
         }
 
-        Span<byte> first = stackalloc byte[4];
-        var count = socket.Receive(first, SocketFlags.Peek);
-        if (OperatingSystem.IsLinux())
-        {
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReceiveLowWater, 1);
-        }
-
-        return first[..count].SequenceEqual(Http2);
+        Interlocked.Increment(ref Counters.BadFrames);
+        _security.Warn($"refused a connection from {(socket.RemoteEndPoint as IPEndPoint)?.Address} on rpc_port: "
+            + (isTls ? "it uses TLS, and this node has no certs_dir" : "it is plaintext, and tls_mode is require"));
+        return false;
     }
 
-    /// <summary>Names a refused frame, unless its secret or cluster name was the reason.</summary>
+    private void ReadFrames(Socket socket, PeerTls? tls)
+    {
+        var buffer = new FrameBuffer();
+        var first = true;
+        while (!_stopped && buffer.Fill(socket, tls))
+        {
+            while (buffer.TryTake(out var frame))
+            {
+                if (!Take(frame))
+                {
+                    Report(frame, socket);
+                    Interlocked.Increment(ref Counters.BadFrames);
+                    return;
+                }
+
+                if (first)
+                {
+                    first = false;
+                    socket.ReceiveTimeout = 0; // A peer that has shown itself may be silent for as long as it likes.
+                }
+            }
+
+            if (buffer.IsMalformed)
+            {
+                Interlocked.Increment(ref Counters.BadFrames);
+                return;
+            }
+        }
+    }
+
+    /// <summary>Says why a frame was refused, unless its cluster name was the reason.</summary>
     private void Report(ReadOnlySpan<byte> frame, Socket socket)
     {
-        if (Unreadable is not { } report || !_seal.TryOpen(frame, out var body) || body.IsEmpty)
+        if (!_seal.TryOpen(frame, out var body))
+        {
+            _security.Warn($"refused a message from {(socket.RemoteEndPoint as IPEndPoint)?.Address} on rpc_port: "
+                + "it is damaged, or the sender's secret is not accepted here");
+            return;
+        }
+
+        if (Unreadable is not { } report || body.IsEmpty)
         {
             return;
         }

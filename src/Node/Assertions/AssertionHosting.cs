@@ -90,7 +90,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             Signatures = new(_config.Security.RequiresSignatures),
         };
         _clock = clock;
-        _calls = new RpcClient(new CallProof(_config.Secret), time);
+        _calls = PeerCalls.NewClient(node);
         _records = new SyncClient(_calls);
         _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
         {

@@ -124,7 +124,7 @@ internal sealed class ControlHosting(
         var bind = IPAddress.Parse(config.Bind);
         var (control, swim) = ((ControlDriver?)null, (SwimDriver?)null);
         var transport = PeerTransport.Listen(
-            config.ClusterName, config.Secret, new IPEndPoint(bind, config.RpcPort), Receive, out var problem);
+            config.ClusterName, Security.Peers, new IPEndPoint(bind, config.RpcPort), Receive, out var problem);
         if (transport is null)
         {
             return StartFailure.Failed(problem!);
@@ -146,7 +146,7 @@ internal sealed class ControlHosting(
             identity.BootEpoch, Random.Fork());
         var health = new MemberHealth(log, Source, time, config.ClusterName, input => control?.Post(input));
         swim = SwimDriver.Start(
-            swimCore, sockets, new SwimDriverConfig { Secret = config.Secret, Unreadable = transport.Unreadable },
+            swimCore, sockets, new SwimDriverConfig { Security = Security.Peers, Unreadable = transport.Unreadable },
             health.Notice, time);
         stops.Push(NodeHost.Stop(() => swim.Stop(TimeSpan.FromSeconds(1))));
         health.Watch(swim);

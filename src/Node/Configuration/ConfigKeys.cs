@@ -103,7 +103,8 @@ public static class ConfigKeys
             (c, v) => c with { Seeds = v }) { Get = c => c.Seeds },
         new Flagged("bootstrap", "Allow founding a cluster on an empty data directory (false = wait to join one).",
             c => c.Bootstrap, (c, v) => c with { Bootstrap = v }),
-        new Text("secret", "Shared secret that authenticates traffic between nodes with HMAC-SHA256 (empty = none).",
+        new Text("secret", "Shared secret that authenticates nodes to each other (empty = none, or the one in certs_dir). "
+            + "It hides nothing and does not guard clients' calls, such as the five published gRPC calls: requirepass does.",
             c => c.Secret, (c, v) => c with { Secret = v }),
         new Text("zone", "Failure domain. Replicas and Raft voters are spread across zones.",
             c => c.Zone, (c, v) => c with { Zone = v }),

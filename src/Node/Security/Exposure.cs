@@ -28,7 +28,7 @@ internal static class Exposure
             return null;
         }
 
-        var missing = (security.Access.Users.IsOpen, security.Secrets[0].Length == 0) switch
+        var missing = (security.Access.Users.IsOpen, security.Secrets.Contains("")) switch
         {
             (true, true) => "no credentials and no node authentication",
             (true, false) => "no credentials",

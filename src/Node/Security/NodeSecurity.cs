@@ -11,6 +11,9 @@ namespace Trefoil.Node.Security;
 /// <param name="Secrets">The secret in use, empty if there is none, followed by the others that are accepted.</param>
 internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyList<string> Secrets)
 {
+    /// <summary>For <c>rpc_port</c> and <c>swim_port</c>.</summary>
+    public required PeerSecurity Peers { get; init; }
+
     /// <summary>Null without <c>users_file</c>.</summary>
     public WatchedUsersFile? UsersFile { get; private init; }
 
@@ -56,11 +59,7 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
             return null;
         }
 
-        string[] secrets =
-        [
-            .. config.Secret.Length > 0 || tls is null ? [config.Secret] : Array.Empty<string>(), .. filed,
-            .. ConfigKey.SplitList(settings.AcceptedSecrets),
-        ];
+        var secrets = SecretsOf(config, tls, filed);
         var audit = logs.CreateLogger("trefoil.audit");
         var access = new AccessControl(secrets, entry => SecurityLog.Write(audit, entry), time);
         access.CommandProblem = Permissions.Problem;
@@ -73,7 +72,18 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
                 ? "users_file needs cluster_file. Other clusters replicate their users: use 'trefoil user'"
             : users is not null && secrets[0].Length == 0 ? "users_file needs secret or certs_dir, for node authentication"
             : users?.Load(isFirst: true) ?? "";
-        return problem.Length > 0 ? null : new(access, tls, secrets) { UsersFile = users };
+        var refusals = new RepeatFilter(warning => SecurityLog.Warning(log, warning), time);
+        var peers = new PeerSecurity(secrets) { Tls = tls, Warn = refusals.Warn };
+        return problem.Length > 0 ? null : new(access, tls, secrets) { UsersFile = users, Peers = peers };
+    }
+
+    /// <summary>A cluster that had no secret gets the one in certs_dir in the same three steps as TLS.</summary>
+    private static string[] SecretsOf(NodeConfig config, Tls? tls, string[] filed)
+    {
+        string[] others = [.. filed, .. ConfigKey.SplitList(config.Security.AcceptedSecrets)];
+        return config.Secret.Length > 0 || tls is not { DialsTls: true } ? [config.Secret, .. others]
+            : tls.AcceptsPlaintext ? [.. others, ""]
+            : others;
     }
 
     private static void WarnOfCertificate(Tls tls, NodeConfig config, ILogger log)

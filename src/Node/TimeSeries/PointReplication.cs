@@ -30,7 +30,8 @@ internal sealed class PointReplication : IAsyncDisposable
     /// <summary>Opens the hints and begins to deliver them; null, and why, if they are damaged.</summary>
     public static PointReplication? Start(
         TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, NodeConfig config, ILogger log,
-        IDisk disk, Prng random, TimeProvider time, Action<IOException> diskFailed, out string refusal)
+        IDisk disk, Prng random, TimeProvider time, Action<IOException> diskFailed, Func<RpcClient> newClient,
+        out string refusal)
     {
         refusal = "";
         var opened = HintStore.Open(disk, Hints, config.Hints with { LongestPause = LongestPause }, random);
@@ -40,7 +41,7 @@ internal sealed class PointReplication : IAsyncDisposable
             return null;
         }
 
-        var peers = new PointPeers(new RpcClient(new CallProof(config.Secret), time), router, service.Store)
+        var peers = new PointPeers(newClient(), router, service.Store)
         {
             WaitingBytes = PointLimits.OfPort(config).QueueBytes,
         };

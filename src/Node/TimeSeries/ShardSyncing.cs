@@ -3,7 +3,6 @@ using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
-using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Http;
@@ -40,7 +39,7 @@ internal sealed class ShardSyncing(
     {
         var placement = map().Placement;
         var answers = new ShardAnswers(service, placement, clock.Observe);
-        var calls = new RpcClient(new CallProof(node.Config.Secret), node.Time);
+        var calls = PeerCalls.NewClient(node);
         stops.Push(NodeHost.Stop(calls.Dispose));
         var client = new ShardClient(calls, node.Cluster.Self, placement);
         var syncer = new ShardSyncer(

@@ -172,7 +172,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             Announcement.Of(_config));
         Func<ShardRouter> shards = () => agreed?.Current ?? _staticPeers!.Router;
         var limits = _config.PointLimits.Queries;
-        _calls = new RpcClient(new CallProof(_config.Secret), time);
+        _calls = PeerCalls.NewClient(node);
         _gatherer = new Gatherer(store, limits, shards, () => _syncer?.HasCaughtUp == true, _calls, time)
         {
             StreamsPoints = () => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.PointsByTime,
@@ -330,7 +330,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         var (service, time, placement) = (_service!, node.Time, shards().Placement);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         _replication = PointReplication.Start(
-            service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed, out refusal);
+            service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed,
+            () => PeerCalls.NewClient(node), out refusal);
         if (_replication is null)
         {
             return null;

@@ -8,10 +8,10 @@ internal static class PointMethods
 {
     private const string Service = "trefoil.timeseries.v1.PointService";
 
-    public static readonly RpcMethod<StorePointsRequest, StorePointsResponse> StorePoints = new(Service, "StorePoints", IsForMembers: true);
-    public static readonly RpcMethod<GetDigestsRequest, GetDigestsResponse> GetDigests = new(Service, "GetDigests", IsForMembers: true);
-    public static readonly RpcMethod<GetPointsRequest, GetPointsResponse> GetPoints = new(Service, "GetPoints", IsForMembers: true);
-    public static readonly RpcMethod<MergeSchemaRequest, MergeSchemaResponse> MergeSchema = new(Service, "MergeSchema", IsForMembers: true);
-    public static readonly RpcMethod<GetSchemaDigestsRequest, GetSchemaDigestsResponse> GetSchemaDigests = new(Service, "GetSchemaDigests", IsForMembers: true);
-    public static readonly RpcMethod<GetSchemaRequest, GetSchemaResponse> GetSchema = new(Service, "GetSchema", IsForMembers: true);
+    public static readonly RpcMethod<StorePointsRequest, StorePointsResponse> StorePoints = new(Service, "StorePoints", RpcRight.Peer);
+    public static readonly RpcMethod<GetDigestsRequest, GetDigestsResponse> GetDigests = new(Service, "GetDigests", RpcRight.Peer);
+    public static readonly RpcMethod<GetPointsRequest, GetPointsResponse> GetPoints = new(Service, "GetPoints", RpcRight.Peer);
+    public static readonly RpcMethod<MergeSchemaRequest, MergeSchemaResponse> MergeSchema = new(Service, "MergeSchema", RpcRight.Peer);
+    public static readonly RpcMethod<GetSchemaDigestsRequest, GetSchemaDigestsResponse> GetSchemaDigests = new(Service, "GetSchemaDigests", RpcRight.Peer);
+    public static readonly RpcMethod<GetSchemaRequest, GetSchemaResponse> GetSchema = new(Service, "GetSchema", RpcRight.Peer);
 }

@@ -17,7 +17,7 @@ namespace Trefoil.TimeSeries.Gather;
 internal sealed class QuestionService(PartAnswers answers, Func<ShardRouter> router) : IDisposable
 {
     /// <summary>The call of <c>questions.proto</c>.</summary>
-    public static readonly RpcMethod<Messages.Question, Messages.Piece> Ask = new("trefoil.timeseries.v1.Questions", "Ask", IsForMembers: true);
+    public static readonly RpcMethod<Messages.Question, Messages.Piece> Ask = new("trefoil.timeseries.v1.Questions", "Ask", RpcRight.Peer);
 
     /// <summary>Pieces that are computed at once; the others wait in line.</summary>
     private const int MaxAtOnce = 32;
