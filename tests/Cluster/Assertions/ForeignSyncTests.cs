@@ -56,7 +56,7 @@ public sealed class ForeignSyncTests
         return (await Tool.RunAsync("/usr/bin/python3", [script, $"{port}", .. claims.Select(body => $"{AssertionCodec.IdOf(body)}={Convert.ToHexStringLower(body)}")])).Ok().Output;
     }
 
-    private static byte[][] Claims(string subject, int count) => [.. Enumerable.Range(0, count).Select(i => AssertionCodec.Encode(new Assertion
+    internal static byte[][] Claims(string subject, int count) => [.. Enumerable.Range(0, count).Select(i => AssertionCodec.Encode(new Assertion
     {
         Subject = ConceptPath.Of($"{subject}/{i}"),
         Predicate = "treats",

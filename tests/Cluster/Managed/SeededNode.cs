@@ -29,6 +29,8 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public HostPort Rpc => new("127.0.0.1", _ports[2]);
 
+    public int SwimPort => _ports[3];
+
     public bool IsRunning => _process is not null;
 
     public string Log => string.Join('\n', _log);

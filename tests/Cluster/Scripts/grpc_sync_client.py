@@ -1,4 +1,7 @@
-"""Calls the five RPCs of stemedb.sync.v1 by a client that Python's gRPC tools generate. Usage: grpc_sync_client.py PORT HASH=DATA... (hex)"""
+"""Calls the five RPCs of stemedb.sync.v1 by a client that Python's gRPC tools generate. Usage: grpc_sync_client.py PORT HASH=DATA... (hex)
+
+With CA_FILE and TOKEN in the environment it uses TLS and sends the token.
+"""
 import os, sys, tempfile, time
 import grpc
 from grpc_tools import protoc
@@ -14,7 +17,13 @@ messages, services = __import__(name + "_pb2"), __import__(name + "_pb2_grpc")
 port = sys.argv[1]
 claims = {bytes.fromhex(hash): bytes.fromhex(data) for hash, data in (pair.split("=") for pair in sys.argv[2:])}
 node = bytes(range(16))
-sync = services.SyncServiceStub(grpc.insecure_channel(f"127.0.0.1:{port}"))
+if "CA_FILE" in os.environ:
+    with open(os.environ["CA_FILE"], "rb") as authority:
+        channel = grpc.secure_channel(f"127.0.0.1:{port}", grpc.composite_channel_credentials(
+            grpc.ssl_channel_credentials(authority.read()), grpc.access_token_call_credentials(os.environ["TOKEN"])))
+else:
+    channel = grpc.insecure_channel(f"127.0.0.1:{port}")
+sync = services.SyncServiceStub(channel)
 
 
 def refused(call, request):
