@@ -52,6 +52,8 @@ public sealed class GatewayHost : IAsyncDisposable
             var options = config.Http with
             {
                 Tls = config.Tls,
+                Access = config.Access,
+                IsGuarded = () => config.Password().Length > 0 || config.Access.NodePassword is not null,
                 IsStopping = () => host._isStopping,
                 ServesKeys = () => host._topology.IsAnswered,
                 MoreMetrics = metrics => GatewayMetrics.Register(metrics, keys),

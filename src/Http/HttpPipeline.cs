@@ -9,7 +9,7 @@ using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestExceptio
 
 namespace Trefoil.Http;
 
-/// <summary>What every HTTP request passes through: limits, request id, metrics and error handling.</summary>
+/// <summary>What every HTTP request passes through: limits, request id, the guard, metrics and error handling.</summary>
 internal static class HttpPipeline
 {
     private const string RequestId = "X-Request-Id";
@@ -27,18 +27,19 @@ internal static class HttpPipeline
         new(endpoint, limits.Transport(sockets ?? new()), listen => listen.Protocols = HttpProtocols.Http1AndHttp2)
         {
             Limits = limits.Apply,
-            Application = app => app
-                .Use(next => context => GuardAsync(api, context, next))
-                .Run(api.HandleAsync),
+            Application = app => app.Run(context => RunAsync(api, context)),
         };
 
-    private static async Task GuardAsync(IHttpApi api, HttpContext context, RequestDelegate next)
+    private static async Task RunAsync(IHttpApi api, HttpContext context)
     {
         var began = TimeProvider.System.GetTimestamp();
         var id = Identify(context);
         try
         {
-            await next(context);
+            if (await api.Guard.AdmitAsync(api, context) is { } visitor)
+            {
+                await api.HandleAsync(context, visitor);
+            }
         }
         catch (Exception error) when (error is ConnectionResetException
             || (error is OperationCanceledException

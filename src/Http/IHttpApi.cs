@@ -8,8 +8,16 @@ internal interface IHttpApi
     /// <summary>True once the API cancels its own requests.</summary>
     bool IsStopping { get; }
 
-    /// <summary>Routes and answers a request. The name of the endpoint that it sets is the route in metrics.</summary>
-    Task HandleAsync(HttpContext context);
+    HttpGuard Guard { get; }
+
+    /// <summary>Finds a request's route. The name of the endpoint that it sets is the route in metrics.</summary>
+    RouteRule Route(HttpContext context);
+
+    /// <summary>Answers a request that the guard has admitted.</summary>
+    Task HandleAsync(HttpContext context, Visitor visitor);
+
+    /// <summary>Answers a request that the guard has refused.</summary>
+    Task DenyAsync(HttpContext context, Denial denial);
 
     /// <summary>Answers with an error in this API's format. The response has not started.</summary>
     /// <param name="context">The request.</param>

@@ -22,6 +22,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
                 NodeLog.RequestFaulted(node.Log, request, fault);
             })
         {
+            Guard = node.Guard,
             Unready = () => status.Unready(),
         };
         try

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
@@ -28,6 +29,17 @@ internal sealed record NodeContext(
     public NodeStatus Status { get; } = new(Cluster, Config);
 
     public required NodeSecurity Security { get; init; }
+
+    /// <summary>Shared by both HTTP ports, so that a client has one rate limit on the node.</summary>
+    /// <remarks>
+    /// Under <c>serve</c> with a gateway and no secret, the rates stay the gateway's alone, as in release 0.1.0: other
+    /// nodes could not tell its requests from those of one client.
+    /// </remarks>
+    public HttpGuard Guard => field ??= new(
+        Config.Gateway && !Config.Security.IsStrict && Security.Access.NodePassword is null
+            ? Config.HttpGateway.Policy with { ReadsPerSecond = 0, WritesPerSecond = 0 }
+            : Config.HttpGateway.Policy,
+        Security.Access, NodeLogins.CheckAsync, Time);
 
     /// <summary>The control plane; null in a static cluster.</summary>
     public ControlHosting? Control { get; init; }

@@ -22,6 +22,8 @@ internal static class NodeGateway
                 node.Endpoint(config.GatewayPort), new Sight(node.Cluster).Look,
                 config.HttpGateway with
                 {
+                    Access = node.Security.Access,
+                    IsGuarded = () => node.Security.Access.Anonymous.User is not { IsAdmin: true },
                     Limits = config.Limits.Http,
                     Tls = node.Security.Tls,
                     IsStopping = () => node.Status.IsStopping,

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -21,6 +22,7 @@ internal sealed class AccessControl
 
     private readonly Lock _gate = new();
     private readonly byte[][] _nodeDigests;
+    private readonly string[] _forwardProofs;
     private readonly LoginThrottle _throttle;
     private readonly ConcurrentDictionary<string, byte[]> _verified = []; // a password's digest, by its stored hash
     private readonly ConcurrentExclusiveSchedulerPair _checks = new();
@@ -35,6 +37,8 @@ internal sealed class AccessControl
         string[] passwords = [.. secrets.Where(secret => secret.Length > 0).Select(NodePasswordOf)];
         NodePassword = secrets is [{ Length: > 0 }, ..] ? passwords[0] : null;
         _nodeDigests = [.. passwords.Select(password => SHA256.HashData(Encoding.UTF8.GetBytes(password)))];
+        _forwardProofs = [.. passwords.Select(password => NodePasswordOf($"forwarded {password}")[..32])
+            .DefaultIfEmpty(RandomNumberGenerator.GetHexString(32))];
         (Audit, _throttle) = (new(audit, time), new(burst: 20, TimeSpan.FromSeconds(1), time));
         Anonymous = new(this, User.DefaultName, UserTable.NoCredential);
     }
@@ -52,6 +56,9 @@ internal sealed class AccessControl
     /// <summary>The password of <see cref="User.NodeName"/>; null if the cluster has no secret.</summary>
     public string? NodePassword { get; }
 
+    /// <summary>Marks an HTTP request as forwarded by a node or gateway of the cluster. It gives no rights.</summary>
+    public string ForwardProof => _forwardProofs[0];
+
     public UserWriter Writer { get; set; } = (_, _, _) => Task.FromResult<string?>("This server cannot store users");
 
     /// <summary>Why a user's rules for Redis commands are wrong; null if they are right.</summary>
@@ -62,6 +69,9 @@ internal sealed class AccessControl
 
     public static string NodePasswordOf(string secret) =>
         Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), "trefoil node user"u8));
+
+    public bool IsForwardProof(string proof) => _forwardProofs.Any(known => CryptographicOperations.FixedTimeEquals(
+        MemoryMarshal.AsBytes(known.AsSpan()), MemoryMarshal.AsBytes(proof.AsSpan())));
 
     public void SetStored(IReadOnlyList<User> stored) => Replace(table => new(stored, table.RequirePass));
 

@@ -18,10 +18,14 @@ internal enum Rights
     Admin = 8,
 }
 
-/// <summary>Rights on the subjects that begin with <paramref name="Scope"/>, or on one database. Empty means all.</summary>
+/// <summary>Rights on the subjects at or below <paramref name="Scope"/>, or on one database. Empty means all.</summary>
 internal sealed record Grant(string Scope, Rights Rights)
 {
     public byte[] Bytes { get; } = Encoding.UTF8.GetBytes(Scope);
+
+    /// <summary>By whole segments, as a query's prefix: <c>a/b</c> covers <c>a/b/c</c> but not <c>a/bc</c>.</summary>
+    public bool Covers(ReadOnlySpan<byte> subject) => subject.StartsWith(Bytes)
+        && (Bytes is [] or [.., (byte)'/'] || subject[Bytes.Length..] is [] or [(byte)'/', ..]);
 }
 
 /// <summary>A user's credentials and rights. Immutable.</summary>
@@ -80,7 +84,7 @@ internal sealed record User(string Name)
     {
         foreach (var grant in Claims)
         {
-            if ((grant.Rights & right) == right && subject.StartsWith(grant.Bytes))
+            if ((grant.Rights & right) == right && grant.Covers(subject))
             {
                 return true;
             }

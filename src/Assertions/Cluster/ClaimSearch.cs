@@ -1,7 +1,10 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
+using Trefoil.Http;
+using Trefoil.Security;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -13,7 +16,8 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
     /// <summary>Answers what is asked of one claim.</summary>
     public async Task AnswerAsync(Exchange exchange, Route route)
     {
-        if (exchange.Id(out var id) is not null || IsAnsweredHere(exchange.Map, id, out var subject))
+        if (exchange.Id(out var id) is not null || IsAnsweredHere(exchange.Map, id, out var subject)
+            || (subject is { } here && !ClaimRights.May(exchange, here.Span)))
         {
             await route.Handle(exchange);
             return;
@@ -34,7 +38,11 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
             }
         }
 
-        var request = new PeerRequest("GET", "/v1/assertions/" + id, [new(Passage.Header, new Passage(exchange.Map.RangesVersion, []).ToString())]);
+        var request = new PeerRequest("GET", "/v1/assertions/" + id,
+        [
+            new(Passage.Header, new Passage(exchange.Map.RangesVersion, []).ToString()), OwnerCalls.Forwarding(exchange),
+            .. SearchCredentials(exchange).Select(value => KeyValuePair.Create("Authorization", value!)),
+        ]);
         var (answer, problem) = default((PeerAnswer?, Invalid?));
         if (exchange.Home is { } home)
         {
@@ -55,6 +63,13 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         using var json = JsonDocument.Parse(answer.Body);
         return ConceptPath.TryCreate(Utf8Text.Of(json.RootElement.GetProperty("subject").GetString()!), out var subject) is null ? (subject, null) : (null, null);
     }
+
+    /// <summary>The client's, unless it may change claims that it cannot read. Only the subject is used.</summary>
+    private static StringValues SearchCredentials(Exchange exchange) =>
+        exchange.Visitor is { User: var user, Access.NodePassword: { } password }
+        && user.Claims.Any(grant => !user.MayOnClaims(Rights.Read, grant.Bytes))
+            ? Credentials.Basic(User.NodeName, password)
+            : exchange.Context.Request.Headers.Authorization;
 
     /// <summary>Whether this node's answer is the right one. If it is not, the subject is known only where the claim is here too.</summary>
     private bool IsAnsweredHere(ClusterMap map, AssertionId id, out ConceptPath? subject)

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
+using Trefoil.Http;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Cluster;
@@ -53,7 +54,7 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
     public static PeerRequest RequestOf(Exchange exchange, Passage? passage, ReadOnlyMemory<byte> body = default, string? target = null)
     {
         var request = exchange.Context.Request;
-        var headers = new List<KeyValuePair<string, string>>();
+        List<KeyValuePair<string, string>> headers = [Forwarding(exchange)];
         foreach (var name in Passed)
         {
             if (request.Headers[name] is [{ } value])
@@ -69,6 +70,10 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
 
         return new PeerRequest(HttpMethods.IsHead(request.Method) ? HttpMethods.Get : request.Method, target ?? exchange.Target.Raw, headers, body);
     }
+
+    /// <summary>Tells the other member who the client is, and that its request has been counted here.</summary>
+    public static KeyValuePair<string, string> Forwarding(Exchange exchange) =>
+        new(Visitor.ForwardedHeader, exchange.Visitor.Forwarding(isCounted: true));
 
     /// <summary>How long one of several may take.</summary>
     public static TimeSpan TurnOf(Exchange exchange)

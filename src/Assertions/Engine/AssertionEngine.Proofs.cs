@@ -41,7 +41,12 @@ public static partial class AssertionEngine
     /// <param name="depth">How many steps up.</param>
     /// <param name="trace">What was found.</param>
     /// <param name="limits">How much is looked at.</param>
-    public static Invalid? Trace(AssertionReader reader, AssertionId id, int depth, out Trace? trace, EngineLimits? limits = null)
+    public static Invalid? Trace(AssertionReader reader, AssertionId id, int depth, out Trace? trace, EngineLimits? limits = null) =>
+        Trace(reader, id, depth, null, out trace, limits);
+
+    /// <summary>The same, with parents and children whose subjects are not shown treated as unknown.</summary>
+    internal static Invalid? Trace(
+        AssertionReader reader, AssertionId id, int depth, SubjectRule? shown, out Trace? trace, EngineLimits? limits)
     {
         limits ??= EngineLimits.Default;
         trace = null;
@@ -69,14 +74,16 @@ public static partial class AssertionEngine
                 }
 
                 seen.Add(parent.Id);
-                var traced = reader.State(parent.Id);
+                var traced = IsShown(parent) ? reader.State(parent.Id) : null;
                 bytes += traced is null ? 0 : PageLimits.SizeOf(traced);
                 found.Add(new TracedClaim(parent.Id, found[i].Depth + 1, traced));
             }
         }
 
         var children = reader.Children(id, null, limits.Children + 1);
-        trace = new Trace(found, [.. children.Take(limits.Children)], isCut || children.Count > limits.Children);
+        trace = new Trace(found, [.. children.Take(limits.Children).Where(IsShown)], isCut || children.Count > limits.Children);
         return null;
+
+        bool IsShown(ParentLink link) => shown is null || (reader.Claim(link.Id) is { } claim && shown(claim.Subject.Span));
     }
 }

@@ -129,7 +129,10 @@ public static partial class AssertionEngine
     private static Invalid Missing(AssertionReader reader, AssertionId id) =>
         reader.Contains(id) || reader.Find(new RecordKey(id, RecordKind.Redaction)) is not null
             ? new Invalid(RefusalCodes.Redacted, "/id", $"the content of {id} was permanently removed")
-            : new Invalid(RefusalCodes.UnknownAssertion, "/id", $"assertion {id} was not found");
+            : Unknown(id);
+
+    internal static Invalid Unknown(AssertionId id) =>
+        new(RefusalCodes.UnknownAssertion, "/id", $"assertion {id} was not found");
 
     private static string Name(AgentKey agent) => agent.IsAnonymous ? "the anonymous agent" : agent.ToString();
 }

@@ -45,6 +45,8 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
+    internal HttpGuard Guard { get; init; } = HttpGuard.Open();
+
     /// <summary>The node runs without assertions: only the operational routes are served.</summary>
     internal bool IsOff { get; set; }
 
@@ -80,7 +82,9 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     bool IHttpApi.IsStopping => _stopping.IsCancellationRequested;
 
-    async Task IHttpApi.HandleAsync(HttpContext context)
+    HttpGuard IHttpApi.Guard => Guard;
+
+    RouteRule IHttpApi.Route(HttpContext context)
     {
         var raw = context.Features.Get<IHttpRequestFeature>()!.RawTarget;
         var invalid = RequestTarget.TryRead(
@@ -103,6 +107,15 @@ public sealed class AssertionApi : IDisposable, IHttpApi
                 : new(ProblemCodes.Starting, "", "the node is recovering its claims; /readyz shows when it is done");
         }
 
+        context.Features.Set(new Routed(exchange, route, refusal, service));
+        return route is null ? RouteRule.Unknown : new(route.Pattern, route.Need, Writes: route.Method != "GET");
+    }
+
+    async Task IHttpApi.HandleAsync(HttpContext context, Visitor visitor)
+    {
+        var (exchange, route, refusal, service) = context.Features.GetRequiredFeature<Routed>();
+        exchange.Visitor = visitor;
+        refusal ??= ClaimRights.OnTarget(exchange, route!);
         try
         {
             await (refusal is not null ? exchange.RefuseAsync(refusal)
@@ -114,6 +127,17 @@ public sealed class AssertionApi : IDisposable, IHttpApi
             exchange.End();
         }
     }
+
+    Task IHttpApi.DenyAsync(HttpContext context, Denial denial) => new Exchange(context, new()).RefuseAsync(
+        denial.Kind switch
+        {
+            DenialKind.Unauthenticated => ProblemCodes.Unauthenticated,
+            DenialKind.ForeignOrigin => ProblemCodes.OriginNotAllowed,
+            DenialKind.TooManyLogins => ProblemCodes.TooManyLogins,
+            DenialKind.RateLimited => ProblemCodes.RateLimited,
+            _ => ProblemCodes.Forbidden,
+        },
+        denial.Detail);
 
     Task IHttpApi.RefuseAsync(HttpContext context, int status, string detail) =>
         new Exchange(context, new RequestTarget()).RefuseAsync(ProblemOf(status, detail));
@@ -174,4 +198,6 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
         return null;
     }
+
+    private sealed record Routed(Exchange Exchange, Route? Route, Invalid? Refusal, AssertionService? Service);
 }

@@ -41,6 +41,15 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         }
 
         var lines = Read(body, count);
+        Invalid? forbidden = null; // audited once
+        foreach (var line in lines)
+        {
+            if (line.Posted is { } posted && !ClaimRights.May(exchange, posted.Assertion.Subject.Span))
+            {
+                line.Refusal = forbidden ??= ClaimRights.Forbidden(exchange);
+            }
+        }
+
         if (!exchange.Map.IsAlone && !await _parts.PassOnAsync(exchange, lines))
         {
             await exchange.RefuseStaleAsync();

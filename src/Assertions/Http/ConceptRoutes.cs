@@ -19,7 +19,7 @@ internal sealed class ConceptRoutes(AssertionService service)
         var invalid = PathOf(exchange, out var path)
             ?? Parameters.Number(exchange, "limit", 1, MaxLimit, DefaultLimit, out limit)
             ?? QueryCursor.TryReadPlace(exchange.Parameter("cursor"), fingerprint, out place)
-            ?? Valid(place);
+            ?? Valid(place, path.Span);
         if (invalid is not null)
         {
             return exchange.RefuseAsync(invalid);
@@ -39,7 +39,10 @@ internal sealed class ConceptRoutes(AssertionService service)
     private static Invalid? PathOf(Exchange exchange, out Utf8Text path) =>
         (RequestTarget.DecodePath(exchange.Variable, out path) ?? QueryRoutes.Under(path, default, out _)) is { } invalid ? invalid with { Field = "/path" } : null;
 
-    private static Invalid? Valid(ReadOnlyMemory<byte> place) => Utf8Text.TryCreate(place, out _)
+    /// <summary>A cursor outside the path would show what the user may not read.</summary>
+    private static Invalid? Valid(ReadOnlyMemory<byte> place, ReadOnlySpan<byte> path) => Utf8Text.TryCreate(place, out _)
+        && (place.IsEmpty || (place.Span.StartsWith(path)
+            && (path is [] or [.., (byte)'/'] || place.Span[path.Length..] is [(byte)'/', ..])))
         ? null
         : new Invalid(RefusalCodes.BadCursor, "?cursor", "invalid cursor: use the next field of a response");
 

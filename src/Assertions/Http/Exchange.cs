@@ -17,6 +17,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     private readonly long _began = TimeProvider.System.GetTimestamp();
     private RequestBody? _body;
 
+    private static readonly Invalid Moved = new(ProblemCodes.StaleRoute, "", "the range has moved: retry");
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public HttpContext Context => context;
@@ -24,6 +25,9 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     public RequestTarget Target => target;
 
     public CancellationToken Aborted => context.RequestAborted;
+
+    /// <summary>The client; set before any handler runs.</summary>
+    public Visitor Visitor { get; set; } = null!;
 
     /// <summary>Where a session is that has this answer; null before recovery.</summary>
     public Func<HybridTime>? Visible { get; init; }
@@ -135,7 +139,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     public Task RefuseAsync(string code, string reason) => RefuseAsync(new Invalid(code, "", reason));
 
     /// <summary>Refuses what was passed on to a node that does not keep it, and tells the sender of the ranges that have changed.</summary>
-    public Task RefuseStaleAsync() => RefuseAsync(
+    /// <remarks>The bounds of ranges are subjects, so only other nodes and admins are told.</remarks>
+    public Task RefuseStaleAsync() => !Visitor.IsForwarded && !Visitor.User.IsAdmin ? RefuseAsync(Moved) : RefuseAsync(
         new Invalid(ProblemCodes.StaleRoute, "", $"this node ({Map.Self}) does not own the range at version {Map.RangesVersion}: reload /v1/cluster/ranges"),
         json => json.WriteString(RangeNews.Member, RangeNews.Write(Map, Passage!.RangesVersion)));
 
@@ -173,6 +178,12 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>Answers as another node did.</summary>
     public async Task PassOnAsync(PeerAnswer answer)
     {
+        if (answer.IsStaleRoute && !Visitor.User.IsAdmin)
+        {
+            await RefuseAsync(Moved);
+            return;
+        }
+
         context.Response.StatusCode = answer.Status;
         foreach (var (name, value) in answer.Headers)
         {
@@ -202,6 +213,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         inner.Response.Body = body;
         await route.Handle(new Exchange(inner, instead ?? target)
         {
+            Visitor = Visitor,
             Visible = Visible,
             Bodies = Bodies,
             Limits = Limits,

@@ -4,6 +4,7 @@ using System.Text;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
+using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
@@ -42,9 +43,20 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
             return;
         }
 
+        var (visitor, revoked) = (exchange.Visitor, new CancellationTokenSource()); // may be cancelled after the end
+        void Check()
+        {
+            if (NodeLogins.Lack(visitor.User, visitor.Rule) is not null)
+            {
+                _ = revoked.CancelAsync();
+            }
+        }
+
         try
         {
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, stopping);
+            visitor.Access.Changed += Check;
+            Check();
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, stopping, revoked.Token);
             var response = exchange.Context.Response;
             exchange.WriteToken();
             response.ContentType = "text/event-stream";
@@ -57,12 +69,13 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
             await response.BodyWriter.WriteAsync(": a feed of arrivals\nretry: 2000\n\n"u8.ToArray(), ended.Token);
             await PumpAsync(exchange, new Place { After = (ulong)since, Left = limit, Prefix = prefix }, ended.Token);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested || revoked.IsCancellationRequested)
         {
             // The stream ends cleanly, and its client reconnects.
         }
         finally
         {
+            visitor.Access.Changed -= Check;
             Interlocked.Decrement(ref metrics.Feeds);
         }
     }
@@ -78,7 +91,7 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
             // Before looking: what comes in between completes it.
             var arrived = service.Arrived;
             page.ResetWrittenCount();
-            var looked = Read(place, page);
+            var looked = Read(exchange, place, page);
             if (page.WrittenCount == 0)
             {
                 var left = Heartbeat - service.Time.GetElapsedTime(said);
@@ -117,7 +130,7 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
     }
 
     /// <summary>Writes the next events, and moves the place behind them; false if there was nothing to look at.</summary>
-    private bool Read(Place place, ArrayBufferWriter<byte> page)
+    private bool Read(Exchange exchange, Place place, ArrayBufferWriter<byte> page)
     {
         using var reader = service.Read();
         var arrivals = reader.ArrivedAfter(place.After, PageArrivals);
@@ -129,7 +142,7 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
             }
 
             place.After = arrival.Number;
-            if (reader.Find(arrival.Key) is { } record && IsWanted(reader, arrival, place.Prefix))
+            if (reader.Find(arrival.Key) is { } record && IsWanted(exchange, reader, arrival, place.Prefix))
             {
                 page.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"id: {arrival.Number}\nevent: {RecordJson.NameOf(record)}\ndata: ")));
                 using (var json = Exchange.Json(page))
@@ -148,8 +161,11 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
         return arrivals.Count > 0;
     }
 
-    private static bool IsWanted(AssertionReader reader, Arrival arrival, Utf8Text prefix) =>
-        prefix.IsEmpty || reader.Claim(arrival.Key.Id) is not { } claim || claim.Subject.IsUnder(prefix.Span);
+    /// <summary>A record whose claim is absent has no subject, so only a user who may read everything sees it.</summary>
+    private static bool IsWanted(Exchange exchange, AssertionReader reader, Arrival arrival, Utf8Text prefix) =>
+        (prefix.IsEmpty && ClaimRights.May(exchange, [])) || (reader.Claim(arrival.Key.Id) is { } claim
+            ? claim.Subject.IsUnder(prefix.Span) && ClaimRights.May(exchange, claim.Subject.Span)
+            : ClaimRights.May(exchange, []));
 
     /// <summary>A browser that reconnects says where it was.</summary>
     private static Invalid? LastEvent(Exchange exchange, ref long since)

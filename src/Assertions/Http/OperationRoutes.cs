@@ -11,7 +11,7 @@ internal sealed class OperationRoutes(AssertionApi api)
 
     public static Task OpenApiAsync(Exchange exchange)
     {
-        exchange.Context.Response.Headers.CacheControl = "public, max-age=300";
+        exchange.Context.Response.Headers.CacheControl = $"{ClaimRights.CacheScope(exchange)}, max-age=300";
         return exchange.AnswerAsync(200, "application/json", OpenApi.Bytes);
     }
 

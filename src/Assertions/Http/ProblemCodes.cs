@@ -26,6 +26,11 @@ public static class ProblemCodes
     public const string MalformedRequest = "malformed_request";
     public const string TooSlow = "request_too_slow";
     public const string Internal = "internal";
+    internal const string Unauthenticated = "unauthenticated";
+    internal const string Forbidden = "forbidden";
+    internal const string OriginNotAllowed = "origin_not_allowed";
+    internal const string TooManyLogins = "too_many_logins";
+    internal const string RateLimited = "rate_limited";
 
     /// <summary>Codes of this layer alone, in the order of the documentation.</summary>
     private static readonly (string Code, int Status, string Title)[] Own =
@@ -50,6 +55,11 @@ public static class ProblemCodes
         (TooManyFeeds, 503, "Too many feeds are open."),
         (NotOnOneNode, 501, "This route needs a cluster with assertion ranges."),
         (Internal, 500, "Internal error; see the server's log."),
+        (Unauthenticated, 401, "Credentials are missing or wrong."),
+        (Forbidden, 403, "The user lacks a right."),
+        (OriginNotAllowed, 403, "The origin is not allowed."),
+        (TooManyLogins, 429, "Too many logins have failed."),
+        (RateLimited, 429, "Rate limit exceeded."),
     ];
 
     /// <summary>Every code with status and title.</summary>

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Http;
 
@@ -17,7 +18,8 @@ internal sealed class ProvenanceRoutes(AssertionService service)
         if (invalid is null)
         {
             using var reader = service.Read();
-            invalid = AssertionEngine.Prove(reader, id, out proof, exchange.Limits.Reads);
+            invalid = ClaimRights.OnClaim(exchange, id, reader)
+                ?? AssertionEngine.Prove(reader, id, out proof, exchange.Limits.Reads);
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";
@@ -47,7 +49,9 @@ internal sealed class ProvenanceRoutes(AssertionService service)
         if (invalid is null && AssertionId.TryParse(exchange.Variable.AsSpan(), out id))
         {
             using var reader = service.Read();
-            invalid = AssertionEngine.Trace(reader, id, (int)depth, out trace, exchange.Limits.Reads);
+            SubjectRule? shown = ClaimRights.May(exchange, []) ? null : subject => ClaimRights.May(exchange, subject);
+            invalid = ClaimRights.OnClaim(exchange, id, reader)
+                ?? AssertionEngine.Trace(reader, id, (int)depth, shown, out trace, exchange.Limits.Reads);
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";

@@ -9,7 +9,7 @@ namespace Trefoil.Assertions.Http;
 internal sealed class ReadRoutes(AssertionService service)
 {
     /// <summary>A year: an assertion never changes.</summary>
-    private const string Immutable = "public, max-age=31536000, immutable";
+    private const string Immutable = "max-age=31536000, immutable";
 
     public Task GetAsync(Exchange exchange)
     {
@@ -19,7 +19,7 @@ internal sealed class ReadRoutes(AssertionService service)
         if (invalid is null)
         {
             using var reader = service.Read();
-            invalid = AssertionEngine.Find(reader, id, out state);
+            invalid = ClaimRights.OnClaim(exchange, id, reader) ?? AssertionEngine.Find(reader, id, out state);
         }
 
         if (invalid is not null)
@@ -35,7 +35,7 @@ internal sealed class ReadRoutes(AssertionService service)
         }
 
         var tag = $"\"{id}\"";
-        headers.CacheControl = Immutable;
+        headers.CacheControl = $"{ClaimRights.CacheScope(exchange)}, {Immutable}";
         headers.ETag = tag;
         if (Names(exchange.Context.Request.Headers.IfNoneMatch, tag))
         {

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
@@ -24,10 +25,12 @@ internal enum About
 /// <summary>One method of one path.</summary>
 /// <param name="Method">GET (which answers HEAD too) or POST.</param>
 /// <param name="Pattern">The path; <c>{id}</c> stands for one segment, <c>{path}</c> for all the rest.</param>
+/// <param name="Need">The right that it needs.</param>
 /// <param name="About">Where it can be answered.</param>
 /// <param name="Handle">Answers with what is here.</param>
 /// <param name="Parameters">Names of the query parameters it knows.</param>
-internal sealed record Route(string Method, string Pattern, About About, Func<Exchange, Task> Handle, params string[] Parameters)
+internal sealed record Route(
+    string Method, string Pattern, Need Need, About About, Func<Exchange, Task> Handle, params string[] Parameters)
 {
     /// <summary>True without recovery: what tells how the server is.</summary>
     public bool IsAlwaysOpen { get; init; }

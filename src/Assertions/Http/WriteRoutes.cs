@@ -27,7 +27,8 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
             return;
         }
 
-        if ((AssertionJson.TryRead(body.Span, out var posted) ?? service.Signatures.Check(posted!)) is { } invalid)
+        if ((AssertionJson.TryRead(body.Span, out var posted) ?? service.Signatures.Check(posted!)
+            ?? ClaimRights.OnSubject(exchange, posted!.Assertion.Subject.Span)) is { } invalid)
         {
             await exchange.RefuseAsync(invalid);
             return;
@@ -101,13 +102,14 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         {
             // An act lives where its claim is.
             (subject, invalid) = exchange.Map.IsAlone ? default : await _search.SubjectOfAsync(exchange, idOf(posted!));
-            if (subject is { } known && await _content.PassOnAsync(exchange, known, body))
+            invalid ??= ClaimRights.OnClaim(exchange, idOf(posted!), subject);
+            if (invalid is null && subject is { } known && await _content.PassOnAsync(exchange, known, body))
             {
                 return;
             }
 
             using var reader = service.Read();
-            invalid ??= check(reader, posted!)
+            invalid ??= ClaimRights.OnClaim(exchange, idOf(posted!), reader) ?? check(reader, posted!)
                 ?? SignaturePolicy.CheckOrder(reader, recordOf(posted!, default), signedAtMs, out repeated);
         }
 

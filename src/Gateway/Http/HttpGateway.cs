@@ -4,9 +4,9 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
-using Trefoil.Gateway.Upstreams;
 using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Gateway.Http;
@@ -24,11 +24,10 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private readonly Func<SeenCluster> _cluster;
     private readonly Func<string> _moreMetrics;
     private readonly ILogger _log;
-    private readonly TimeProvider _time;
-    private readonly Prng _random; // under _lock, as are the allowances
-    private readonly Allowances _reads;
-    private readonly Allowances _writes;
-    private readonly CrossOrigin _origins;
+    private readonly Prng _random; // under _lock
+    private readonly HttpGuard _guard;
+    private readonly GatewayLogins _logins;
+    private readonly MetricsCheck _metricsCheck;
     private readonly Deadlines _deadlines;
     private readonly Forwarder _assertions;
     private readonly Forwarder _timeSeries;
@@ -36,13 +35,13 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private readonly Func<bool> _isStopping;
     private readonly MetricRegistry _metrics = new();
     private readonly RequestMetrics _requests;
-    private readonly long _start;
     private HttpHost? _host;
 
     private HttpGateway(Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
     {
-        (_cluster, _moreMetrics, _log, _time, _random) = (cluster, moreMetrics, log, time, random);
-        (_reads, _writes, _origins) = (new Allowances(options.ReadsPerSecond), new Allowances(options.WritesPerSecond), new CrossOrigin(options.CorsOrigins));
+        (_cluster, _moreMetrics, _log, _random) = (cluster, moreMetrics, log, random);
+        _logins = new(time);
+        _guard = new(options.Policy, options.Access ?? AccessControl.Open(time), AuthenticateAsync, time);
         _deadlines = new Deadlines(time);
         var (limits, memory) = (options.Limits, new BodyBudget(options.Limits.BodyMemory));
         _assertions = new Forwarder(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time, options.Tls?.Dialer);
@@ -50,7 +49,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         (_readiness, _isStopping) = (new(_assertions, _timeSeries, options.ServesKeys), options.IsStopping);
         _requests = GatewayMetrics.Register(_metrics, [_assertions.Calls, _timeSeries.Calls], cluster);
         options.MoreMetrics?.Invoke(_metrics);
-        _start = time.GetTimestamp();
+        _metricsCheck = new([_assertions, _timeSeries], cluster, options.IsGuarded);
     }
 
     /// <summary>Listens on <paramref name="endpoint"/>.</summary>
@@ -105,11 +104,27 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         _deadlines.Dispose();
     }
 
-    Task IHttpApi.HandleAsync(HttpContext context)
+    HttpGuard IHttpApi.Guard => _guard;
+
+    RouteRule IHttpApi.Route(HttpContext context)
     {
         TraceContext.Ensure(context, Draw);
-        return AnswerAsync(context, ForwarderOf(context));
+        var (path, forwarder) = (context.Request.Path.Value ?? "", ForwarderOf(context));
+        var need = path switch
+        {
+            "/healthz" or "/readyz" or "/health" or "/ping" => Need.Open,
+            "/metrics" => Need.Metrics,
+            _ => Need.Login, // the nodes know the rest
+        };
+        var isInflux = forwarder == _timeSeries;
+        var writes = forwarder.Route.LoadOf(context.Request) == Load.Write;
+        return new(isInflux || need != Need.Login ? path : "/v1/*", need, writes) { IsInflux = isInflux };
     }
+
+    Task IHttpApi.HandleAsync(HttpContext context, Visitor visitor) => AnswerAsync(context, visitor, ForwarderOf(context));
+
+    Task IHttpApi.DenyAsync(HttpContext context, Denial denial) =>
+        ForwarderOf(context).Route.RefuseAsync(context, Problem.Of(denial.Kind), denial.Detail);
 
     Task IHttpApi.RefuseAsync(HttpContext context, int status, string detail) =>
         ForwarderOf(context).Route.RefuseAsync(context, Problem.Of(status), detail);
@@ -130,7 +145,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private Forwarder ForwarderOf(HttpContext context) =>
         TimeSeriesRoute.Has(context.Request.Path.Value) ? _timeSeries : _assertions;
 
-    private async Task AnswerAsync(HttpContext context, Forwarder forwarder)
+    private async Task AnswerAsync(HttpContext context, Visitor visitor, Forwarder forwarder)
     {
         switch (context.Request.Path.Value)
         {
@@ -157,11 +172,6 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
                 return;
         }
 
-        if (!await _origins.AdmitAsync(context) || !await AllowAsync(context, forwarder.Route))
-        {
-            return;
-        }
-
         var timeout = forwarder.Route.TimeFor(context.Request);
         if (context.Request.Headers[NodeRequest.TimeoutHeader] is [{ } asked])
         {
@@ -174,37 +184,35 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
             timeout = seconds < LongestTimeout.TotalSeconds ? TimeSpan.FromSeconds(seconds) : LongestTimeout;
         }
 
+        // With the gateway's proof, a client's own Passage header would pass for a node's.
+        var (headers, response) = (context.Request.Headers, context.Response);
+        headers.Remove("X-Trefoil-Passed");
+        headers[Visitor.ForwardedHeader] = visitor.Forwarding(visitor.IsCounted);
+        CrossOrigin.PassVerdict(headers, visitor.IsForeign);
         await forwarder.ForwardAsync(context, timeout);
+        _logins.Learn(visitor, response.StatusCode, response.Headers[Visitor.UserHeader]);
     }
 
-    /// <summary>A client is who its credentials say, or its address.</summary>
-    private async Task<bool> AllowAsync(HttpContext context, Route route)
+    private ValueTask<Denial?> AuthenticateAsync(HttpContext context, Visitor visitor) =>
+        visitor.Rule.Need == Need.Metrics ? CheckMetricsAsync(context, visitor) : _logins.CheckAsync(context, visitor);
+
+    private async ValueTask<Denial?> CheckMetricsAsync(HttpContext context, Visitor visitor)
     {
-        var load = route.LoadOf(context.Request);
-        var allowances = load == Load.Write ? _writes : _reads;
-        if (allowances.PerSecond == 0 || load == Load.None)
+        if (await _logins.CheckAsync(context, visitor) is { } denial)
         {
-            return true;
+            return denial;
         }
 
-        var client = context.Request.Headers.Authorization is [{ Length: > 0 } key] ? key : context.Connection.RemoteIpAddress?.ToString() ?? "";
-        Allowance allowance;
-        lock (_lock)
+        var status = await _metricsCheck.AskAsync(context.Request, visitor);
+        _logins.Learn(visitor, status, null);
+        return status switch
         {
-            allowance = allowances.Take(client, _time.GetElapsedTime(_start));
-        }
-
-        var (headers, wait) = (context.Response.Headers, Math.Ceiling(allowance.Wait.TotalSeconds).ToString(CultureInfo.InvariantCulture));
-        headers["RateLimit-Limit"] = allowances.PerSecond.ToString(CultureInfo.InvariantCulture);
-        headers["RateLimit-Remaining"] = allowance.Remaining.ToString(CultureInfo.InvariantCulture);
-        headers["RateLimit-Reset"] = wait;
-        if (!allowance.IsGranted)
-        {
-            headers.RetryAfter = wait;
-            await route.RefuseAsync(context, Problem.RateLimited, $"the limit is {allowances.PerSecond} per second, burst {2 * allowances.PerSecond}");
-        }
-
-        return allowance.IsGranted;
+            200 => null,
+            401 => NodeLogins.NoCredentials(isInflux: false),
+            403 => new(DenialKind.Forbidden, "the user lacks the right metrics"),
+            429 => Denial.TooManyLogins,
+            _ => new(DenialKind.Unchecked, "no node can check the right to read metrics; public_metrics = true needs none"),
+        };
     }
 
     private static async Task TextAsync(HttpContext context, int status, string text)

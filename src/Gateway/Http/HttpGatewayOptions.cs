@@ -15,6 +15,16 @@ public sealed record HttpGatewayOptions
     /// <summary>As <see cref="ReadsPerSecond"/>, of writes.</summary>
     public int WritesPerSecond { get; init; }
 
+    internal bool PublicMetrics { get; init; }
+
+    internal HttpPolicy Policy => new(CorsOrigins, ReadsPerSecond, WritesPerSecond, PublicMetrics);
+
+    /// <summary>The audit log and the cluster's secret; null if there are none.</summary>
+    internal AccessControl? Access { get; init; }
+
+    /// <summary>True if its host's settings show that the cluster may need credentials.</summary>
+    internal Func<bool> IsGuarded { get; init; } = static () => false;
+
     internal HttpLimits Limits { get; init; } = new();
 
     /// <summary>For its port and its connections to nodes; null for plaintext.</summary>

@@ -174,11 +174,12 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
     public SilenceWatch Watch(Attempt attempt) => new(deadlines, () => IsThereAsync(attempt.Node), attempt.BeLate);
 
     /// <summary>Asks a node for a path that it answers at once.</summary>
-    public async Task<ProbeResult> ProbeAsync(HostPort node, string path)
+    public async Task<ProbeResult> ProbeAsync(HostPort node, string path, params KeyValuePair<string, string>[] headers)
     {
         using var attempt = new Attempt(node, CancellationToken.None);
         using var late = deadlines.After(ForProbe, attempt.BeLate);
         using var message = new HttpRequestMessage(HttpMethod.Get, $"http://{node}{path}");
+        Array.ForEach(headers, header => message.Headers.TryAddWithoutValidation(header.Key, header.Value));
         try
         {
             var answer = attempt.Answer = await _http.SendAsync(message, attempt.Ended);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 
 namespace Trefoil.Gateway.Http;
 
@@ -16,6 +17,9 @@ internal sealed record Problem(int Status, string Code, string Title)
     public static readonly Problem BodyTooSlow = new(503, "request_too_slow", "The request body arrived too slowly.");
     public static readonly Problem BadTimeout = new(400, "bad_timeout", "X-Request-Timeout is invalid.");
     public static readonly Problem OriginNotAllowed = new(403, "origin_not_allowed", "The origin is not allowed.");
+    public static readonly Problem Unauthenticated = new(401, "unauthenticated", "Credentials are missing or wrong.");
+    public static readonly Problem Forbidden = new(403, "forbidden", "The user lacks a right.");
+    public static readonly Problem TooManyLogins = new(429, "too_many_logins", "Too many logins have failed.");
     public static readonly Problem Malformed = new(400, "malformed_request", "The HTTP request is malformed.");
     public static readonly Problem Internal = new(500, "internal", "Internal error; see the gateway's log.");
 
@@ -26,6 +30,16 @@ internal sealed record Problem(int Status, string Code, string Title)
         StatusCodes.Status408RequestTimeout => BodyTooSlow,
         StatusCodes.Status500InternalServerError => Internal,
         _ => Malformed,
+    };
+
+    public static Problem Of(DenialKind kind) => kind switch
+    {
+        DenialKind.Unauthenticated => Unauthenticated,
+        DenialKind.ForeignOrigin => OriginNotAllowed,
+        DenialKind.TooManyLogins => TooManyLogins,
+        DenialKind.RateLimited => RateLimited,
+        DenialKind.Unchecked => NoNode,
+        _ => Forbidden,
     };
 
     /// <summary>Answers with it.</summary>

@@ -1,17 +1,9 @@
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.Gateway.Http;
-
-/// <summary>Which of a client's allowances a request is taken from.</summary>
-internal enum Load
-{
-    /// <summary>None: it is about health.</summary>
-    None,
-    Read,
-    Write,
-}
 
 /// <summary>A number of bytes, and the setting behind it for the refusal.</summary>
 internal readonly record struct BodyLimit(long Bytes, string Setting);

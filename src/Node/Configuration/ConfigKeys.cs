@@ -50,6 +50,7 @@ public static class ConfigKeys
         Find("certs_dir")!, Find("tls_mode")!, Find("secret")!,
         Find("max_clients")!, Find("client_query_buffer_limit")!,
         .. Sections["HTTP"],
+        Find("public_metrics")!,
         Find("cors_origins")!, Find("read_rate")!, Find("write_rate")!, Find("shutdown_delay_ms")!, Find("log_level")!,
     ];
 
@@ -147,13 +148,13 @@ public static class ConfigKeys
     [
         new Flagged("gateway", "Also run an HTTP gateway to the whole cluster on gateway_port.",
             c => c.Gateway, (c, v) => c with { Gateway = v }),
-        new Text("cors_origins", "Comma-separated origins allowed to call the gateway from a browser (* = all, empty = none).",
+        new Text("cors_origins", "Comma-separated origins allowed to call HTTP ports from a browser (* = all, empty = none).",
             c => string.Join(',', c.HttpGateway.CorsOrigins),
             (c, v) => c with { HttpGateway = c.HttpGateway with { CorsOrigins = SplitList(v) } }),
-        new Number("read_rate", "Maximum gateway reads per second per client, with bursts of twice that (0 = unlimited).",
+        new Number("read_rate", "Maximum HTTP reads per second per user or address, with bursts of twice that (0 = unlimited).",
             0, 1_000_000, c => c.HttpGateway.ReadsPerSecond,
             (c, v) => c with { HttpGateway = c.HttpGateway with { ReadsPerSecond = v } }),
-        new Number("write_rate", "Maximum gateway writes per second per client, with bursts of twice that (0 = unlimited).",
+        new Number("write_rate", "Maximum HTTP writes per second per user or address, with bursts of twice that (0 = unlimited).",
             0, 1_000_000, c => c.HttpGateway.WritesPerSecond,
             (c, v) => c with { HttpGateway = c.HttpGateway with { WritesPerSecond = v } }),
     ];

@@ -50,6 +50,8 @@ internal sealed record SecuritySettings
             c => c.Security.TlsMode.ToString().ToLowerInvariant(),
             (c, v) => c with { Security = c.Security with { TlsMode = Enum.Parse<TlsMode>(v, ignoreCase: true) } },
             "accept", "prefer", "require"),
+        new Flagged("public_metrics", "Serve /metrics without credentials.",
+            c => c.HttpGateway.PublicMetrics, (c, v) => c with { HttpGateway = c.HttpGateway with { PublicMetrics = v } }),
         new Text("accepted_secrets", "Other cluster secrets to accept during a rotation, separated by commas.",
             c => c.Security.AcceptedSecrets, (c, v) => c with { Security = c.Security with { AcceptedSecrets = v } }),
     ];

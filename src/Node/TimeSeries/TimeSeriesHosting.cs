@@ -126,6 +126,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         {
             NotJoined = () => node.Status.Refusal,
             Unready = () => node.Status.Unready(this),
+            Guard = node.Guard,
             Grace = QueryGrace,
             Limits = PointLimits.OfPort(_config),
         };

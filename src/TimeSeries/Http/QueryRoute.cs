@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Http;
+using Trefoil.Security;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Query;
 using Trefoil.Wire.LineProtocol;
@@ -27,7 +28,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     public void Dispose() => _places.Dispose();
 
     /// <summary>Answers; or gives the refusal, if the question cannot be read.</summary>
-    public async Task<Refusal?> AnswerAsync(HttpContext context)
+    public async Task<Refusal?> AnswerAsync(HttpContext context, Visitor visitor)
     {
         var held = 0L;
         void Hold(long length)
@@ -53,7 +54,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
             {
                 // A thread of its own: a few long queries would take all of the pool, and writes would wait for them.
                 Refusal? refusal = null;
-                await _threads.RunAsync(async () => refusal = await RunAsync(context, parameters, ended.Token));
+                await _threads.RunAsync(async () => refusal = await RunAsync(context, visitor, parameters, ended.Token));
                 return refusal;
             }
             finally
@@ -67,7 +68,8 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         }
     }
 
-    private async Task<Refusal?> RunAsync(HttpContext context, QueryParameters parameters, CancellationToken stop)
+    private async Task<Refusal?> RunAsync(
+        HttpContext context, Visitor visitor, QueryParameters parameters, CancellationToken stop)
     {
         var (statements, text, refusal) = parameters.Json is { } json ? Read(json) : Read(parameters);
         if (refusal is not null)
@@ -81,15 +83,24 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
             return Bad($"invalid epoch \"{parameters["epoch"]}\": it is {TimePrecisions.Names}");
         }
 
+        var database = parameters["db"];
+        if (StatementRights.Check(visitor, statements, database) is { } forbidden)
+        {
+            return forbidden;
+        }
+
         var isChunked = parameters["chunked"] == "true";
         var request = new QueryRequest
         {
-            Database = parameters["db"],
+            Database = database,
             Policy = parameters["rp"],
             ChunkRows = !isChunked ? 0 : int.TryParse(parameters["chunk_size"], out var rows) && rows > 0 ? rows : ChunkRows,
             IsStreamed = true,
             IsLocal = parameters["local"] == "true",
-            Text = text,
+            Text = StatementRights.Shown(statements, text),
+            ShowsDatabase = database =>
+                visitor.User.MayOnDatabase(Rights.Read, database) || visitor.User.MayOnDatabase(Rights.Write, database),
+            Users = new UserStatements(visitor.Access, service.Store).RunAsync,
         };
 
         context.Response.ContentType = "application/json";

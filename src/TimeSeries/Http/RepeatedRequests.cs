@@ -69,6 +69,6 @@ public static class RepeatedRequests
         return text.AsMemory(0, length);
     }
 
-    private static bool Reads(Statement statement) => statement
+    internal static bool Reads(Statement statement) => statement
         is Statement.Select { Target: null } or Statement.ShowDatabases or Statement.ShowPolicies or Statement.ShowSchema or Statement.ShowQueries or Statement.Foreign { Columns: not null };
 }

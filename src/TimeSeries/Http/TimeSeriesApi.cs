@@ -11,11 +11,12 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <summary>What clients are told: the version whose protocol this is.</summary>
     public const string Version = "1.8.10-trefoil";
 
-    /// <summary>The methods of each path.</summary>
-    internal static readonly OrderedDictionary<string, (string[] Methods, Endpoint Endpoint)> Routes = new(
+    /// <summary>The methods and the right of each path. <c>/query</c> checks rights for each statement.</summary>
+    internal static readonly OrderedDictionary<string, (string[] Methods, Need Need, Endpoint Endpoint)> Routes = new(
     [
-        Route("/ping", "GET", "HEAD"), Route("/health", "GET", "HEAD"), Route("/metrics", "GET", "HEAD"),
-        Route("/query", "GET", "POST"), Route("/write", "POST"), Route("/api/v2/write", "POST"),
+        Route("/ping", Need.Open, "GET", "HEAD"), Route("/health", Need.Open, "GET", "HEAD"),
+        Route("/metrics", Need.Metrics, "GET", "HEAD"), Route("/query", Need.Login, "GET", "POST"),
+        Route("/write", Need.WritePoints, "POST"), Route("/api/v2/write", Need.WritePoints, "POST"),
     ]);
 
     private const int MaxHeader = 1000;
@@ -45,6 +46,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
+
+    internal HttpGuard Guard { get; init; } = HttpGuard.Open();
 
     internal PortLimits Limits { get; init; } = new();
 
@@ -96,16 +99,42 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     bool IHttpApi.IsStopping => _stopping.IsCancellationRequested;
 
-    async Task IHttpApi.HandleAsync(HttpContext context)
+    HttpGuard IHttpApi.Guard => Guard;
+
+    RouteRule IHttpApi.Route(HttpContext context)
     {
-        var headers = context.Response.Headers;
+        var (headers, path) = (context.Response.Headers, context.Request.Path.Value ?? "");
         headers["X-Influxdb-Version"] = Version;
         headers["X-Influxdb-Build"] = "OSS";
-        if (await DispatchAsync(context, context.Request.Path.Value ?? "") is { } refusal)
+        if (!Routes.TryGetValue(path, out var route))
+        {
+            return RouteRule.Unknown with { IsInflux = true };
+        }
+
+        context.SetEndpoint(route.Endpoint);
+        _ = TargetOf(context, path, out var target);
+        return new(path, route.Need, Writes: target is not null) { IsInflux = true, Database = target?.Database ?? "" };
+    }
+
+    async Task IHttpApi.HandleAsync(HttpContext context, Visitor visitor)
+    {
+        if (await DispatchAsync(context, visitor, context.Request.Path.Value ?? "") is { } refusal)
         {
             await RefuseAsync(context, refusal);
         }
     }
+
+    // A rate limit is 503, so that agents keep their batch.
+    Task IHttpApi.DenyAsync(HttpContext context, Denial denial) => RefuseAsync(
+        context,
+        denial.Kind switch
+        {
+            DenialKind.Unauthenticated => StatusCodes.Status401Unauthorized,
+            DenialKind.TooManyLogins => StatusCodes.Status429TooManyRequests,
+            DenialKind.RateLimited => StatusCodes.Status503ServiceUnavailable,
+            _ => StatusCodes.Status403Forbidden,
+        },
+        denial.Detail);
 
     // Agents such as Telegraf drop a batch on any 4xx, and a slow upload may succeed the next time.
     Task IHttpApi.RefuseAsync(HttpContext context, int status, string detail) => RefuseAsync(
@@ -116,17 +145,28 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     void IHttpApi.Completed(HttpContext context, TimeSpan took) => _requests.Record(context, took);
 
-    private static KeyValuePair<string, (string[], Endpoint)> Route(string path, params string[] methods) =>
-        new(path, (methods, new(null, null, path)));
+    private static KeyValuePair<string, (string[], Need, Endpoint)> Route(string path, Need need, params string[] methods) =>
+        new(path, (methods, need, new(null, null, path)));
 
-    private async Task<Refusal?> DispatchAsync(HttpContext context, string path)
+    /// <summary>Where a write goes; null for other routes.</summary>
+    private static Refusal? TargetOf(HttpContext context, string path, out WriteTarget? target)
+    {
+        target = null;
+        return path switch
+        {
+            "/write" => WriteRoute.TargetOf(context.Request.Query, out target),
+            "/api/v2/write" => WriteRoute.BucketOf(context.Request.Query, out target),
+            _ => null,
+        };
+    }
+
+    private async Task<Refusal?> DispatchAsync(HttpContext context, Visitor visitor, string path)
     {
         if (!Routes.TryGetValue(path, out var route))
         {
             return new(StatusCodes.Status404NotFound, $"no route {path}; use {string.Join(", ", Routes.Keys)}");
         }
 
-        context.SetEndpoint(route.Endpoint);
         if (!route.Methods.Contains(context.Request.Method))
         {
             var methods = context.Response.Headers.Allow = string.Join(", ", route.Methods);
@@ -156,16 +196,10 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         var opened = _opened!;
         if (path == "/query")
         {
-            return await opened.Query.AnswerAsync(context);
+            return await opened.Query.AnswerAsync(context, visitor);
         }
 
-        WriteTarget target = null!;
-        var refusal = path switch
-        {
-            "/write" => WriteRoute.TargetOf(context.Request.Query, out target),
-            "/api/v2/write" => WriteRoute.BucketOf(context.Request.Query, out target),
-            _ => null,
-        };
+        var refusal = TargetOf(context, path, out var target);
         refusal ??= target is null ? null : await opened.Write.WriteAsync(context, target);
         if (refusal is null)
         {

@@ -1,3 +1,5 @@
+using Trefoil.Security;
+
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>Everything but SELECT.</summary>
@@ -8,7 +10,7 @@ internal sealed partial class Parser
         ("DATABASES", () => new Statement.ShowDatabases()),
         ("DIAGNOSTICS", () => Foreign("SHOW DIAGNOSTICS", "name")),
         ("FIELD", () => Choose(("KEY", () => ShowSchema(SchemaKind.FieldKeys, isCardinality: true)), ("KEYS", () => ShowSchema(SchemaKind.FieldKeys)))),
-        ("GRANTS", () => Foreign("SHOW GRANTS", "database", "privilege")),
+        ("GRANTS", ShowGrants),
         ("MEASUREMENT", ShowMeasurementCardinality),
         ("MEASUREMENTS", () => ShowSchema(SchemaKind.Measurements)),
         ("QUERIES", () => new Statement.ShowQueries()),
@@ -22,7 +24,7 @@ internal sealed partial class Parser
             ("KEY", () => ShowSchema(SchemaKind.TagKeys, isCardinality: true)),
             ("KEYS", () => ShowSchema(SchemaKind.TagKeys)),
             ("VALUES", () => ShowSchema(SchemaKind.TagValues)))),
-        ("USERS", () => Foreign("SHOW USERS", "user", "admin")));
+        ("USERS", () => OnUser("SHOW USERS", new(UserVerb.ShowUsers, ""), ["user", "admin"])));
 
     private Statement.ShowSchema ShowMeasurementCardinality()
     {
@@ -125,7 +127,7 @@ internal sealed partial class Parser
     private Statement Create() => Choose(
         ("CONTINUOUS", () => Choose(("QUERY", () => Foreign("CREATE CONTINUOUS QUERY")))),
         ("DATABASE", CreateDatabase),
-        ("USER", () => Foreign("CREATE USER")),
+        ("USER", CreateUser),
         ("RETENTION", () => Choose(("POLICY", CreatePolicy))),
         ("SUBSCRIPTION", () => Foreign("CREATE SUBSCRIPTION")));
 
@@ -137,7 +139,67 @@ internal sealed partial class Parser
         ("SERIES", () => Delete(wholeSeries: true)),
         ("SHARD", () => Foreign("DROP SHARD")),
         ("SUBSCRIPTION", () => Foreign("DROP SUBSCRIPTION")),
-        ("USER", () => Foreign("DROP USER")));
+        ("USER", () => OnUser("DROP USER", new(UserVerb.Drop, Name()))));
+
+    private static Statement.Foreign OnUser(string name, UserCommand command, string[]? columns = null) =>
+        new(name, columns) { Command = command };
+
+    private Statement.Foreign ShowGrants()
+    {
+        Require("FOR");
+        return OnUser("SHOW GRANTS", new(UserVerb.ShowGrants, Name()), ["database", "privilege"]);
+    }
+
+    private Statement.Foreign CreateUser()
+    {
+        _hasPassword = true;
+        var name = Name();
+        Require("WITH");
+        Require("PASSWORD");
+        var (password, rights) = (Word(TokenKind.Text, "string"), Rights.None);
+        if (Accept("WITH"))
+        {
+            Require("ALL");
+            Require("PRIVILEGES");
+            rights = Rights.Admin;
+        }
+
+        return OnUser("CREATE USER", new(UserVerb.Create, name) { Password = password, Rights = rights });
+    }
+
+    private Statement.Foreign SetPassword()
+    {
+        _hasPassword = true;
+        Require("FOR");
+        var (name, sign) = (Name(), _lexer.Next());
+        if (!sign.Is(TokenKind.Operator, "="))
+        {
+            Expected(sign, "=");
+        }
+
+        return OnUser("SET PASSWORD", new(UserVerb.SetPassword, name) { Password = Word(TokenKind.Text, "string") });
+    }
+
+    private Statement.Foreign Privilege(UserVerb verb, string name, string preposition)
+    {
+        var rights = Accept("READ") ? Rights.Read : Accept("WRITE") ? Rights.Write : Rights.Read | Rights.Write;
+        var isAll = rights == (Rights.Read | Rights.Write);
+        if (isAll && !Accept("ALL"))
+        {
+            Expected(_lexer.Next(), "READ", "WRITE", "ALL [PRIVILEGES]");
+        }
+
+        _ = isAll && Accept("PRIVILEGES");
+        if (isAll && Accept(preposition))
+        {
+            return OnUser(name, new(verb, Name()) { Rights = Rights.Admin });
+        }
+
+        Require("ON");
+        var database = Name();
+        Require(preposition);
+        return OnUser(name, new(verb, Name()) { Rights = rights, Database = database });
+    }
 
     private Statement.CreateDatabase CreateDatabase()
     {

@@ -24,6 +24,7 @@ internal sealed partial class Parser(string text, IReadOnlyDictionary<string, ob
     private string? _error;
     private int _depth;
     private long _boundLength;
+    private bool _hasPassword;
 
     /// <summary>Release 0.1.0 may have written the text, so its patterns may be in .NET's syntax.</summary>
     public bool AllowsDotNetPatterns { get; init; }
@@ -66,10 +67,10 @@ internal sealed partial class Parser(string text, IReadOnlyDictionary<string, ob
         ("CREATE", Create),
         ("DROP", Drop),
         ("EXPLAIN", () => Foreign("EXPLAIN")),
-        ("GRANT", () => Foreign("GRANT")),
-        ("REVOKE", () => Foreign("REVOKE")),
+        ("GRANT", () => Privilege(UserVerb.Grant, "GRANT", "TO")),
+        ("REVOKE", () => Privilege(UserVerb.Revoke, "REVOKE", "FROM")),
         ("ALTER", () => Choose(("RETENTION", () => Choose(("POLICY", AlterPolicy))))),
-        ("SET", () => Choose(("PASSWORD", () => Foreign("SET PASSWORD")))),
+        ("SET", () => Choose(("PASSWORD", SetPassword))),
         ("KILL", () => Choose(("QUERY", () => new Statement.KillQuery((ulong)Integer(0, long.MaxValue))))));
 
     /// <summary>Goes on with the rule of the keyword that comes next.</summary>
@@ -107,7 +108,12 @@ internal sealed partial class Parser(string text, IReadOnlyDictionary<string, ob
         return new Statement.Foreign(name, columns is { Length: > 0 } ? columns : null);
     }
 
-    private void Expected(Token found, params string[] expected) => Fail($"found {found.Shown}, expected {string.Join(", ", expected)}", found.Place);
+    private void Expected(Token found, params string[] expected)
+    {
+        // In a malformed statement, any word may be a part of the password.
+        var shown = _hasPassword && found.Kind != TokenKind.End ? "[REDACTED]" : found.Shown;
+        Fail($"found {shown}, expected {string.Join(", ", expected)}", found.Place);
+    }
 
     private void Fail(string message, int position)
     {

@@ -75,7 +75,11 @@ public abstract record Statement
     /// <summary>A statement about something this server does not have: SHOW of it is empty, anything else is refused.</summary>
     /// <param name="Name">Its first words.</param>
     /// <param name="Columns">What SHOW has as columns; null if it is no SHOW.</param>
-    public sealed record Foreign(string Name, IReadOnlyList<string>? Columns) : Statement;
+    public sealed record Foreign(string Name, IReadOnlyList<string>? Columns) : Statement
+    {
+        /// <summary>Set for a statement about users, which a node runs although the query engine has none.</summary>
+        internal UserCommand? Command { get; init; }
+    }
 
     /// <summary>CREATE DATABASE; settings that are not named are null.</summary>
     public sealed record CreateDatabase(string Name, PolicySettings? Policy) : Statement;

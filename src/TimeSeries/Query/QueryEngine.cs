@@ -132,6 +132,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     {
         try
         {
+            if (statement is Statement.Foreign { Command: { } command } && request.Users is { } users)
+            {
+                return await users(command, running.Token).ConfigureAwait(false);
+            }
+
             var (result, wanted) = Other(statement, request, budget);
             return wanted is null ? result : new QueryResult(0, [], (await change(wanted).ConfigureAwait(false) as ChangeResult.Refused)?.Error);
         }
@@ -170,7 +175,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 break;
             case Statement.Foreign foreign:
                 series = foreign.Columns is null
-                    ? throw new QueryFailure($"{foreign.Name} is not supported: this server has no users, subscriptions, continuous queries or shards to manage")
+                    ? throw new QueryFailure($"{foreign.Name} is not supported: this server has no {(foreign.Command is null ? "" : "users, ")}subscriptions, continuous queries or shards to manage")
                     : [new ResultSeries("", foreign.Columns)];
                 break;
             default:

@@ -1,3 +1,5 @@
+using Trefoil.TimeSeries.InfluxQl;
+
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>What comes with a query besides its text.</summary>
@@ -20,6 +22,12 @@ public sealed record QueryRequest
 
     /// <summary>The text, for SHOW QUERIES.</summary>
     public string Text { get; init; } = "";
+
+    /// <summary>Which databases SHOW DATABASES lists; null for all.</summary>
+    internal Func<string, bool>? ShowsDatabase { get; init; }
+
+    /// <summary>Runs statements about users; null where there are none.</summary>
+    internal Func<UserCommand, CancellationToken, Task<QueryResult>>? Users { get; init; }
 }
 
 /// <summary>What a query may cost. At a limit it fails with an error that names it.</summary>

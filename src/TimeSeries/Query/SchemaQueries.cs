@@ -10,7 +10,7 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
     public ResultSeries Databases()
     {
         var series = new ResultSeries("databases", ["name"]);
-        foreach (var database in reader.Databases)
+        foreach (var database in reader.Databases.Where(database => request.ShowsDatabase?.Invoke(database.Name) != false))
         {
             series.Add(Cell.Of(database.Name));
         }

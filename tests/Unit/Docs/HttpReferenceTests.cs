@@ -17,7 +17,7 @@ public sealed class HttpReferenceTests
         ["/ping"] = "204 while time series are served.",
         ["/health"] = "Readiness of time series: 200, or 503 with the reason.",
         ["/metrics"] = "Prometheus metrics.",
-        ["/query"] = "Runs InfluxQL, as InfluxDB 1.x does.",
+        ["/query"] = "Runs InfluxQL, as InfluxDB 1.x does. Each statement needs its own right.",
         ["/write"] = "Stores line protocol, as InfluxDB 1.x does.",
         ["/api/v2/write"] = "The same for InfluxDB 2.x clients; `bucket` is `database/policy`.",
     };
@@ -29,11 +29,12 @@ public sealed class HttpReferenceTests
         var routes = RouteTable.Of(null, null, null, new(), CancellationToken.None).Select(route => new[]
         {
             $"`{route.Method} {route.Pattern}`",
+            RightOf(route.Need),
             Code(route.Parameters),
             paths.GetProperty(route.Pattern).GetProperty(route.Method.ToLowerInvariant()).GetProperty("summary").GetString()!,
         });
         var influx = TimeSeriesApi.Routes.Select(route =>
-            new[] { $"`{route.Key}`", string.Join(", ", route.Value.Methods), InfluxRoutes[route.Key] });
+            new[] { $"`{route.Key}`", string.Join(", ", route.Value.Methods), RightOf(route.Value.Need), InfluxRoutes[route.Key] });
         var errors = ProblemCodes.All.Select(known => new[] { $"`{known.Code}`", $"{known.Status}", known.Title });
         var ofGateway = typeof(Problem).GetFields().Select(field => (Problem)field.GetValue(null)!)
             .Select(problem => new[] { $"`{problem.Code}`", $"{problem.Status}", problem.Title });
@@ -41,18 +42,21 @@ public sealed class HttpReferenceTests
             Every response has `X-Request-Id`: the client's own (up to 128 visible ASCII characters) or a new one. The log
             entry of an internal error has the same id.
 
+            A right on claims must cover the request's subject or prefix, and one on a database that database. `admin` has
+            every right. `public_metrics = true` opens `/metrics`.
+
             ## API port
 
             On `api_port`. `/openapi.json` describes bodies and responses. With `assertions = false`, the routes below `/v1`
             answer `assertions_off`.
 
-            {Table(["Route", "Query parameters", "Description"], routes)}Errors are RFC 9457 problems with a stable `code`:
+            {Table(["Route", "Right", "Query parameters", "Description"], routes)}Errors are RFC 9457 problems with a stable `code`:
 
             {Table(["Code", "Status", "Meaning"], errors)}## InfluxDB port
 
             On `line_protocol_port`. Errors have InfluxDB's format.
 
-            {Table(["Path", "Methods", "Description"], influx)}## Gateway
+            {Table(["Path", "Methods", "Right", "Description"], influx)}## Gateway
 
             On `gateway_port`. A gateway answers `/healthz`, `/readyz` and `/metrics` itself, and forwards the other routes of
             both ports. Its own errors are:
@@ -89,6 +93,9 @@ public sealed class HttpReferenceTests
     private static string Metrics(MetricRegistry registry) => Table(
         ["Name", "Type", "Labels", "Description"],
         registry.All.Select(metric => new[] { $"`{metric.Name}`", metric.Type, Code(metric.Labels), metric.Help }));
+
+    private static string RightOf(Need need) =>
+        need is Need.Open or Need.Login ? NodeLogins.NameOf(need) : $"`{NodeLogins.NameOf(need)}`";
 
     private static string Code(string[] names) => string.Join(", ", names.Select(name => $"`{name}`"));
 }

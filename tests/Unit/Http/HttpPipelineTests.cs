@@ -68,7 +68,13 @@ public sealed class HttpPipelineTests
 
         public bool IsStopping { get; init; }
 
-        public async Task HandleAsync(HttpContext context)
+        public HttpGuard Guard { get; } = HttpGuard.Open();
+
+        public RouteRule Route(HttpContext context) => RouteRule.Unknown;
+
+        public Task DenyAsync(HttpContext context, Denial denial) => RefuseAsync(context, 403, denial.Detail);
+
+        public async Task HandleAsync(HttpContext context, Visitor visitor)
         {
             await context.Request.Body.CopyToAsync(Stream.Null);
             await handle(context);

@@ -1,6 +1,8 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Http;
+using Trefoil.Http;
+using Trefoil.Security;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
 
@@ -22,7 +24,9 @@ public class FeedRouteTests
         Assert.Null(RequestTarget.TryRead("/v1/feed?since=0&prefix=b", out var target));
 
         using var stopping = new CancellationTokenSource();
-        var feed = new FeedRoute(service, new ApiMetrics(), stopping.Token).FollowAsync(new Exchange(context, target));
+        var access = AccessControl.Open(TimeProvider.System);
+        var visitor = new Visitor(context, new("/v1/feed", Need.ReadClaims, Writes: false), access) { Caller = access.Anonymous };
+        var feed = new FeedRoute(service, new ApiMetrics(), stopping.Token).FollowAsync(new(context, target) { Visitor = visitor });
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => feed.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
         Assert.Equal(": a feed of arrivals\nretry: 2000\n\n:\n\n:\n\n", Encoding.ASCII.GetString(body.ToArray()));

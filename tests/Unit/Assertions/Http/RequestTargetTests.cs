@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
+using Trefoil.Http;
 using Xunit;
 
 namespace Trefoil.Unit.Assertions.Http;
@@ -33,7 +34,7 @@ public class RequestTargetTests
     [InlineData("/v1/c/{path}", "/v1/c/fda://x/y", "fda://x/y")]
     public void A_route_knows_its_paths(string pattern, string path, string variable)
     {
-        Assert.True(new Route("GET", pattern, About.Node, _ => Task.CompletedTask).Matches(path, out var found));
+        Assert.True(new Route("GET", pattern, Need.Login, About.Node, _ => Task.CompletedTask).Matches(path, out var found));
         Assert.Equal(variable, found);
     }
 
@@ -44,5 +45,5 @@ public class RequestTargetTests
     [InlineData("/v1/a/{id}", "/v1/a/7/8")]
     [InlineData("/v1/a/{id}/proof", "/v1/a/proof")]
     public void A_route_leaves_the_paths_of_others(string pattern, string path) =>
-        Assert.False(new Route("GET", pattern, About.Node, _ => Task.CompletedTask).Matches(path, out _));
+        Assert.False(new Route("GET", pattern, Need.Login, About.Node, _ => Task.CompletedTask).Matches(path, out _));
 }

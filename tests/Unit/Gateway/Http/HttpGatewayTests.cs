@@ -107,18 +107,21 @@ public sealed class HttpGatewayTests
     }
 
     [Fact]
-    public async Task Clients_at_one_address_are_told_apart_by_their_credentials()
+    public async Task Clients_at_one_address_are_told_apart_only_by_credentials_that_a_node_has_accepted()
     {
-        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("200 OK"));
+        var header = "X-Trefoil-User: ann\r\n";
+        await using var node = new ScriptedApi(_ => $"HTTP/1.1 200 OK\r\n{header}Content-Length: 0\r\n\r\n");
         await using var gateway = await ServedGateway.StartAsync([node.Port], new HttpGatewayOptions { ReadsPerSecond = 1 }, new FakeClock());
-        async Task<HttpStatusCode> AskAsync(string key)
+        async Task<int> AskAsync(string key)
         {
-            using var answer = await gateway.GetAsync("/v1/query", ("Authorization", key));
-            return answer.StatusCode;
+            using var answer = await gateway.GetAsync("/v1/query", ("Authorization", "Bearer " + key));
+            return (int)answer.StatusCode;
         }
 
-        Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.TooManyRequests], [await AskAsync("Bearer a"), await AskAsync("Bearer a"), await AskAsync("Bearer a")]);
-        Assert.Equal(HttpStatusCode.OK, await AskAsync("Bearer b"));
+        Assert.Equal(200, await AskAsync("ann"));
+        header = "";
+        Assert.Equal((200, 429, 429), (await AskAsync("made-up"), await AskAsync("another"), await AskAsync("made-up")));
+        Assert.Equal((200, 200, 429), (await AskAsync("ann"), await AskAsync("ann"), await AskAsync("ann")));
     }
 
     [Fact]

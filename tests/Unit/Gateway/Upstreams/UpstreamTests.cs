@@ -1,4 +1,5 @@
 using Trefoil.Gateway.Upstreams;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Xunit;
 

@@ -1,4 +1,4 @@
-namespace Trefoil.Gateway.Upstreams;
+namespace Trefoil.Http;
 
 /// <summary>What is left to a client: for the RateLimit fields of its answer.</summary>
 /// <param name="IsGranted">The request may go on.</param>

@@ -1,0 +1,62 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
+using Trefoil.Security;
+
+namespace Trefoil.Gateway.Http;
+
+/// <summary>What a gateway, which has no users, learns about credentials from the nodes' answers.</summary>
+internal sealed class GatewayLogins(TimeProvider time)
+{
+    private const int MaxAccepted = 10_000;
+
+    private readonly LoginThrottle _throttle = new(burst: 10, TimeSpan.FromSeconds(3), time);
+    private readonly ConcurrentDictionary<string, string> _accepted = []; // user names, by the credentials' digests
+
+    /// <summary>The gateway's <see cref="Authenticator"/>. It refuses only a client with too many failed logins.</summary>
+    public ValueTask<Denial?> CheckAsync(HttpContext context, Visitor visitor)
+    {
+        var isInflux = visitor.Rule.IsInflux;
+        if (Credentials.Read(Credentials.TextOf(context.Request, isInflux), isInflux) is not { } given)
+        {
+            return default;
+        }
+
+        (visitor.Unchecked, visitor.ProvenName) = (given, _accepted.GetValueOrDefault(given.Digest));
+
+        // Only tokens are exempt: letting a known password pass would confirm a guess.
+        if ((visitor.ProvenName is not null && given.Secret.AsSpan().StartsWith("tfl_"u8))
+            || !_throttle.IsThrottled(visitor.Address, given.Name ?? User.DefaultName))
+        {
+            return default;
+        }
+
+        visitor.AuditRefusal("too many failed logins");
+        return new(Denial.TooManyLogins);
+    }
+
+    /// <summary>Notes the status of a node's answer, and the user that it names, if any.</summary>
+    public void Learn(Visitor visitor, int status, string? user)
+    {
+        if (visitor.Unchecked is not { } given)
+        {
+            return;
+        }
+
+        if (status == StatusCodes.Status401Unauthorized)
+        {
+            _accepted.TryRemove(given.Digest, out _);
+            _throttle.Failed(visitor.Address, given.Name ?? User.DefaultName);
+            visitor.AuditRefusal("wrong credentials");
+        }
+        else if (user is not null && user != visitor.ProvenName)
+        {
+            if (_accepted.Count >= MaxAccepted)
+            {
+                _accepted.Clear();
+            }
+
+            _accepted[given.Digest] = user;
+        }
+    }
+}

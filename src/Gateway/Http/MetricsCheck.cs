@@ -1,0 +1,63 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
+
+namespace Trefoil.Gateway.Http;
+
+/// <summary>Asks a node whether a client may read metrics.</summary>
+/// <param name="forwarders">The nodes' ports, in the order to try them.</param>
+/// <param name="cluster">The cluster as it is known now.</param>
+/// <param name="isGuarded">The gateway's own settings show that the cluster may need credentials.</param>
+internal sealed class MetricsCheck(Forwarder[] forwarders, Func<SeenCluster> cluster, Func<bool> isGuarded)
+{
+    private const int MaxRemembered = 1000;
+
+    private readonly ConcurrentDictionary<string, bool> _allowed = []; // by the credentials' digests
+    private volatile bool _wasRefused;
+
+    /// <summary>200, 401, 403 or 429 as a node answers; 503 if none does and the client is not known.</summary>
+    /// <remarks>Metrics matter most while the nodes are down, so a client's last verdict holds until one answers.</remarks>
+    public async Task<int> AskAsync(HttpRequest request, Visitor visitor)
+    {
+        var (seen, key) = (cluster(), visitor.Unchecked?.Digest ?? "");
+        KeyValuePair<string, string>[] headers =
+        [
+            new(Visitor.ForwardedHeader, visitor.Forwarding(isCounted: true)),
+            .. request.Headers.Authorization is [{ } credentials]
+                ? [new("Authorization", credentials)]
+                : Array.Empty<KeyValuePair<string, string>>(),
+        ];
+        foreach (var node in seen.Topology.Nodes.Where(node => !seen.Dead.Contains(node.Id)).Take(Forwarder.MostAttempts))
+        {
+            foreach (var forwarder in forwarders.Where(forwarder => forwarder.Route.PortOf(node).Port > 0))
+            {
+                var answer = await forwarder.Calls.ProbeAsync(forwarder.Route.PortOf(node), "/metrics", headers);
+                if (answer.Status is (200 or 401 or 403 or 429) and { } status)
+                {
+                    Remember(key, status);
+                    return status;
+                }
+
+                if (!answer.IsClosed)
+                {
+                    break;
+                }
+            }
+        }
+
+        return _allowed.ContainsKey(key) || !(_wasRefused || isGuarded()) ? 200 : 503;
+    }
+
+    private void Remember(string key, int status)
+    {
+        if (status != 200)
+        {
+            _wasRefused = true;
+            _allowed.TryRemove(key, out _);
+        }
+        else if (_allowed.Count < MaxRemembered)
+        {
+            _allowed[key] = true;
+        }
+    }
+}

@@ -1,0 +1,22 @@
+namespace Trefoil.Http;
+
+internal enum DenialKind
+{
+    Unauthenticated,
+    Forbidden,
+    ForeignOrigin,
+    TooManyLogins,
+    RateLimited,
+
+    /// <summary>A gateway has found no node to ask.</summary>
+    Unchecked,
+}
+
+/// <summary>Why <see cref="HttpGuard"/> refuses a request. Each API words it in its own format.</summary>
+internal sealed record Denial(DenialKind Kind, string Detail)
+{
+    public static Denial TooManyLogins { get; } = new(DenialKind.TooManyLogins, "too many failed logins: try again later");
+
+    public static Denial ForeignOrigin { get; } =
+        new(DenialKind.ForeignOrigin, "the origin of this request is not among cors_origins");
+}

@@ -1,0 +1,106 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+using Trefoil.Security;
+
+namespace Trefoil.Http;
+
+/// <summary>The <see cref="Authenticator"/> of a node, which has the users.</summary>
+internal static class NodeLogins
+{
+    public static async ValueTask<Denial?> CheckAsync(HttpContext context, Visitor visitor)
+    {
+        var (access, isInflux) = (visitor.Access, visitor.Rule.IsInflux);
+        var text = Credentials.TextOf(context.Request, isInflux);
+        var state = text.Length == 0 ? null : context.Features.Get<IPersistentStateFeature>()?.State;
+        var caller = access.Anonymous;
+        if (state is not null && state.TryGetValue(typeof(LastLogin), out var last) && ((LastLogin)last!).Fits(text))
+        {
+            caller = ((LastLogin)last).Caller;
+        }
+        else if (Credentials.Read(text, isInflux) is { } given && !IsIgnored(given, access))
+        {
+            var login = await access.LoginAsync(given.Name, given.Secret, visitor.Address);
+            if (login.Caller is null)
+            {
+                return login.IsThrottled ? Denial.TooManyLogins
+                    : new(DenialKind.Unauthenticated, isInflux ? "authorization failed" : "wrong user, password or token");
+            }
+
+            caller = login.Caller;
+            state?[typeof(LastLogin)] = new LastLogin(text, caller);
+        }
+
+        if (caller.User is not { } user)
+        {
+            visitor.AuditRefusal("no credentials");
+            return NoCredentials(isInflux);
+        }
+
+        (visitor.Caller, visitor.ProvenName) = (caller, caller.IsProven ? caller.Name : null);
+        if (caller.IsProven && context.Request.Headers.ContainsKey(Visitor.ForwardedHeader))
+        {
+            context.Response.Headers[Visitor.UserHeader] = caller.Name;
+        }
+
+        if (Lack(user, visitor.Rule) is not { } lack)
+        {
+            return null;
+        }
+
+        visitor.AuditRefusal($"needs {lack}");
+        return new(DenialKind.Forbidden, visitor.Rule.Need == Need.WritePoints
+            ? $"\"{user.Name}\" user is not authorized to write to database \"{visitor.Rule.Database}\""
+            : $"user '{user.Name}' lacks the right {lack}");
+    }
+
+    public static Denial NoCredentials(bool isInflux) => new(DenialKind.Unauthenticated, isInflux
+        ? "unable to parse authentication credentials"
+        : "send a user and password with Basic authentication, or a token with Bearer");
+
+    /// <summary>The right on claims that a route needs; none for other routes.</summary>
+    public static Rights RightsOf(Need need) => need switch
+    {
+        Need.ReadClaims => Rights.Read,
+        Need.WriteClaims => Rights.Write,
+        Need.ReviewClaims => Rights.Review,
+        Need.AdminClaims => Rights.Admin,
+        _ => Rights.None,
+    };
+
+    /// <summary>The right as a user's rules name it.</summary>
+    public static string NameOf(Need need) => need switch
+    {
+        Need.Admin or Need.Metrics => need.ToString().ToLowerInvariant(),
+        Need.Open => "none",
+        Need.Login => "any user",
+        Need.WritePoints => "db:write",
+        _ => "claims:" + RightsOf(need).ToString().ToLowerInvariant(),
+    };
+
+    /// <summary>The right that the user lacks for a route; null if it has it for some subject at least.</summary>
+    public static string? Lack(User user, RouteRule rule) => user.IsAdmin || rule.Need switch
+    {
+        Need.Open or Need.Login => true,
+        Need.Admin => false,
+        Need.Metrics => user.ReadsMetrics,
+        Need.WritePoints => user.MayOnDatabase(Rights.Write, rule.Database),
+        var need => user.Claims.Any(grant => (grant.Rights & RightsOf(need)) != 0),
+    } ? null : NameOf(rule.Need);
+
+    /// <summary>Agents send made-up names to a server that needs none, and InfluxDB without users accepts them.</summary>
+    private static bool IsIgnored(Credentials given, AccessControl access) =>
+        access.Anonymous.User is { IsAdmin: true } && given.Name is { } name && access.Users.Find(name) is null;
+
+    /// <summary>A connection's last login.</summary>
+    private sealed class LastLogin(string text, Caller caller)
+    {
+        public Caller Caller => caller;
+
+        /// <summary>In constant time, since the clients of a gateway share its connections.</summary>
+        public bool Fits(string given) => caller is { IsProven: true, User: not null }
+            && CryptographicOperations.FixedTimeEquals(
+                MemoryMarshal.AsBytes(text.AsSpan()), MemoryMarshal.AsBytes(given.AsSpan()));
+    }
+}

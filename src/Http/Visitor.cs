@@ -1,0 +1,65 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Trefoil.Security;
+
+namespace Trefoil.Http;
+
+/// <summary>The client of one request, as <see cref="HttpGuard"/> found it.</summary>
+internal sealed class Visitor
+{
+    /// <summary>From nodes and gateways: their proof, 1 if a rate limit counted the request, and its address.</summary>
+    public const string ForwardedHeader = "X-Trefoil-Forwarded";
+
+    /// <summary>Tells a gateway which user a node took the credentials for.</summary>
+    public const string UserHeader = "X-Trefoil-User";
+
+    private readonly string _method;
+
+    public Visitor(HttpContext context, RouteRule rule, AccessControl access)
+    {
+        (_method, Rule, Access, Address) = (context.Request.Method, rule, access, context.Connection.RemoteIpAddress);
+        if (context.Request.Headers[ForwardedHeader] is [{ } text] && text.Split(' ') is [var proof, var counted, var from]
+            && access.IsForwardProof(proof))
+        {
+            (IsForwarded, IsCounted) = (true, counted == "1");
+            Address = IPAddress.TryParse(from, out var address) ? address : Address;
+        }
+    }
+
+    public RouteRule Rule { get; }
+
+    public AccessControl Access { get; }
+
+    public IPAddress? Address { get; }
+
+    /// <summary>It comes from a node or gateway that knows the cluster's secret.</summary>
+    public bool IsForwarded { get; }
+
+    public bool IsCounted { get; set; }
+
+    /// <summary>A page of a foreign origin may have caused it, so it must change nothing.</summary>
+    public bool IsForeign { get; init; }
+
+    /// <summary>The user whose credentials it has; null for an anonymous client.</summary>
+    public string? ProvenName { get; set; }
+
+    /// <summary>Set only on a gateway, which leaves the check to a node.</summary>
+    public Credentials? Unchecked { get; set; }
+
+    /// <summary>Null on a gateway and on an open route.</summary>
+    public Caller? Caller { get; set; }
+
+    /// <summary>The user's rights at this moment: none after a revocation.</summary>
+    public User User => Caller?.User ?? Nobody;
+
+    private static User Nobody { get; } = new("-");
+
+    /// <summary>The value of <see cref="ForwardedHeader"/> for passing this request on.</summary>
+    public string Forwarding(bool isCounted) => $"{Access.ForwardProof} {(isCounted ? '1' : '0')} {Address}";
+
+    public void AuditRefusal(string reason) =>
+        Access.Audit.Refused(Caller?.Name ?? ProvenName, Address, $"{_method} {Rule.Pattern}", reason);
+
+    public void AuditAdmin(string detail = "") =>
+        Access.Audit.Admin(Caller?.Name, Address, $"{_method} {Rule.Pattern} {detail}".TrimEnd());
+}

@@ -1,0 +1,90 @@
+using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
+using Trefoil.Security;
+using Trefoil.TimeSeries.InfluxQl;
+
+namespace Trefoil.TimeSeries.Http;
+
+/// <summary>Checks all statements of a query before the first one runs.</summary>
+internal static class StatementRights
+{
+    /// <summary>The refusal, if any. Audits it, or else the admin statements that change something.</summary>
+    public static Refusal? Check(Visitor visitor, IReadOnlyList<Statement> statements, string database)
+    {
+        if (visitor.IsForeign && !statements.All(RepeatedRequests.Reads))
+        {
+            visitor.AuditRefusal("foreign origin");
+            return new(StatusCodes.Status403Forbidden, Denial.ForeignOrigin.Detail);
+        }
+
+        var user = visitor.User;
+        foreach (var statement in user.IsAdmin ? [] : statements)
+        {
+            if (Lack(user, statement, database) is { } lack)
+            {
+                visitor.AuditRefusal($"{NameOf(statement)} requires {lack}");
+                return new(StatusCodes.Status403Forbidden, $"error authorizing query: {user.Name} not authorized to "
+                    + $"execute statement '{NameOf(statement)}', requires {lack}");
+            }
+        }
+
+        foreach (var statement in statements)
+        {
+            if (!RepeatedRequests.Reads(statement))
+            {
+                visitor.AuditAdmin(NameOf(statement));
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The text of a query for SHOW QUERIES: only its statements' names if it has a password.</summary>
+    public static string Shown(IReadOnlyList<Statement> statements, string text) =>
+        statements.Any(statement => statement is Statement.Foreign { Command.Password: not null })
+            ? string.Join("; ", statements.Select(NameOf))
+            : text;
+
+    /// <summary>Statements that are not listed need admin.</summary>
+    private static string? Lack(User user, Statement statement, string database) => statement switch
+    {
+        Statement.ShowDatabases => null,
+        Statement.Select select => Lack(user, select.Sources, database)
+            ?? (select.Target is { } into ? Lack(user, Rights.Write, into.Database, database) : null),
+        Statement.ShowPolicies show => Lack(user, Rights.Read, show.Database, database),
+        Statement.ShowSchema show => Lack(user, Rights.Read, show.Database, database)
+            ?? Lack(user, show.Sources, show.Database.Length > 0 ? show.Database : database),
+        Statement.Delete => Lack(user, Rights.Write, "", database),
+        _ => "admin privilege",
+    };
+
+    private static string? Lack(User user, IReadOnlyList<Source> sources, string database) => sources
+        .Select(source => source is Source.Measurement measurement
+            ? Lack(user, Rights.Read, measurement.Database, database)
+            : Lack(user, ((Source.Subquery)source).Select, database))
+        .FirstOrDefault(lack => lack is not null);
+
+    private static string? Lack(User user, Rights right, string named, string otherwise) =>
+        (named.Length > 0 ? named : otherwise) is var database && user.MayOnDatabase(right, database)
+            ? null
+            : $"{right.ToString().ToUpperInvariant()} on {database}";
+
+    /// <summary>The first words of a statement and the name of what it changes, without data or passwords.</summary>
+    private static string NameOf(Statement statement) => statement switch
+    {
+        Statement.Foreign { Command: { Rights: not Rights.None } command } foreign => $"{foreign.Name} {command.Name} "
+            + $"({command.Rights}{(command.Database.Length > 0 ? " on " : "")}{command.Database})",
+        Statement.Foreign foreign => $"{foreign.Name} {foreign.Command?.Name}".TrimEnd(),
+        Statement.CreateDatabase create => $"CREATE DATABASE {create.Name}",
+        Statement.DropDatabase drop => $"DROP DATABASE {drop.Name}",
+        Statement.WritePolicy write =>
+            $"{(write.IsNew ? "CREATE" : "ALTER")} RETENTION POLICY {write.Policy.Name} ON {write.Database}",
+        Statement.DropPolicy drop => $"DROP RETENTION POLICY {drop.Name} ON {drop.Database}",
+        Statement.DropMeasurement drop => $"DROP MEASUREMENT {drop.Name}",
+        Statement.Delete delete => delete.WholeSeries ? "DROP SERIES" : "DELETE",
+        Statement.KillQuery => "KILL QUERY",
+        Statement.ShowQueries => "SHOW QUERIES",
+        Statement.Select => "SELECT",
+        _ => "SHOW",
+    };
+}
