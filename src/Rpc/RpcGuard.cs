@@ -1,6 +1,6 @@
 using System.Buffers;
-using System.Text;
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 using Trefoil.Security;
 using Trefoil.Wire.Grpc;
 
@@ -30,13 +30,13 @@ internal sealed class RpcGuard(CallProof proof, AccessControl access, PeerSecuri
                     : "it needs a client certificate from the cluster's CA")));
         }
 
-        if (context.Request.Headers.Authorization is not [{ } header] || !TryRead(header, out var name, out var secret))
+        if (Credentials.Read(context.Request.Headers.Authorization.ToString(), isInflux: false) is not { } given)
         {
             return new(new(GrpcCode.Unauthenticated,
                 $"{NameOf(context)} needs credentials: send Basic or Bearer in the metadata 'authorization'"));
         }
 
-        var login = await access.LoginAsync(name, secret, context.Connection.RemoteIpAddress);
+        var login = await access.LoginAsync(given.Name, given.Secret, context.Connection.RemoteIpAddress);
         return login.Caller?.User is not { } user
             ? new(login.IsThrottled ? new(GrpcCode.ResourceExhausted, "too many failed logins; try again in a moment")
                 : new(GrpcCode.Unauthenticated, "wrong user name, password or token"))
@@ -67,32 +67,6 @@ internal sealed class RpcGuard(CallProof proof, AccessControl access, PeerSecuri
         RpcRight.WriteClaims => "to write all claims (claims:write:)",
         _ => "admin",
     };
-
-    private static bool TryRead(string header, out string? name, out byte[] secret)
-    {
-        (name, secret) = (null, []);
-        if (header.Split(' ', 2, StringSplitOptions.TrimEntries) is not [var scheme, var value])
-        {
-            return false;
-        }
-
-        if (scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
-        {
-            secret = Encoding.UTF8.GetBytes(value);
-            return true;
-        }
-
-        var pair = new byte[value.Length];
-        if (!scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase)
-            || !Convert.TryFromBase64String(value, pair, out var length)
-            || pair.AsSpan(0, length).IndexOf((byte)':') is not (>= 0 and var colon))
-        {
-            return false;
-        }
-
-        (name, secret) = (colon == 0 ? User.DefaultName : Encoding.UTF8.GetString(pair, 0, colon), pair[(colon + 1)..length]);
-        return true;
-    }
 
     /// <summary>The handshake has verified any certificate that is there. Plaintext needs none while it is accepted.</summary>
     private bool HasCertificate(HttpContext context) => security.Tls is not { } tls
