@@ -28,7 +28,7 @@ public sealed class ForeignSyncTests
             leaves True False
             leaves truncated 1 True
             fetch True
-            fetch too many INVALID_ARGUMENT: 1001 hashes; the most in one call is 1000
+            fetch too many INVALID_ARGUMENT: 1001 hashes; the limit per call is 1000
             fetch no hash INVALID_ARGUMENT: hashes[0] has 1 bytes, not 32
 
             """.ReplaceLineEndings("\n"), said);
