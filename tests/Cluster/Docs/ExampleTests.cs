@@ -15,6 +15,10 @@ public sealed class ExampleTests
     [Interop]
     public Task Getting_started_works_as_shown() => AssertWorkAsync(Example.ReadAll(Read("getting-started.md")));
 
+    [Fact]
+    [Interop]
+    public Task The_secured_cluster_works_as_shown() => AssertWorkAsync(Example.ReadAll(Read("operating/security.md")));
+
     [Theory]
     [Interop]
     [MemberData(nameof(Guides))]
