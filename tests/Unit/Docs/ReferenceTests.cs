@@ -25,7 +25,7 @@ public sealed class ReferenceTests
         Sizes take Redis' units (`1k` is 1000 bytes, `1kb` is 1024) and are quoted in TOML. `trefoil start` differs from
         `trefoil serve` only in the defaults that are marked.
 
-        `CONFIG GET` shows every setting except `secret`, with hyphens for underscores unless another name is listed. It
+        `CONFIG GET` shows every setting but the secrets, with hyphens for underscores unless another name is listed. It
         shows sizes in bytes and booleans as `yes` or `no`. The **Change** column says how a running node takes a new value:
 
         | Change | Meaning |

@@ -86,12 +86,18 @@ public sealed class SettingsTableTests : IDisposable
     [Fact]
     public async Task Config_shows_the_settings_of_the_node_but_not_its_secret_and_cannot_change_them()
     {
-        var config = _nodes.Config("node") with { Secret = "s3cret", Zone = "west", Password = "s3cret" };
+        var config = _nodes.Config("node") with
+        {
+            Secret = "s3cret",
+            Zone = "west",
+            Password = "s3cret",
+            Security = new() { AcceptedSecrets = "s3cret" },
+        };
         await using var host = await _nodes.StartAsync(config);
 
         var all = (await SendAsync(config, "CONFIG GET *")).Items!.Select(item => item.Text!).ToList();
         var shown = all.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]);
-        Assert.Equal(["secret"], ConfigKeys.All.Select(key => key.ParameterName).Except(shown.Keys));
+        Assert.Equal(["secret", "accepted-secrets"], ConfigKeys.All.Select(key => key.ParameterName).Except(shown.Keys));
         Assert.DoesNotContain(all, text => text.Contains("s3cret", StringComparison.Ordinal));
         Assert.Equal(
             ("west", $"{config.RpcPort}", "33554432", "no"),
