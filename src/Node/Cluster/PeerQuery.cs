@@ -2,6 +2,7 @@ using System.Globalization;
 using Trefoil.Client;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
+using Trefoil.KeyValue.Acl;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Sharding;
@@ -31,12 +32,11 @@ internal static class PeerQuery
     public static async Task<Topology?> TopologyAsync(
         HostPort address, ClusterClientOptions login, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        // A node without a password refuses AUTH, so it is sent only on demand.
         var command = new RespCommand("TREFOIL.TOPOLOGY", "0");
-        var (reply, _) = await CallAsync(address, new() { Dialer = login.Dialer }, command, timeout, time, cancellation);
-        if (reply is { IsError: true })
+        var (reply, problem) = await CallAsync(address, login, command, timeout, time, cancellation);
+        if (problem.Contains(Guard.NoPassword, StringComparison.Ordinal))
         {
-            (reply, _) = await CallAsync(address, login, command, timeout, time, cancellation);
+            (reply, _) = await CallAsync(address, new() { Dialer = login.Dialer }, command, timeout, time, cancellation);
         }
 
         return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)

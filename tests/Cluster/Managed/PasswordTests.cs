@@ -54,6 +54,7 @@ public sealed class PasswordTests
         old.Start();
 
         await old.LogsAsync($"is already running at {moved.Address}");
+        Assert.DoesNotContain("action=\"trefoil.topology\"", nodes[1].Log);
     }
 
     private static ClusterClient ClientOf(IEnumerable<SeededNode> nodes) =>
