@@ -115,6 +115,12 @@ internal sealed class Permissions
 
         foreach (var (position, specification) in found)
         {
+            // Most patterns give both rights, and reading the flags costs more than matching.
+            if (MayUseKey(words[offset + position], Rights.Read | Rights.Write))
+            {
+                continue;
+            }
+
             var flags = VariableKeyFlags.Of(words, offset, specification.Flags);
             var needed = (flags.Contains("access") ? Rights.Read : Rights.None)
                 | (flags.Contains("update") || flags.Contains("insert") || flags.Contains("delete")
