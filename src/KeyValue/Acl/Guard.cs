@@ -56,7 +56,9 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
 
     /// <summary>True, with the error written, if the client may not run the command in the context.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec) =>
-        context.Client.UnrestrictedIn != access.Users && Check(context, spec);
+        !(context.Client.Granted is var (users, granted) && users == access.Users
+            && (granted.IsUnrestricted || granted.PlainlyAllows(spec, context.Words)))
+        && Check(context, spec);
 
     /// <summary>Checks credentials, at once or deferred, and then calls back on the client's flow with any error.</summary>
     /// <remarks>A token names its own user, so it may be sent as the default user's password.</remarks>
@@ -173,12 +175,7 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
         }
 
         var permissions = Permissions.Of(user);
-        if (permissions.IsUnrestricted)
-        {
-            client.UnrestrictedIn = client.Authenticated ? users : null;
-            return false;
-        }
-
+        client.Granted = (client.Authenticated ? users : null, permissions);
         if (permissions.Check(spec, context.Words) is not { } denial)
         {
             return false;

@@ -37,6 +37,7 @@ internal sealed class Permissions
 
     private readonly BitArray _commands = new(CommandRows.All.Length);
     private readonly (Rights Rights, byte[] Pattern)[] _keys;
+    private readonly byte[][] _prefixes; // of the patterns "literal*" with both rights
     private readonly byte[][] _channels;
     private readonly bool _allKeys;
     private readonly bool _allChannels;
@@ -57,6 +58,11 @@ internal sealed class Permissions
                 parts[0] switch { "%R" => Rights.Read, "%W" => Rights.Write, _ => Rights.Read | Rights.Write },
                 Encoding.UTF8.GetBytes(parts[1]))),
         ];
+        _prefixes =
+        [
+            .. _keys.Where(key => key is { Rights: Rights.Read | Rights.Write, Pattern: [.., (byte)'*'] })
+                .Select(key => key.Pattern[..^1]).Where(prefix => !prefix.AsSpan().ContainsAny("*?[\\"u8)),
+        ];
         _channels = [.. user.Channels.Select(rule => Encoding.UTF8.GetBytes(rule[1..]))];
         (_allKeys, _allChannels) = (user.Keys.Contains("~*"), user.Channels.Contains("&*"));
         IsUnrestricted = _allKeys && _allChannels && _commands.HasAllSet();
@@ -72,6 +78,33 @@ internal sealed class Permissions
         : null;
 
     public bool MayRun(CommandSpec spec) => _commands[spec.Index] || spec.Has(CommandFlags.NoAuth);
+
+    /// <summary>The fast path for keys at fixed positions under prefix patterns. False means: use <see cref="Check"/>.</summary>
+    public bool PlainlyAllows(CommandSpec spec, CommandArguments words)
+    {
+        var keys = spec.Keys;
+        if (!_commands[spec.Index] || keys.First == 0 || spec.Has(CommandFlags.MovableKeys) || spec.Has(CommandFlags.PubSub))
+        {
+            return false;
+        }
+
+        var last = keys.Last < 0 ? words.Count + keys.Last : Math.Min(keys.Last, words.Count - 1);
+        for (var at = keys.First; at <= last; at += keys.Step)
+        {
+            var prefix = 0;
+            while (prefix < _prefixes.Length && !words[at].StartsWith(_prefixes[prefix]))
+            {
+                prefix++;
+            }
+
+            if (prefix == _prefixes.Length)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     /// <summary>As in Redis, a subscription's pattern must equal one of the user's.</summary>
     public bool MayUseChannel(ReadOnlySpan<byte> channel, bool isPattern)
@@ -115,12 +148,6 @@ internal sealed class Permissions
 
         foreach (var (position, specification) in found)
         {
-            // Most patterns give both rights, and reading the flags costs more than matching.
-            if (MayUseKey(words[offset + position], Rights.Read | Rights.Write))
-            {
-                continue;
-            }
-
             var flags = VariableKeyFlags.Of(words, offset, specification.Flags);
             var needed = (flags.Contains("access") ? Rights.Read : Rights.None)
                 | (flags.Contains("update") || flags.Contains("insert") || flags.Contains("delete")

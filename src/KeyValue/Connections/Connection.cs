@@ -1,4 +1,5 @@
 using System.Net;
+using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
@@ -59,8 +60,8 @@ public sealed partial class Connection
 
     internal IPAddress? Ip => IPEndPoint.TryParse(Address, out var endpoint) ? endpoint.Address : null;
 
-    /// <summary>The users under which it was found to have every right. While they are in force, nothing is checked.</summary>
-    internal UserTable? UnrestrictedIn { get; set; }
+    /// <summary>Its permissions, valid while these users are in force.</summary>
+    internal (UserTable? Users, Permissions Permissions) Granted { get; set; }
 
     /// <summary>It waits for its own ACL command, whose reply it gets even if that revokes its login.</summary>
     internal bool IsChangingUsers { get; set; }
@@ -117,7 +118,7 @@ public sealed partial class Connection
     public void Abort() => _abort();
 
     internal void LogIn(Caller? caller, bool gavePortPassword = false) =>
-        (Caller, GavePortPassword, UnrestrictedIn, Authenticated) = (caller, gavePortPassword, null, true);
+        (Caller, GavePortPassword, Granted, Authenticated) = (caller, gavePortPassword, default, true);
 
     /// <summary>Back to what a new connection is (RESET).</summary>
     internal void Reset(bool authenticated)
@@ -130,7 +131,7 @@ public sealed partial class Connection
         Context.Server.Monitors.Remove(this);
         DropWatches();
         Context.Server.PubSub.Forget(this);
-        (Authenticated, Caller, GavePortPassword, UnrestrictedIn) = (authenticated, null, false, null);
+        (Authenticated, Caller, GavePortPassword, Granted) = (authenticated, null, false, default);
     }
 
     /// <summary>True once more than the soft limit has been unread for its whole time.</summary>
