@@ -33,9 +33,9 @@ internal sealed class WatchedUsersFile(string path, AccessControl access, ILogge
                 return null;
             }
 
-            if (UsersFile.Read(text, access.CommandProblem, out var problem) is not { } users)
+            if (UsersFile.Read(text, access.CommandProblem, out var problem) is not [_, ..] users)
             {
-                return $"users_file '{path}', {problem}";
+                return $"users_file '{path}'" + (problem.Length > 0 ? $", {problem}" : " has no users");
             }
 
             if (!isFirst && !access.Users.IsOpen && new UserTable(users, access.Users.RequirePass).IsOpen)

@@ -72,7 +72,7 @@ public sealed class StoredUsersTests : IDisposable
         Assert.False(security.Access.Users.IsOpen);
         Assert.Null(security.UsersFile!.Follow(clock, []));
 
-        foreach (var text in (string[])["user default off\nuser ann on", "", "user default off\nuser ann +"])
+        foreach (var text in (string[])["user default off\nuser ann on", "", "user bob on", "user default off\nuser ann +"])
         {
             File.WriteAllText(path, text);
             clock.Advance(TimeSpan.FromSeconds(3));
@@ -80,7 +80,9 @@ public sealed class StoredUsersTests : IDisposable
             Assert.False(security.Access.Users.IsOpen);
         }
 
-        Assert.Equal(2, _nodes.Lines.Count(line => line.Contains("The previous users stay in force", StringComparison.Ordinal)));
+        File.WriteAllText(path, "");
+        Assert.Null(NodeSecurity.Load(config, _nodes, clock, out _));
+        Assert.Equal(3, _nodes.Lines.Count(line => line.Contains("The previous users stay in force", StringComparison.Ordinal)));
     }
 
     [Theory]
