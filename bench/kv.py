@@ -185,7 +185,8 @@ def report(options, raw, baseline):
     os.makedirs("bench/results", exist_ok=True)
     path = time.strftime("bench/results/kv-%Y%m%d-%H%M%S.json")
     with open(path, "w") as out:
-        json.dump({"options": vars(options), "cores": os.cpu_count(), "medians": rows, "runs": raw}, out, indent=1)
+        shown = vars(options) | {"valkey": os.path.basename(options.valkey)}
+        json.dump({"options": shown, "cores": os.cpu_count(), "medians": rows, "runs": raw}, out, indent=1)
     print(f"\n{missed} below their bar; raw numbers in {path}")
 
 
