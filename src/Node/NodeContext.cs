@@ -32,11 +32,12 @@ internal sealed record NodeContext(
 
     /// <summary>Shared by both HTTP ports, so that a client has one rate limit on the node.</summary>
     /// <remarks>
-    /// Under <c>serve</c> with a gateway and no secret, the rates stay the gateway's alone, as in release 0.1.0: other
-    /// nodes could not tell its requests from those of one client.
+    /// Under <c>serve</c> with a gateway, the rates stay the gateway's alone if the node is configured as in release
+    /// 0.1.0, or has no secret: other nodes could then not tell the gateway's requests from those of one client.
     /// </remarks>
     public HttpGuard Guard => field ??= new(
-        Config.Gateway && !Config.Security.IsStrict && Security.Access.NodePassword is null
+        Config.Gateway && !Config.Security.IsStrict
+        && Security is { Access.NodePassword: null } or { Tls: null, Access.Users.RequirePass: null }
             ? Config.HttpGateway.Policy with { ReadsPerSecond = 0, WritesPerSecond = 0 }
             : Config.HttpGateway.Policy,
         Security.Access, NodeLogins.CheckAsync, Time);
