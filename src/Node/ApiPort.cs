@@ -25,6 +25,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
             Guard = node.Guard,
             Unready = () => status.Unready(),
         };
+        node.Api = api;
         try
         {
             var port = new ApiPort(api, await AssertionListener.StartAsync(

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Trefoil.Assertions.Http;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
@@ -47,6 +48,9 @@ internal sealed record NodeContext(
 
     /// <summary>The file that describes a static cluster; null otherwise.</summary>
     public ClusterFile? StaticCluster { get; init; }
+
+    /// <summary>The API port. Add metrics to its <c>Metrics</c> and route handlers to its <c>NodeRoutes</c>.</summary>
+    public AssertionApi Api { get; set; } = null!;
 
     /// <summary>The gRPC server. A model adds its methods once it has recovered.</summary>
     public RpcServer Calls { get; set; } = null!;

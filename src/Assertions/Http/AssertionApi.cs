@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Assertions.Cluster;
@@ -46,6 +47,9 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
     internal HttpGuard Guard { get; init; } = HttpGuard.Open();
+
+    /// <summary>Handlers of the routes about the whole node, by pattern. The node adds each when it can serve it.</summary>
+    internal ConcurrentDictionary<string, Func<Exchange, Task>> NodeRoutes { get; } = [];
 
     /// <summary>The node runs without assertions: only the operational routes are served.</summary>
     internal bool IsOff { get; set; }

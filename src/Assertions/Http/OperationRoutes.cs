@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Http;
+
 namespace Trefoil.Assertions.Http;
 
 /// <summary>How the server is: for load balancers, for Prometheus, for whoever writes a client.</summary>
@@ -31,6 +33,11 @@ internal sealed class OperationRoutes(AssertionApi api)
             json.WriteEndArray();
         });
     }
+
+    /// <summary>Passes the request to its handler in <see cref="AssertionApi.NodeRoutes"/>.</summary>
+    public Task ByNodeAsync(Exchange exchange) =>
+        api.NodeRoutes.TryGetValue(exchange.Context.GetEndpoint()!.DisplayName!, out var handle) ? handle(exchange)
+        : exchange.RefuseAsync(new(ProblemCodes.Starting, "", "the node is starting; /readyz shows when it is done"));
 
     public Task MetricsAsync(Exchange exchange)
     {
