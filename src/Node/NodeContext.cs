@@ -5,6 +5,7 @@ using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Observability;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;
@@ -28,6 +29,8 @@ internal sealed record NodeContext(
     IDisk Disk, Prng Random)
 {
     public NodeStatus Status { get; } = new(Cluster, Config);
+
+    public Vitals Vitals { get; } = new();
 
     public required NodeSecurity Security { get; init; }
 
