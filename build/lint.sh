@@ -15,7 +15,8 @@ while IFS= read -r file; do
         if [[ $file != tests/* ]]; then python_source+=("$file"); fi
     elif [[ $file =~ \.[cm]?[jt]sx?$ ]]; then
         scripts+=("$file")
-        if [[ $file != tests/* ]]; then typescript_source+=("$file"); fi
+        # The dashboard is checked with its own packages and tsconfig.json.
+        if [[ $file != tests/* && $file != ui/* ]]; then typescript_source+=("$file"); fi
     fi
 done < <(find . \( -name .git -o -name artifacts -o -name node_modules \) -prune -o -type f \
     \( -name '*.sh' -o -name '*.py' -o -name '*js' -o -name '*ts' -o -name '*[jt]sx' -o -perm -u+x \) -print | sort)
@@ -55,4 +56,5 @@ CONFIG
             --module preserve --jsx preserve --typeRoots "$tools/node_modules/@types" "${typescript_source[@]}" || status=1
     fi
 fi
+if [[ -f ui/tsconfig.json ]]; then (cd ui && npm ci --silent --prefer-offline --include=dev && npm run --silent check) || status=1; fi
 exit "$status"

@@ -1,0 +1,5 @@
+import "./base.css";
+import { render } from "preact";
+import { Shell } from "./Shell";
+
+render(<Shell />, document.getElementById("app")!);
