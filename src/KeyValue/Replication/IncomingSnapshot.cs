@@ -15,10 +15,11 @@ internal sealed class IncomingSnapshot(
     KeyStorage storage, Keyspace keys, MemoryLimit memory, Action<IOException> fatal, Action<ReplicaInput> post,
     Action<string, Action> run) : IDisposable
 {
+    private readonly Lock _swapping = new();
     private IDiskFile? _file;
     private ulong _transfer;
     private volatile bool _installing;
-    private volatile bool _disposed;
+    private bool _disposed; // under _swapping
 
     /// <summary>See <see cref="IReplicatedLog.Receive"/>. What cannot be written is missing when it is checked.</summary>
     public void Receive(ulong transfer, long offset, ReadOnlySpan<byte> part)
@@ -60,10 +61,14 @@ internal sealed class IncomingSnapshot(
         run("kv-install", () => Run(transfer, file));
     }
 
-    /// <inheritdoc/>
+    /// <summary>Waits for a swap that has begun, which writes to the WAL. A snapshot that is still loading is dropped.</summary>
     public void Dispose()
     {
-        _disposed = true;
+        lock (_swapping)
+        {
+            _disposed = true;
+        }
+
         Forget();
     }
 
@@ -92,7 +97,13 @@ internal sealed class IncomingSnapshot(
 
     private bool TryInstall(IDiskFile file)
     {
-        if (!TryLoad(file, out var aside, out var load) || _disposed)
+        if (!TryLoad(file, out var aside, out var load))
+        {
+            return false;
+        }
+
+        using var swapping = _swapping.EnterScope();
+        if (_disposed)
         {
             return false;
         }

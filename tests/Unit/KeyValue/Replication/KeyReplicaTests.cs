@@ -1,4 +1,6 @@
+using Trefoil.KeyValue.Persistence;
 using Trefoil.Primitives;
+using Trefoil.Replication;
 using Trefoil.Storage;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -42,6 +44,40 @@ public sealed class KeyReplicaTests
         pipe.CatchUp(primary, replica);
         Assert.Equal(primary.Contents(), replica.Contents());
         Assert.True(pipe is { Resumed: > 30, Installed: > 3, Refused: > 0 }, $"{pipe.Resumed} resumed, {pipe.Installed} installed, {pipe.Refused} refused");
+    }
+
+    /// <summary>The WAL is closed right after, and the installation writes to it.</summary>
+    [Fact]
+    public void Stopping_waits_for_a_snapshot_that_is_being_installed()
+    {
+        using var primary = Copy.Open(new MemoryDisk());
+        using var replica = Copy.Open(new MemoryDisk());
+        primary.Lead(Cluster, 1);
+        primary.Session.Call("SET", "a", "1");
+        primary.Replica.MakeSnapshot(1);
+        var snapshot = new ByteWriter();
+        primary.Replica.ReadSnapshot(1, 0, 1 << 20, snapshot);
+        replica.Replica.Receive(1, 0, snapshot.Written);
+        replica.HasThreads = true;
+        var (disk, wasInstalling) = (replica.Storage.Disk, true);
+        var stopping = new Thread(() =>
+        {
+            replica.Replica.Dispose();
+            wasInstalling = disk.Exists(SnapshotFiles.Incoming);
+        });
+
+        lock (replica.Keys.Table(HashSlot.Of("a"u8)))
+        {
+            replica.Replica.Install(1);
+            Assert.True(SpinWait.SpinUntil(() => disk.Exists(SnapshotFiles.Incoming), TimeSpan.FromSeconds(30)));
+            stopping.Start();
+            SpinWait.SpinUntil(() => !stopping.IsAlive || stopping.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+        }
+
+        stopping.Join();
+        Assert.False(wasInstalling);
+        Assert.Equal(new ReplicaInput.Installed(1, true), replica.Told());
+        Assert.Equal(primary.Contents(), replica.Contents());
     }
 
     /// <summary>Whoever is made the primary, with or without the newest records: the other one comes to what it has.</summary>
