@@ -159,10 +159,11 @@ run_tests() {
     mapfile -t -O "${#failures[@]}" failures < <(failures_in "$results")
 }
 
-# A line for each test that failed: its name, and how its message begins.
+# A line for each test that failed: its name, and how its message begins and ends. A crash is at the end of a log.
 failures_in() {
     tr -s '\r\n' ' ' <"$1" | sed 's/<test /\n /g' |
-        sed -nE '/^[^>]* result="Fail"/ s/^[^>]* name="([^"]*)".*<message>(<!\[CDATA\[)?([^<]{0,300}).*/FAILED \1: \3/p' | sed 's/]]>$//'
+        sed -nE '/^[^>]* result="Fail"/ s/^[^>]* name="([^"]*)".*<message>(<!\[CDATA\[)?/FAILED \1: /p' |
+        awk '{ sub(/(]]>)?<\/message>.*/, ""); print (length > 900 ? substr($0, 1, 300) " ... " substr($0, length - 599) : $0) }'
 }
 
 # The number in an attribute of an XML tag, 0 if it is not there.

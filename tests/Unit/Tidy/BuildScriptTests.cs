@@ -68,6 +68,17 @@ public sealed class BuildScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task A_long_failure_keeps_its_end()
+    {
+        var message = $"<![CDATA[no answer: {new string('x', 5000)} at <Install>b__0]]>";
+        Program("Unit", $"""{Bad}<test name="A" result="Fail"><failure><message>{message}</message></failure></test>""", 1);
+
+        var (_, lines) = await RunForLines("test", "Unit");
+
+        Assert.Matches(@"^FAILED A: no answer: x{279} \.\.\. x{583} at <Install>b__0$", lines[0]);
+    }
+
+    [Fact]
     public async Task A_project_that_crashes_counts_as_failed_and_old_results_do_not_hide_it()
     {
         Program("Unit", Good, 0);
