@@ -8,7 +8,11 @@ namespace Trefoil.Http;
 
 /// <summary>The settings <c>cors_origins</c>, <c>read_rate</c>, <c>write_rate</c> and <c>public_metrics</c>.</summary>
 internal sealed record HttpPolicy(
-    IReadOnlyList<string> Origins, int ReadsPerSecond = 0, int WritesPerSecond = 0, bool PublicMetrics = false);
+    IReadOnlyList<string> Origins, int ReadsPerSecond = 0, int WritesPerSecond = 0, bool PublicMetrics = false)
+{
+    /// <summary>The setting <c>trusted_proxies</c>.</summary>
+    public IReadOnlyList<string> Proxies { get; init; } = [];
+}
 
 /// <summary>Finds out who a visitor is, and whether it has its route's right. Returns the refusal, if any.</summary>
 internal delegate ValueTask<Denial?> Authenticator(HttpContext context, Visitor visitor);
@@ -18,6 +22,7 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
 {
     private readonly Lock _gate = new();
     private readonly CrossOrigin _origins = new(policy.Origins);
+    private readonly TrustedProxies _proxies = new(policy.Proxies);
     private readonly Allowances _reads = new(policy.ReadsPerSecond);
     private readonly Allowances _writes = new(policy.WritesPerSecond);
     private readonly long _began = time.GetTimestamp();
@@ -31,7 +36,8 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
     {
         var rule = api.Route(context);
         var visitor = new Visitor(
-            context, rule.Need == Need.Metrics && policy.PublicMetrics ? rule with { Need = Need.Open } : rule, access)
+            context, rule.Need == Need.Metrics && policy.PublicMetrics ? rule with { Need = Need.Open } : rule, access,
+            _proxies)
         {
             IsForeign = !_origins.Admit(context),
         };

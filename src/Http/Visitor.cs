@@ -15,9 +15,10 @@ internal sealed class Visitor
 
     private readonly string _method;
 
-    public Visitor(HttpContext context, RouteRule rule, AccessControl access)
+    public Visitor(HttpContext context, RouteRule rule, AccessControl access, TrustedProxies? proxies = null)
     {
-        (_method, Rule, Access, Address) = (context.Request.Method, rule, access, context.Connection.RemoteIpAddress);
+        (_method, Rule, Access) = (context.Request.Method, rule, access);
+        Address = proxies?.ClientOf(context) ?? context.Connection.RemoteIpAddress;
         if (context.Request.Headers[ForwardedHeader] is [{ } text] && text.Split(' ') is [var proof, var counted, var from]
             && access.IsForwardProof(proof))
         {

@@ -17,7 +17,11 @@ public sealed record HttpGatewayOptions
 
     internal bool PublicMetrics { get; init; }
 
-    internal HttpPolicy Policy => new(CorsOrigins, ReadsPerSecond, WritesPerSecond, PublicMetrics);
+    /// <summary>Addresses and networks whose <c>X-Forwarded-For</c> names the client.</summary>
+    internal IReadOnlyList<string> TrustedProxies { get; init; } = [];
+
+    internal HttpPolicy Policy =>
+        new(CorsOrigins, ReadsPerSecond, WritesPerSecond, PublicMetrics) { Proxies = TrustedProxies };
 
     /// <summary>The audit log and the cluster's secret; null if there are none.</summary>
     internal AccessControl? Access { get; init; }

@@ -50,7 +50,7 @@ public static class ConfigKeys
         Find("certs_dir")!, Find("tls_mode")!, Find("secret")!,
         Find("max_clients")!, Find("client_query_buffer_limit")!,
         .. Sections["HTTP"],
-        Find("public_metrics")!,
+        Find("public_metrics")!, Find("trusted_proxies")!,
         Find("cors_origins")!, Find("read_rate")!, Find("write_rate")!, Find("shutdown_delay_ms")!, Find("log_level")!,
     ];
 
@@ -151,6 +151,12 @@ public static class ConfigKeys
         new Text("cors_origins", "Comma-separated origins allowed to call HTTP ports from a browser (* = all, empty = none).",
             c => string.Join(',', c.HttpGateway.CorsOrigins),
             (c, v) => c with { HttpGateway = c.HttpGateway with { CorsOrigins = SplitList(v) } }),
+        new Text("trusted_proxies", "Comma-separated addresses or networks of proxies whose X-Forwarded-For names the client.",
+            c => string.Join(',', c.HttpGateway.TrustedProxies),
+            (c, v) => c with { HttpGateway = c.HttpGateway with { TrustedProxies = SplitList(v) } })
+        {
+            Check = text => TrustedProxies.Problem(SplitList(text)),
+        },
         new Number("read_rate", "Maximum HTTP reads per second per user or address, with bursts of twice that (0 = unlimited).",
             0, 1_000_000, c => c.HttpGateway.ReadsPerSecond,
             (c, v) => c with { HttpGateway = c.HttpGateway with { ReadsPerSecond = v } }),
