@@ -61,6 +61,7 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
             exchange.WriteToken();
             response.ContentType = "text/event-stream";
             response.Headers.CacheControl = "no-store";
+            response.Headers["X-Accel-Buffering"] = "no"; // nginx would hold events back
             if (Microsoft.AspNetCore.Http.HttpMethods.IsHead(exchange.Context.Request.Method))
             {
                 return;
