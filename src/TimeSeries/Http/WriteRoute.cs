@@ -76,7 +76,11 @@ internal sealed class WriteRoute(
             var result = await write.Done.WaitAsync(Deadline, CancellationToken.None);
             var refusal = AnswerTo(result, loader, body.Text);
             metrics.Count(result, loader.Dropped);
-            return refusal;
+
+            // Some copies may exist, and points without a time would be stored twice by a proxy that repeats a 503.
+            return result is WriteResult.TooFewCopies && context.Request.Headers["X-Trefoil-Retry-On"] == "503"
+                ? new Refusal(StatusCodes.Status504GatewayTimeout, refusal!.Error)
+                : refusal;
         }
         catch (TimeoutException)
         {
