@@ -49,8 +49,10 @@ public sealed class GatewayHost : IAsyncDisposable
         try
         {
             var http = new IPEndPoint(config.Bind, config.HttpPort);
+            var drain = new ConnectionDrain();
             var options = config.Http with
             {
+                Limits = config.Http.Limits with { Drain = drain },
                 Tls = config.Tls,
                 Access = config.Access,
                 IsGuarded = () => config.Password().Length > 0 || config.Access.NodePassword is not null,
@@ -60,7 +62,11 @@ public sealed class GatewayHost : IAsyncDisposable
             };
             host._http = await HttpGateway.StartAsync(
                 http, () => host._topology.Seen, options, () => "", log, time, random);
-            host._linger = () => Task.Delay(config.ShutdownDelay, time);
+            host._linger = async () =>
+            {
+                await Task.Delay(config.ShutdownDelay, time);
+                await drain.RunAsync(config.ShutdownDelay, time);
+            };
             GatewayLog.Ready(log, typeof(GatewayHost).Assembly.GetName().Version!.ToString(3), $"{resp}", $"{http}", string.Join(", ", config.Seeds));
             if (clients < config.MaxClients)
             {

@@ -27,6 +27,9 @@ internal sealed class ClientListener(SocketConnectionFactoryOptions options, byt
     /// <summary>Called for each refused connection.</summary>
     public Action Refused { get; init; } = () => { };
 
+    /// <summary>Stops listening when this completes. Open connections stay.</summary>
+    public Task? Until { get; init; }
+
     /// <summary>The next client that fits; null once the listening socket is closed.</summary>
     public static async ValueTask<Socket?> AcceptAsync(
         Socket listener, Func<bool> hasRoom, byte[] refusal, Action refused)
@@ -82,6 +85,9 @@ internal sealed class ClientListener(SocketConnectionFactoryOptions options, byt
         }
 
         EndPoint = _socket.LocalEndPoint!;
+        _ = Until?.ContinueWith(
+            _ => _socket.Dispose(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
         return new(this);
     }
 

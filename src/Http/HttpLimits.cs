@@ -39,6 +39,9 @@ internal sealed record HttpLimits
     /// <summary><see cref="BodyMemory"/> as configured; null: derived.</summary>
     public long? MaxBodyMemory { get; init; }
 
+    /// <summary>Null for a port that closes at once.</summary>
+    public ConnectionDrain? Drain { get; init; }
+
     /// <summary>What the longest body takes while its buffer doubles.</summary>
     public long MinBodyMemory => 3L * Math.Max(MaxWriteBytes, MaxBatchBytes);
 
@@ -54,5 +57,5 @@ internal sealed record HttpLimits
 
     /// <summary>The transport that enforces <see cref="MaxConnections"/>.</summary>
     public IConnectionListenerFactory Transport(SocketConnectionFactoryOptions sockets) =>
-        new ClientListener(sockets, Refusal, MaxConnections);
+        new ClientListener(sockets, Refusal, MaxConnections) { Until = Drain?.Begun };
 }

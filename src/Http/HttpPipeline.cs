@@ -27,13 +27,18 @@ internal static class HttpPipeline
         new(endpoint, limits.Transport(sockets ?? new()), listen => listen.Protocols = HttpProtocols.Http1AndHttp2)
         {
             Limits = limits.Apply,
-            Application = app => app.Run(context => RunAsync(api, context)),
+            Application = app => app.Run(context => RunAsync(api, context, limits.Drain)),
         };
 
-    private static async Task RunAsync(IHttpApi api, HttpContext context)
+    private static async Task RunAsync(IHttpApi api, HttpContext context, ConnectionDrain? drain)
     {
         var began = TimeProvider.System.GetTimestamp();
         var id = Identify(context);
+        if (drain is { Begun.IsCompleted: true })
+        {
+            context.Response.Headers.Connection = "close";
+        }
+
         try
         {
             if (await api.Guard.AdmitAsync(api, context) is { } visitor)

@@ -29,7 +29,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
         try
         {
             var port = new ApiPort(api, await AssertionListener.StartAsync(
-                api, node.Endpoint(config.ApiPort), config.Limits.Http, cancellation, node.Security.Tls));
+                api, node.Endpoint(config.ApiPort), node.HttpLimits, cancellation, node.Security.Tls));
             node.Stops.Push(port.DisposeAsync);
             return (port, null);
         }

@@ -46,6 +46,9 @@ internal sealed record NodeContext(
             : Config.HttpGateway.Policy,
         Security.Access, NodeLogins.CheckAsync, Time);
 
+    /// <summary>For all HTTP ports, which drain together.</summary>
+    public HttpLimits HttpLimits { get; } = Config.Limits.Http with { Drain = new() };
+
     /// <summary>The control plane; null in a static cluster.</summary>
     public ControlHosting? Control { get; init; }
 

@@ -24,7 +24,7 @@ internal static class NodeGateway
                 {
                     Access = node.Security.Access,
                     IsGuarded = () => node.Security.Access.Anonymous.User is not { IsAdmin: true },
-                    Limits = config.Limits.Http,
+                    Limits = node.HttpLimits,
                     Tls = node.Security.Tls,
                     IsStopping = () => node.Status.IsStopping,
                 },

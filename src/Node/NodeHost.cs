@@ -159,6 +159,7 @@ public sealed class NodeHost : IAsyncDisposable
             node.Status.Stop();
             await Task.Delay(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time, CancellationToken.None);
             await (node.Control?.Departure.RunAsync() ?? Task.CompletedTask);
+            await node.HttpLimits.Drain!.RunAsync(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time);
         });
         if (node.Cluster is ConsensusClusterSource member)
         {

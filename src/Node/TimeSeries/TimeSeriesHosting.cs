@@ -133,7 +133,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         try
         {
             _listener = await TimeSeriesListener.StartAsync(
-                _api, node.Endpoint(_config.LineProtocolPort), _config.Limits.Http, cancellation, node.Security.Tls);
+                _api, node.Endpoint(_config.LineProtocolPort), node.HttpLimits, cancellation, node.Security.Tls);
             return null;
         }
         catch (IOException error)

@@ -50,6 +50,25 @@ public sealed class HttpPipelineTests
         Assert.Equal(["completed 499"], api.Events);
     }
 
+    [Fact]
+    public async Task A_draining_port_answers_on_open_connections_and_takes_no_new_ones()
+    {
+        var (endpoint, ended) = (new IPEndPoint(IPAddress.Loopback, Loopback.FreePort()), TestContext.Current.CancellationToken);
+        var (drain, url) = (new ConnectionDrain(), $"http://{endpoint}/");
+        await using var host = await HttpHost.StartAsync(
+            HttpPipeline.For(new Api(_ => Task.CompletedTask), endpoint, new() { Drain = drain }), ended);
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        await drain.RunAsync(TimeSpan.Zero, TimeProvider.System);
+        using var before = await client.GetAsync(url, ended);
+
+        await drain.RunAsync(TimeSpan.FromMilliseconds(1), TimeProvider.System);
+
+        using var last = await client.GetAsync(url, ended);
+        Assert.Equal((null, true), (before.Headers.ConnectionClose, last.Headers.ConnectionClose));
+        Assert.Equal(HttpStatusCode.OK, last.StatusCode);
+        await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(url, ended));
+    }
+
     private static async Task<HttpResponseMessage> SendAsync(Api api, string id)
     {
         var (endpoint, ended) = (new IPEndPoint(IPAddress.Loopback, Loopback.FreePort()), TestContext.Current.CancellationToken);
