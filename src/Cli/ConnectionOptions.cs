@@ -1,17 +1,26 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Trefoil.Primitives;
 using Trefoil.Security;
 
 namespace Trefoil.Cli;
 
-/// <summary>The TLS and login options of every verb that connects to a server.</summary>
+/// <summary>The node, output, TLS and login options of every verb that connects to a server.</summary>
 internal sealed class ConnectionOptions
 {
     /// <summary>Not <c>TREFOIL_</c>, which is the prefix of a node's settings.</summary>
     public const string Variable = "TREFOILCLI_AUTH";
 
     private const string RedisVariable = "REDISCLI_AUTH";
+
+    private readonly Option<HostPort?> _node = new("--node")
+    {
+        Description = $"RESP address of any node of the cluster. Default: {ServerAccess.DefaultNode}.",
+        HelpName = "HOST:PORT",
+        CustomParser = result => ParseAddress(result, result.Tokens[0].Value),
+    };
 
     private readonly Option<bool> _tls = new("--tls") { Description = "Use TLS, and trust the system's CAs." };
     private readonly Option<string> _caFile = Text("--cacert", "FILE", "Use TLS, and trust this CA.");
@@ -21,14 +30,32 @@ internal sealed class ConnectionOptions
         "--password-file", "FILE", $"Your password or token. Default: ${Variable}, or ${RedisVariable}.");
 
     /// <summary>Adds the options to <paramref name="command"/>, and runs <paramref name="work"/> if they are valid.</summary>
-    public static void Does(Command command, Func<ParseResult, ServerAccess, CancellationToken, Task<CliFailure?>> work)
+    /// <param name="command">The verb.</param>
+    /// <param name="work">What it does.</param>
+    /// <param name="hasNode">False for a verb whose arguments name all its nodes.</param>
+    public static void Does(
+        Command command, Func<ParseResult, ServerAccess, CancellationToken, Task<CliFailure?>> work, bool hasNode = true)
     {
         var options = new ConnectionOptions();
-        Array.ForEach<Option>(
-            [options._tls, options._caFile, options._directory, options._user, options._passwordFile], command.Options.Add);
+        Option[] all =
+        [
+            options._node, OutputOption.Create(), options._tls, options._caFile, options._directory, options._user,
+            options._passwordFile,
+        ];
+        Array.ForEach(hasNode ? all : all[1..], command.Options.Add);
         command.Does(async (parsed, cancellation) => options.Read(parsed, out var problem) is { } access
-            ? await work(parsed, access, cancellation)
+            ? await work(parsed, access with { NamedNode = parsed.GetValue(options._node) }, cancellation)
             : CliFailure.Usage(problem));
+    }
+
+    public static HostPort ParseAddress(ArgumentResult result, string text)
+    {
+        if (!HostPort.TryParse(text, out var address) || address.Port == 0)
+        {
+            result.AddError($"invalid address '{text}': use host:port, such as 127.0.0.1:6379.");
+        }
+
+        return address;
     }
 
     private static Option<string> Text(string name, string form, string description) =>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Trefoil.Cli.Assert;
 using Trefoil.Client;
+using Trefoil.Primitives;
 using Trefoil.Security;
 
 namespace Trefoil.Cli;
@@ -20,6 +21,14 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
 
     /// <summary>Plaintext, without credentials.</summary>
     public static ServerAccess Plain { get; } = new(new ClusterClientOptions());
+
+    public static HostPort DefaultNode { get; } = new("127.0.0.1", 6379);
+
+    /// <summary>The value of <c>--node</c>, if it was given.</summary>
+    public HostPort? NamedNode { get; init; }
+
+    /// <summary>The RESP address to start from.</summary>
+    public HostPort Node => NamedNode ?? DefaultNode;
 
     /// <summary>The failure for a RESP error or a connection error about TLS or rights; null for any other.</summary>
     public static CliFailure? Explain(object server, string error)

@@ -7,8 +7,6 @@ namespace Trefoil.Cli.Assert;
 /// <summary><c>trefoil assert</c>: its subcommands and their options.</summary>
 internal static class AssertCommand
 {
-    private const string DefaultUrl = "http://127.0.0.1:18180";
-
     private delegate Task<CliFailure?> Work(ParseResult parsed, AssertClient client, CancellationToken cancellation);
 
     public static Command Build(TimeProvider time, Terminal terminal) =>
@@ -56,7 +54,7 @@ internal static class AssertCommand
 
             return body is null
                 ? CliFailure.Usage($"assert put: {problem} See `trefoil assert put --help`.")
-                : await PutVerb.RunAsync(client, body, parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation);
+                : await PutVerb.RunAsync(client, body, parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output, cancellation);
         });
     }
 
@@ -82,7 +80,7 @@ internal static class AssertCommand
         var (key, json) = (SigningKey.Option("Sign with this private key. Default: act anonymously."), Json("Print the raw JSON response."));
         return Make(time, name, description, [id, .. own, key, json], async (parsed, client, cancellation) =>
             AssertionId.TryParse(parsed.GetRequiredValue(id), out var claim)
-                ? await act(parsed, new(client, claim, parsed.GetValue(key), parsed.GetValue(json), parsed.InvocationConfiguration.Output), cancellation)
+                ? await act(parsed, new(client, claim, parsed.GetValue(key), parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output), cancellation)
                 : CliFailure.Usage($"assert {name}: an id is 64 hex digits, not '{parsed.GetRequiredValue(id)}'."));
     }
 
@@ -99,7 +97,7 @@ internal static class AssertCommand
         var id = new Argument<string>("id") { Description = "Claim id: 64 hex digits, as printed by put and query." };
         var json = Json("Print the raw JSON response.");
         return Make(time, "get", "Show one claim and its history.", [id, json], (parsed, client, cancellation) =>
-            ReadVerbs.GetAsync(client, parsed.GetRequiredValue(id), parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation));
+            ReadVerbs.GetAsync(client, parsed.GetRequiredValue(id), parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output, cancellation));
     }
 
     private static Command Reading(
@@ -109,8 +107,20 @@ internal static class AssertCommand
         var (lens, json) = (new LensOptions(), Json("Print one JSON result per line."));
         var limit = new Option<int>("--limit") { Description = "Maximum number of results.", HelpName = "N", DefaultValueFactory = _ => 1000 };
         AtLeastOne(limit);
-        return Make(time, name, description, [.. lens.All, limit, json], (parsed, client, cancellation) =>
-            read(client, lens.Parameters(parsed), parsed.GetValue(limit), parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation));
+        return Make(time, name, description, [.. lens.All, limit, json], async (parsed, client, cancellation) =>
+        {
+            var (output, isJson) = (parsed.InvocationConfiguration.Output, parsed.WantsJson());
+            using var lines = new StringWriter { NewLine = "\n" };
+            var failure = await read(
+                client, lens.Parameters(parsed), parsed.GetValue(limit), isJson || parsed.GetValue(json),
+                isJson ? lines : output, cancellation);
+            if (isJson && failure is null)
+            {
+                await output.WriteLineAsync($"{{\"answers\":[{lines.ToString().TrimEnd().Replace('\n', ',')}]}}");
+            }
+
+            return failure;
+        });
     }
 
     private static Command Import(TimeProvider time, Terminal terminal)
@@ -119,7 +129,8 @@ internal static class AssertCommand
         var key = SigningKey.Option("Sign the claims that name this key's agent or none. The latter get the agent, and so a new id.");
         return Make(time, "import", "Import claims from a file. Rejected lines go to stderr and cause exit code 1; the rest are stored.", [file, key], (parsed, client, cancellation) =>
             ImportVerb.RunAsync(
-                client, parsed.GetRequiredValue(file), parsed.GetValue(key), terminal, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
+                client, parsed.GetRequiredValue(file), parsed.GetValue(key), terminal, parsed.WantsJson(),
+                parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
     }
 
     private static Command Export(TimeProvider time)
@@ -127,7 +138,9 @@ internal static class AssertCommand
         var prefix = new Option<string?>("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
         var retracted = new Option<bool>("--retracted") { Description = "Include retracted claims. Importing them elsewhere makes them active again." };
         return Make(time, "export", "Export a node's claims, one JSON object per line. Votes, review steps and signatures are not exported.", [prefix, retracted], (parsed, client, cancellation) =>
-            FeedVerbs.ExportAsync(client, parsed.GetValue(prefix), parsed.GetValue(retracted), parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
+            FeedVerbs.ExportAsync(
+                client, parsed.GetValue(prefix), parsed.GetValue(retracted), parsed.WantsTable(),
+                parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
     }
 
     private static Command Watch(TimeProvider time)
@@ -139,7 +152,7 @@ internal static class AssertCommand
         var json = Json("Print each event as JSON.");
         return Make(time, "watch", "Follow the feed of claims, votes and reviews until Ctrl-C. Reconnects automatically.", [prefix, since, limit, json], (parsed, client, cancellation) =>
             FeedVerbs.WatchAsync(
-                client, parsed.GetValue(prefix), parsed.GetValue(since), parsed.GetResult(limit) is null ? long.MaxValue : parsed.GetValue(limit), parsed.GetValue(json),
+                client, parsed.GetValue(prefix), parsed.GetValue(since), parsed.GetResult(limit) is null ? long.MaxValue : parsed.GetValue(limit), parsed.GetValue(json) || parsed.WantsJson(),
                 parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
     }
 
@@ -155,24 +168,8 @@ internal static class AssertCommand
 
     private static Command Make(TimeProvider time, string name, string description, IReadOnlyList<Symbol> own, Work work)
     {
-        var url = new Option<Uri>("--url")
-        {
-            Description = $"URL of a node's api_port. Default: {DefaultUrl}.",
-            HelpName = "URL",
-            CustomParser = result =>
-            {
-                var text = result.Tokens[0].Value;
-                if (Uri.TryCreate(text, UriKind.Absolute, out var given) && (given.Scheme is "http" or "https") && given.PathAndQuery == "/")
-                {
-                    return given;
-                }
-
-                result.AddError($"--url must be a URL such as {DefaultUrl}, not '{text}'.");
-                return null;
-            },
-        };
         var command = new Command(name, description);
-        foreach (var symbol in own.Append(url))
+        foreach (var symbol in own)
         {
             if (symbol is Argument argument)
             {
@@ -184,9 +181,9 @@ internal static class AssertCommand
             }
         }
 
-        ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
+        HttpPort.Api.Does(command, time, async (parsed, access, url, cancellation) =>
         {
-            using var client = new AssertClient(parsed.GetValue(url) ?? new Uri(DefaultUrl), time, access);
+            using var client = new AssertClient(url, time, access);
             return await work(parsed, client, cancellation);
         });
         return command;

@@ -12,7 +12,9 @@ internal static class FeedVerbs
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(45);
 
     /// <summary>Prints every claim of the node as it was made, in the order of arrival: a file that import reads.</summary>
-    public static async Task<CliFailure?> ExportAsync(AssertClient client, string? prefix, bool withRetracted, TextWriter output, TextWriter error, CancellationToken cancellation)
+    public static async Task<CliFailure?> ExportAsync(
+        AssertClient client, string? prefix, bool withRetracted, bool asTable, TextWriter output, TextWriter error,
+        CancellationToken cancellation)
     {
         var (last, failure) = await client.LastArrivalAsync(cancellation);
         if (failure is not null)
@@ -23,6 +25,7 @@ internal static class FeedVerbs
         // Claims come before what happened to them, so they are read twice rather than all kept in memory.
         // What happened to a claim does not name its subject: that tells only of all what is not exported.
         var (retracted, others, claims, left) = (new HashSet<string>(StringComparer.Ordinal), 0L, 0L, 0L);
+        var rows = new List<string[]>();
         failure = await UpToAsync(client, prefix, last, record =>
         {
             others += record.Kind is "claim" or "retraction" ? 0 : 1;
@@ -47,8 +50,16 @@ internal static class FeedVerbs
             }
 
             claims++;
-            return output.WriteLineAsync(made.GetRawText());
+            if (asTable)
+            {
+                rows.Add([
+                    Screen.Safe(made.Said("subject")), Screen.Safe(made.Said("predicate")),
+                    Screen.Value(made.Member("object")), made.Said("confidence"), record.Data.Said("id")]);
+            }
+
+            return asTable ? Task.CompletedTask : output.WriteLineAsync(made.GetRawText());
         }, cancellation);
+        await output.WriteAsync(asTable ? TextTable.Format(["SUBJECT", "PREDICATE", "VALUE", "CONFIDENCE", "ID"], rows) : "");
         await output.FlushAsync(cancellation);
         if (failure is null)
         {

@@ -1,5 +1,6 @@
 using Spectre.Console;
 using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Cluster.Printing;
 
 namespace Trefoil.Cli.Assert;
 
@@ -12,7 +13,8 @@ internal static class ImportVerb
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(5);
 
     public static async Task<CliFailure?> RunAsync(
-        AssertClient client, string path, SigningKey? key, Terminal terminal, TextWriter output, TextWriter error, CancellationToken cancellation)
+        AssertClient client, string path, SigningKey? key, Terminal terminal, bool json, TextWriter output,
+        TextWriter error, CancellationToken cancellation)
     {
         if (path.Length == 0)
         {
@@ -32,7 +34,7 @@ internal static class ImportVerb
         await using (file)
         {
             var name = path == "-" ? "stdin" : path;
-            var hasBar = terminal.CanDraw && file.CanSeek && file.Length > 0;
+            var hasBar = !json && terminal.CanDraw && file.CanSeek && file.Length > 0;
             var kept = new List<RefusedLine>();
             Task RefusedAsync(RefusedLine line)
             {
@@ -62,12 +64,20 @@ internal static class ImportVerb
                 await error.WriteLineAsync($"{name}: {run.Refused - kept.Count} more were refused: redirect stdout to a file to see all");
             }
 
-            await output.WriteLineAsync(run.ToString());
+            await output.WriteLineAsync(json ? Json(run) : run.ToString());
             return failure ?? (run.Refused == 0 ? null : CliFailure.Failed($"{name}: {run.Refused} of {run.Created + run.Known + run.Retracted + run.Refused} claims were refused; the others are stored."));
         }
     }
 
     public static string Text(string file, RefusedLine line) => $"{file}:{line.Number}: {line.Problem}";
+
+    private static string Json(ImportRun run) => JsonText.Object(json =>
+    {
+        json.WriteNumber("stored", run.Created);
+        json.WriteNumber("known", run.Known);
+        json.WriteNumber("retracted", run.Retracted);
+        json.WriteNumber("refused", run.Refused);
+    });
 
     private static async Task<(ImportRun Run, CliFailure? Failure)> WithBarAsync(
         AssertClient client, Stream file, SigningKey? key, Func<RefusedLine, Task> refused, CancellationToken cancellation)

@@ -34,9 +34,9 @@ internal static class LocalCommand
     private static Command Status(TimeProvider time)
     {
         var directory = Dir();
-        var command = new Command("status", "Show the state of every node. Exits 3 if one does not respond.") { directory };
+        var command = new Command("status", "Show the state of every node. Exits 3 if one does not respond.") { directory, OutputOption.Create() };
         command.Does((parsed, cancellation) => WithClusterAsync(
-            parsed.GetRequiredValue(directory), false, time, cluster => LocalVerbs.StatusAsync(cluster, parsed.InvocationConfiguration.Output, time, cancellation)));
+            parsed.GetRequiredValue(directory), false, time, cluster => LocalVerbs.StatusAsync(cluster, parsed.WantsJson(), parsed.InvocationConfiguration.Output, time, cancellation)));
         return command;
     }
 

@@ -1,16 +1,20 @@
 using System.Globalization;
+using Trefoil.Cli.Cluster.Printing;
 
 namespace Trefoil.Cli.Local;
 
 /// <summary>What <c>trefoil local</c> does to a cluster that exists: status, down, kill, restart.</summary>
 internal static class LocalVerbs
 {
-    public static async Task<CliFailure?> StatusAsync(LocalCluster cluster, TextWriter output, TimeProvider time, CancellationToken cancellation)
+    private static readonly string[] Head = ["NODE", "PID", "STATE", "RESP", "SLOTS", "KEYS", "NODES", "RAFT", "TOPOLOGY", "ID"];
+
+    public static async Task<CliFailure?> StatusAsync(
+        LocalCluster cluster, bool json, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
         var answers = await Task.WhenAll(
             cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), Patience.Reply, time, cancellation)));
         var rows = cluster.Nodes.Zip(answers, (n, a) => Row(n, a.View));
-        await output.WriteAsync(TextTable.Format(["NODE", "PID", "STATE", "RESP", "SLOTS", "KEYS", "NODES", "RAFT", "TOPOLOGY", "ID"], [.. rows]));
+        await output.WriteAsync(json ? Json(rows) + "\n" : TextTable.Format(Head, [.. rows]));
         var silent = Array.FindIndex(answers, a => a.View is null);
         return silent < 0 ? null : CliFailure.Unreachable($"node {silent + 1} does not answer: {answers[silent].Failure}");
     }
@@ -65,6 +69,22 @@ internal static class LocalVerbs
 
     private static CliFailure NoSuchNode(LocalCluster cluster, int index) =>
         CliFailure.Usage($"there is no node {index}; this cluster has nodes 1 to {cluster.Nodes.Count}.");
+
+    /// <summary>The table's columns as fields: numbers where they are numbers, and null where the table has a dash.</summary>
+    private static string Json(IEnumerable<string[]> rows) => JsonText.Object(json => json.Objects("nodes", rows, row =>
+    {
+        foreach (var (name, cell) in Head.Select(name => name.ToLowerInvariant()).Zip(row))
+        {
+            if (name != "id" && long.TryParse(cell, CultureInfo.InvariantCulture, out var number))
+            {
+                json.WriteNumber(name, number);
+            }
+            else
+            {
+                json.WriteString(name, cell is "-" or "?" ? null : cell);
+            }
+        }
+    }));
 
     private static string[] Row(NodeDirectory node, NodeView? view)
     {

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries;
@@ -7,8 +9,6 @@ namespace Trefoil.Cli.TimeSeries;
 /// <summary><c>trefoil ts</c>: its subcommands and their options.</summary>
 internal static class TsCommand
 {
-    private const string DefaultUrl = "http://127.0.0.1:8086";
-
     private delegate Task<CliFailure?> Work(ParseResult parsed, TsClient client, CancellationToken cancellation);
 
     public static Command Build(TimeProvider time, Terminal terminal) =>
@@ -36,7 +36,7 @@ internal static class TsCommand
         return Make(time, "write", "Write points from a file. Rejected lines go to stderr and cause exit code 1; the rest are stored.", [file, database, precision], (parsed, client, cancellation) =>
             WriteVerb.RunAsync(
                 client, parsed.GetRequiredValue(file), parsed.GetRequiredValue(database), parsed.GetRequiredValue(precision), terminal,
-                parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
+                parsed.WantsJson(), parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
     }
 
     private static Command Query(TimeProvider time)
@@ -45,13 +45,18 @@ internal static class TsCommand
         var database = Database();
         var json = new Option<bool>("--json") { Description = "Print the raw JSON response." };
         return Make(time, "query", "Run an InfluxQL query. Prints a table and sparklines for each series.", [query, database, json], (parsed, client, cancellation) =>
-            QueryVerb.RunAsync(client, parsed.GetRequiredValue(query), parsed.GetRequiredValue(database), parsed.GetValue(json), parsed.InvocationConfiguration.Output, cancellation));
+            QueryVerb.RunAsync(client, parsed.GetRequiredValue(query), parsed.GetRequiredValue(database), parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output, cancellation));
     }
 
     private static Command Databases(TimeProvider time) => Make(time, "databases", "List the databases.", [], async (parsed, client, cancellation) =>
     {
         var (answer, failure) = await client.QueryAsync("SHOW DATABASES", "", cancellation);
-        if (failure is null)
+        if (failure is null && parsed.WantsJson())
+        {
+            var names = QueryVerb.SeriesOf(answer).SelectMany(series => series.Each("values")).Select(row => $"{row[0]}");
+            await parsed.InvocationConfiguration.Output.WriteLineAsync(JsonText.Object(json => json.Strings("databases", names)));
+        }
+        else if (failure is null)
         {
             foreach (var row in QueryVerb.SeriesOf(answer).SelectMany(QueryVerb.RowsOf))
             {
@@ -74,24 +79,8 @@ internal static class TsCommand
 
     private static Command Make(TimeProvider time, string name, string description, IReadOnlyList<Symbol> own, Work work)
     {
-        var url = new Option<Uri>("--url")
-        {
-            Description = $"URL of a node's line_protocol_port. Default: {DefaultUrl}.",
-            HelpName = "URL",
-            CustomParser = result =>
-            {
-                var text = result.Tokens[0].Value;
-                if (Uri.TryCreate(text, UriKind.Absolute, out var given) && (given.Scheme is "http" or "https") && given.PathAndQuery == "/")
-                {
-                    return given;
-                }
-
-                result.AddError($"--url must be a URL such as {DefaultUrl}, not '{text}'.");
-                return null;
-            },
-        };
         var command = new Command(name, description);
-        foreach (var symbol in own.Append(url))
+        foreach (var symbol in own)
         {
             if (symbol is Argument argument)
             {
@@ -103,9 +92,9 @@ internal static class TsCommand
             }
         }
 
-        ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
+        HttpPort.LineProtocol.Does(command, time, async (parsed, access, url, cancellation) =>
         {
-            using var client = new TsClient(parsed.GetValue(url) ?? new Uri(DefaultUrl), time, access);
+            using var client = new TsClient(url, time, access);
             return await work(parsed, client, cancellation);
         });
         return command;

@@ -1,6 +1,7 @@
 using Spectre.Console;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Cluster.Printing;
 
 namespace Trefoil.Cli.TimeSeries;
 
@@ -10,7 +11,8 @@ internal static class WriteVerb
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(5);
 
     public static async Task<CliFailure?> RunAsync(
-        TsClient client, string path, string database, string precision, Terminal terminal, TextWriter output, TextWriter error, CancellationToken cancellation)
+        TsClient client, string path, string database, string precision, Terminal terminal, bool json,
+        TextWriter output, TextWriter error, CancellationToken cancellation)
     {
         Stream file;
         try
@@ -33,7 +35,7 @@ internal static class WriteVerb
             var name = path == "-" ? "stdin" : path;
             var target = "/write" + AssertClient.Query([("db", database), ("precision", precision)]);
             var refusals = new List<string>();
-            (var bytes, failure) = await (terminal.CanDraw && file.CanSeek && file.Length > 0
+            (var bytes, failure) = await (!json && terminal.CanDraw && file.CanSeek && file.Length > 0
                 ? WithBarAsync(client, file, target, refusals, cancellation)
                 : WithLinesAsync(client, file, target, refusals, error, cancellation));
             foreach (var refusal in refusals)
@@ -41,10 +43,18 @@ internal static class WriteVerb
                 await error.WriteLineAsync($"{name}: {Screen.Safe(refusal)}");
             }
 
-            await output.WriteLineAsync($"{Say.Bytes(bytes)} of points written to {Screen.Safe(database)}{(refusals.Count == 0 ? "" : ", except those that were refused")}");
+            await output.WriteLineAsync(json ? Json(database, bytes, refusals)
+                : $"{Say.Bytes(bytes)} of points written to {Screen.Safe(database)}{(refusals.Count == 0 ? "" : ", except those that were refused")}");
             return failure ?? (refusals.Count == 0 ? null : CliFailure.Failed($"{name}: some points were refused; the others are stored."));
         }
     }
+
+    private static string Json(string database, long bytes, List<string> refusals) => JsonText.Object(json =>
+    {
+        json.WriteString("database", database);
+        json.WriteNumber("bytes", bytes);
+        json.Strings("refused", refusals);
+    });
 
     private static async Task<(long Bytes, CliFailure? Failure)> WithBarAsync(TsClient client, Stream file, string target, List<string> refusals, CancellationToken cancellation) =>
         await AnsiConsole.Console.Progress()

@@ -72,6 +72,8 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
         new("cluster-id", Topology.ClusterId.ToString()),
         new("cluster-name", Topology.ClusterName),
         new("members", Topology.Nodes.Count.ToString(CultureInfo.InvariantCulture)),
+        new("api-port", (Topology.Find(Self)?.Endpoints.ApiPort ?? 0).ToString(CultureInfo.InvariantCulture)),
+        new("line-port", (Topology.Find(Self)?.Endpoints.LineProtocolPort ?? 0).ToString(CultureInfo.InvariantCulture)),
         new(FeatureLevel.RespName, FeatureLevel.Text(FeatureLevel.Newest)),
     ]);
 }

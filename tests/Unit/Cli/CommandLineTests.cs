@@ -78,7 +78,7 @@ public sealed class CommandLineTests
     [InlineData("cluster manage --sharded maybe", "unknown argument 'maybe'. See `trefoil cluster manage --help`.")]
     [InlineData("cluster reshrad", "unknown command 'reshrad'. Did you mean 'reshard'? See `trefoil cluster --help`.")]
     [InlineData("cluster status --node nowhere", "invalid address 'nowhere': use host:port, such as 127.0.0.1:6379. See `trefoil cluster status --help`.")]
-    [InlineData("cluster status -o yaml", "--output must be text or json, not 'yaml'. See `trefoil cluster status --help`.")]
+    [InlineData("cluster status -o yaml", "--output must be table or json, not 'yaml'. See `trefoil cluster status --help`.")]
     [InlineData("cluster reshard --slots 5", "cluster reshard: --to is required: the node that receives the slots. See `trefoil cluster reshard --help`.")]
     [InlineData("cluster reshard --to x", "cluster reshard: pass exactly one of --slots and --ranges. See `trefoil cluster reshard --help`.")]
     [InlineData("cluster reshard --to x --slots 5 --ranges 1", "cluster reshard: pass exactly one of --slots and --ranges. See `trefoil cluster reshard --help`.")]
