@@ -58,7 +58,11 @@ public sealed class GatewayHost : IAsyncDisposable
                 IsGuarded = () => config.Password().Length > 0 || config.Access.NodePassword is not null,
                 IsStopping = () => host._isStopping,
                 ServesKeys = () => host._topology.IsAnswered,
-                MoreMetrics = metrics => GatewayMetrics.Register(metrics, keys),
+                MoreMetrics = metrics =>
+                {
+                    GatewayMetrics.Register(metrics, keys);
+                    ProcessMetrics.Register(metrics, () => config.Tls);
+                },
             };
             host._http = await HttpGateway.StartAsync(
                 http, () => host._topology.Seen, options, () => "", log, time, random);

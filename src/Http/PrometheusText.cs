@@ -6,66 +6,99 @@ using OpenTelemetry.Metrics;
 namespace Trefoil.Http;
 
 /// <summary>Writes Prometheus' text format 0.0.4. OpenTelemetry's own exporter for it has no stable release.</summary>
-internal sealed class PrometheusText(IReadOnlyDictionary<string, MetricInfo> metrics) : BaseExporter<Metric>
+internal sealed class PrometheusText(Func<string, MetricInfo> find) : BaseExporter<Metric>
 {
-    private readonly StringBuilder _text = new();
+    private readonly Dictionary<string, string> _exported = [];
 
-    /// <summary>What was exported since the last call.</summary>
-    public string Take()
+    public static string Header(MetricInfo metric) =>
+        $"# HELP {metric.Name} {metric.Help}\n# TYPE {metric.Name} {metric.Type}\n";
+
+    public static string Line(string name, string[] labels, string[] values, IFormattable value)
     {
-        var text = _text.ToString();
-        _text.Clear();
-        return text;
+        var pairs = string.Join(',', labels.Zip(values, (label, text) => $"{label}=\"{Escape(text)}\""));
+        return pairs.Length > 0 ? $"{name}{{{pairs}}} {Text(value)}\n" : $"{name} {Text(value)}\n";
     }
+
+    public static string Lines(MetricInfo metric, TimingSeries series)
+    {
+        var buckets = series.Timings.Read();
+        return Histogram(
+            metric, series.Labels, buckets.Sum(bucket => bucket.Nanos / 1e9),
+            buckets.Select((bucket, i) =>
+                (i < Timings.BoundNanos.Length ? Timings.BoundNanos[i] / 1e9 : double.PositiveInfinity, bucket.Count)));
+    }
+
+    /// <summary>The lines of a metric that were exported since the last call.</summary>
+    public string Take(string name) => _exported.Remove(name, out var lines) ? lines : "";
 
     public override ExportResult Export(in Batch<Metric> batch)
     {
         foreach (var metric in batch)
         {
-            var (info, isFirst) = (metrics[metric.Name], true);
+            var (info, text) = (find(metric.Name), new StringBuilder());
             foreach (ref readonly var point in metric.GetMetricPoints())
             {
-                _text.Append(isFirst ? $"# HELP {info.Name} {info.Help}\n# TYPE {info.Name} {info.Type}\n" : "");
-                Write(info, in point);
-                isFirst = false;
+                text.Append(Lines(info, in point));
             }
+
+            _exported[metric.Name] = text.ToString();
         }
 
         return ExportResult.Success;
     }
 
-    private void Write(MetricInfo info, in MetricPoint point)
+    private static string Lines(MetricInfo metric, in MetricPoint point)
     {
-        var labels = new string[info.Labels.Length];
+        var values = Array.ConvertAll(metric.Labels, _ => "");
         foreach (var (key, value) in point.Tags)
         {
-            // Values are route patterns, methods and numbers, which need no escaping.
-            if (Array.IndexOf(info.Labels, key) is >= 0 and var index)
+            if (Array.IndexOf(metric.Labels, key) is >= 0 and var index)
             {
-                labels[index] = $"{key}=\"{value}\"";
+                values[index] = $"{value}";
             }
         }
 
-        if (info.Type is "gauge" or "counter")
+        if (metric.Type == "counter")
         {
-            Line(info.Name, labels, info.Type == "gauge" ? point.GetGaugeLastValueLong() : point.GetSumLong());
-            return;
+            return Line(metric.Name, metric.Labels, values, point.GetSumLong());
         }
 
-        var count = 0L;
+        List<(double, long)> buckets = [];
         foreach (var bucket in point.GetHistogramBuckets())
         {
-            var bound = double.IsFinite(bucket.ExplicitBound) ? Text(bucket.ExplicitBound) : "+Inf";
-            Line(info.Name + "_bucket", [.. labels, $"le=\"{bound}\""], count += bucket.BucketCount);
+            buckets.Add((bucket.ExplicitBound, bucket.BucketCount));
         }
 
-        Line(info.Name + "_sum", labels, point.GetHistogramSum());
-        Line(info.Name + "_count", labels, point.GetHistogramCount());
+        return buckets.Count > 0 ? Histogram(metric, values, point.GetHistogramSum(), buckets)
+            : Totals(metric, values, point.GetHistogramSum(), point.GetHistogramCount());
     }
 
-    private void Line(string name, string[] labels, IFormattable value) =>
-        _text.Append(name).Append(labels.Length > 0 ? $"{{{string.Join(',', labels)}}} " : " ")
-            .Append(Text(value)).Append('\n');
+    private static string Histogram(
+        MetricInfo metric, string[] values, double sum, IEnumerable<(double Bound, long Count)> buckets)
+    {
+        var (text, total) = (new StringBuilder(), 0L);
+        foreach (var (bound, count) in buckets)
+        {
+            var limit = double.IsFinite(bound) ? Text(bound) : "+Inf";
+            text.Append(Line(metric.Name + "_bucket", [.. metric.Labels, "le"], [.. values, limit], total += count));
+        }
 
-    private static string Text(IFormattable number) => number.ToString(null, CultureInfo.InvariantCulture);
+        return text + Totals(metric, values, sum, total);
+    }
+
+    private static string Totals(MetricInfo metric, string[] values, double sum, long count) =>
+        Line(metric.Name + "_sum", metric.Labels, values, sum) + Line(metric.Name + "_count", metric.Labels, values, count);
+
+    /// <summary>The format has escapes only for these three, so other control characters are replaced.</summary>
+    private static string Escape(string value) =>
+        !value.Any(character => character is '\\' or '"' || char.IsControl(character)) ? value
+        : string.Concat(value.Select(character => character switch
+        {
+            '\\' or '"' => $"\\{character}",
+            '\n' => "\\n",
+            _ => char.IsControl(character) ? "\uFFFD" : $"{character}",
+        }));
+
+    private static string Text(IFormattable number) =>
+        number.ToString(number is double ? "0.#########" : null, CultureInfo.InvariantCulture);
 }

@@ -2,7 +2,9 @@ using Trefoil.Assertions.Http;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Observability;
 using Trefoil.Node.Recovery;
+using Trefoil.Storage;
 
 namespace Trefoil.Node;
 
@@ -24,8 +26,13 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
         {
             Guard = node.Guard,
             Unready = () => status.Unready(),
+            Queries = node.Probes.Assertions.Queries,
+            Writes = node.Probes.Assertions.Writes,
         };
         node.Api = api;
+        node.Probes.Watch((FileDisk)node.Disk);
+        NodeMetrics.Register(api.Metrics, node);
+        node.Stops.Push(new VitalSampler(node).DisposeAsync);
         try
         {
             var port = new ApiPort(api, await AssertionListener.StartAsync(

@@ -20,6 +20,8 @@ internal sealed class DamageReports(NodeConfig config)
 
     private bool IsStatic => config.ClusterFile.Length > 0;
 
+    public bool Has(ModelStore store) => _found.ContainsKey(store);
+
     /// <summary>Has every failure of a store noticed, whichever thread meets it.</summary>
     public void Watch(ModelStore store, IOrderedStore ordered) =>
         ((RocksStore)ordered).Failed = failure => Notice(store, failure);

@@ -57,6 +57,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             return StartFailure.Configuration(problem);
         }
 
+        node.Probes.Keys = server;
         if (HeapLimit.Given > 0)
         {
             KeyNotices.MemoryLimited(

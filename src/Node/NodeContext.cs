@@ -30,6 +30,8 @@ internal sealed record NodeContext(
 {
     public NodeStatus Status { get; } = new(Cluster, Config);
 
+    public Probes Probes { get; } = new();
+
     public Vitals Vitals { get; } = new();
 
     public required NodeSecurity Security { get; init; }

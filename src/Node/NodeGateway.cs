@@ -27,6 +27,7 @@ internal static class NodeGateway
                     Limits = node.HttpLimits,
                     Tls = node.Security.Tls,
                     IsStopping = () => node.Status.IsStopping,
+                    MoreMetrics = node.Api.Metrics.Include,
                 },
                 () => "", node.Log, node.Time, node.Random.Fork());
             node.Stops.Push(gateway.DisposeAsync);

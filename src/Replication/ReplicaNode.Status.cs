@@ -39,5 +39,8 @@ public sealed partial class ReplicaNode
     private FollowerStatus StatusOf(Follower follower) => new(
         follower.Id, _view!.ReplicaSet.Contains(follower.Id), follower.State, follower.Position(AckKind.Received),
         follower.Position(AckKind.Durable), _log.LastLsn - Math.Min(_log.LastLsn, follower.Received), follower.LastHeard,
-        follower.PartsAcked, follower.Transfer?.Length ?? 0);
+        follower.PartsAcked, follower.Transfer?.Length ?? 0)
+    {
+        BehindSince = follower.Counts && follower.Received >= _log.LastLsn ? null : follower.CaughtUpAt,
+    };
 }

@@ -46,7 +46,11 @@ public enum FollowerState : byte
 /// <param name="SnapshotLength">Of the transfer, in all; 0 when there is none.</param>
 public sealed record FollowerStatus(
     NodeId Id, bool InSet, FollowerState State, ulong ReceivedLsn, ulong DurableLsn, ulong LagRecords, TimeSpan LastHeard,
-    long SnapshotBytes, long SnapshotLength);
+    long SnapshotBytes, long SnapshotLength)
+{
+    /// <summary>When it last had the whole log, on the core's clock; null if it has it now.</summary>
+    internal TimeSpan? BehindSince { get; init; }
+}
 
 /// <summary>Where this node stands: what ROLE, INFO replication, WAIT, the lease request and the election need.</summary>
 public sealed record ReplicaStatus

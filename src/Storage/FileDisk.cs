@@ -17,6 +17,9 @@ public sealed class FileDisk : IDisk
     /// <summary>Paths that begin with one of these hold secrets, and get mode 0600 when opened.</summary>
     internal string[] PrivatePaths { get; init; } = [];
 
+    /// <summary>Told the path and the duration of each sync of a file, on the thread that synced.</summary>
+    internal Action<string, TimeSpan>? Synced { get; set; }
+
     /// <inheritdoc/>
     public IDiskFile Open(string path, bool create)
     {
@@ -34,7 +37,7 @@ public sealed class FileDisk : IDisk
             }
         }
 
-        return new OpenFile(Full(path), handle);
+        return new OpenFile(Full(path), handle, took => Synced?.Invoke(path, took));
     }
 
     /// <inheritdoc/>
@@ -91,7 +94,7 @@ public sealed class FileDisk : IDisk
             : throw new ArgumentException($"The path '{path}' leads out of the disk's root.", nameof(path));
     }
 
-    private sealed class OpenFile(string path, SafeFileHandle handle) : IDiskFile
+    private sealed class OpenFile(string path, SafeFileHandle handle, Action<TimeSpan> synced) : IDiskFile
     {
         public long Length => RandomAccess.GetLength(handle);
 
@@ -116,7 +119,12 @@ public sealed class FileDisk : IDisk
 
         public void Truncate(long length) => RandomAccess.SetLength(handle, length);
 
-        public void Sync() => FileSync.Data(handle, path);
+        public void Sync()
+        {
+            var began = TimeProvider.System.GetTimestamp();
+            FileSync.Data(handle, path);
+            synced(TimeProvider.System.GetElapsedTime(began));
+        }
 
         public void Dispose() => handle.Dispose();
     }

@@ -3,6 +3,7 @@ using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Primitives;
+using Trefoil.Rpc;
 using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Cluster;
@@ -31,7 +32,8 @@ public sealed class AssertionCluster : IDisposable
     public AssertionCluster(AssertionService service, ClusterAccess access, TimeProvider time)
     {
         (_service, _access, _time, Http) = (service, access, time, new PeerHttp(time));
-        Writer = new ReplicatedWriter(service, SendAsync, time);
+        Backlog = new PeerBacklog(time);
+        Writer = new ReplicatedWriter(service, SendAsync, time) { Skipped = Backlog.Skipped };
     }
 
     /// <summary>The newest map; a request looks once and keeps to it.</summary>
@@ -53,6 +55,9 @@ public sealed class AssertionCluster : IDisposable
 
     /// <summary>Writes to all owners.</summary>
     public ReplicatedWriter Writer { get; }
+
+    /// <summary>The writes that other owners have not acknowledged.</summary>
+    internal PeerBacklog Backlog { get; }
 
     /// <summary>Asks members over gRPC.</summary>
     public SyncClient Records => _access.Records;
@@ -188,7 +193,8 @@ public sealed class AssertionCluster : IDisposable
             var outcome = await _access.Records.StoreAsync(way.Peer, batch, StoreTimeout, CancellationToken.None, way.KeptFor);
             return outcome.Status.IsOk ? [.. outcome.Refused.Select(refused => refused.Index)] : null;
         }));
-        var isStored = await sender.SendAsync(records);
+        var sending = sender.SendAsync(records);
+        var isStored = await (keptFor.IsNone ? Backlog.TrackAsync(peer.Id, sending, stored => !stored) : sending);
         if (!isStored && keptFor.IsNone)
         {
             Missed?.Invoke(peer.Id);

@@ -92,6 +92,7 @@ public sealed class RangeSyncer : IAsyncDisposable
         {
             _plan.Update(RangeTargets.Of(map), now);
             _cluster.OthersThroughMs = _watermarks.Lowest(map);
+            SettleBacklog(map);
             if (_cluster.AnswersAlone || !_plan.IsCaughtUp(_behindSince))
             {
                 return;
@@ -99,6 +100,22 @@ public sealed class RangeSyncer : IAsyncDisposable
         }
 
         _cluster.AnswersAlone = true;
+    }
+
+    /// <summary>Missed writes count as lag until comparisons have made up for them, or their peer owns nothing.</summary>
+    private void SettleBacklog(ClusterMap map)
+    {
+        foreach (var peer in _cluster.Backlog.Behind)
+        {
+            if (!map.Ranges.Ranges.Any(range => range.IsOwnedBy(peer)))
+            {
+                _cluster.Backlog.Repaired(peer);
+            }
+            else if (_plan.CompleteSince(peer) is { } since)
+            {
+                _cluster.Backlog.Repaired(peer, ago: Now - since);
+            }
+        }
     }
 
     private Func<Task>? Next(TimeSpan now) =>

@@ -17,6 +17,9 @@ public sealed record WriteOutcome(PostResult Result, HybridTime At, bool IsEnoug
 /// <param name="time">For deadlines.</param>
 public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer, NodeId, IReadOnlyList<Record>, Task<bool>> send, TimeProvider time)
 {
+    /// <summary>Told of each owner that does not get a write because it is dead.</summary>
+    internal Action<NodeId>? Skipped { get; init; }
+
     /// <summary>True if the copies that a level asks for can be made now: else nothing should be stored.</summary>
     public static bool CanReach(ClusterMap map, AckLevel level, RangeWrite write)
     {
@@ -67,6 +70,14 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
         foreach (var write in writes)
         {
             write.Counted!.Add(map.Self);
+        }
+
+        foreach (var peer in map.Peers)
+        {
+            if (!peer.IsAlive && writes.Any(write => write.Range?.IsOwnedBy(peer.Id) == true))
+            {
+                Skipped?.Invoke(peer.Id);
+            }
         }
 
         if (copying.IsEnough)

@@ -43,6 +43,11 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     internal MetricRegistry Metrics { get; } = new();
 
+    /// <summary>Times the queries of clients.</summary>
+    internal Timings Queries { get; init; } = new();
+
+    internal Timings Writes { get; init; } = new();
+
     /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
@@ -148,7 +153,17 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     void IHttpApi.Faulted(string requestId, Exception fault) => _failed(requestId, fault);
 
-    void IHttpApi.Completed(HttpContext context, TimeSpan took) => _requests.Record(context, took);
+    void IHttpApi.Completed(HttpContext context, TimeSpan took)
+    {
+        _requests.Record(context, took);
+
+        // A request that another node passed on is timed there. Feeds and administration are about the node.
+        if (context.Features.Get<Routed>() is { Route: { About: not About.Node } route, Service: not null }
+            && !context.Request.Headers.ContainsKey(Passage.Header))
+        {
+            (route.Method == "GET" ? Queries : Writes).Record(took);
+        }
+    }
 
     /// <summary>The problem for a failure that the pipeline reports.</summary>
     internal static Invalid ProblemOf(int status, string detail) => status switch

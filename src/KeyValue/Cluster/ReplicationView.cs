@@ -69,6 +69,12 @@ public sealed class ReplicationView(TimeProvider time)
         ? Math.Max(0, (long)(published.Now - then + time.GetElapsedTime(published.Timestamp)).TotalSeconds)
         : 0;
 
+    /// <summary>How long a follower has lacked some of this primary's records; zero for any other node.</summary>
+    internal TimeSpan LagOf(NodeId id) => _published is { } published
+        && published.Status.Followers.FirstOrDefault(follower => follower.Id == id)?.BehindSince is { } since
+            ? published.Now - since + time.GetElapsedTime(published.Timestamp)
+            : TimeSpan.Zero;
+
     /// <summary>What is known of a follower, as its primary; null if it is none.</summary>
     internal FollowerStatus? Find(NodeId id)
     {

@@ -1,3 +1,4 @@
+using Trefoil.Http;
 using Trefoil.KeyValue.Commands;
 using Trefoil.Wire.Resp;
 
@@ -18,6 +19,9 @@ public sealed class ServerStatistics(TimeProvider time)
     private long _droppedPublishes;
 
     internal long Commands { get; private set; }
+
+    /// <summary>Of commands on keys and channels, so without health checks and administration. Never reset.</summary>
+    internal Timings Durations { get; } = new();
 
     /// <summary>Whether it is recorded how long each call took (latency-tracking).</summary>
     internal bool TracksLatency { get; set; } = true;
@@ -65,6 +69,11 @@ public sealed class ServerStatistics(TimeProvider time)
     {
         Commands++;
         spec.Statistics.Ran(ticks, TracksLatency ? _nanosecondsPerTick : 0);
+        if (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly | CommandFlags.PubSub) && !spec.Has(CommandFlags.Admin))
+        {
+            Durations.RecordUnshared(ticks * _nanosecondsPerTick);
+        }
+
         if (IsError(reply, mark))
         {
             spec.Statistics.Failed++;

@@ -107,6 +107,9 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _hints = new HintKeeper(
             hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, node.DiskFailed,
             lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable));
+        var probe = node.Probes.Assertions;
+        (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
+        probe.LagOf = peer => _hints.LagOf(peer, _cluster.Backlog);
         port.Api.Open(_service, _cluster);
         ServePeers(node.Calls, source, time, random.Fork(), stops);
         NodeLog.AssertionsReady(

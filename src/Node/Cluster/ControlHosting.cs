@@ -55,6 +55,9 @@ internal sealed class ControlHosting(
 
     public Departure Departure { get; private set; } = null!;
 
+    /// <summary>Whether a member said that it stops, as opposed to being found dead. Any thread.</summary>
+    public Func<NodeId, bool> HasLeft { get; private set; } = static _ => false;
+
     /// <summary>Takes the data directory and reads the control plane's state. No socket is opened.</summary>
     public static (ControlHosting? Hosting, StartFailure? Failure) Open(
         NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
@@ -150,6 +153,7 @@ internal sealed class ControlHosting(
             health.Notice, time);
         stops.Push(NodeHost.Stop(() => swim.Stop(TimeSpan.FromSeconds(1))));
         health.Watch(swim);
+        HasLeft = id => swim.Snapshot.Members.Any(member => member.Id == id && member.State == MemberState.Left);
         var gossip = new SwimCommands(swim, Source);
         control = new ControlDriver(core, store, transport, Address, CallbacksOf(gossip), new BootTime());
         transport.Unreachable = address => control.Post(new ControlInput.Unreachable(address));

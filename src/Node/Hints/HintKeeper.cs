@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
+using Trefoil.Rpc;
 using Trefoil.Storage;
 
 namespace Trefoil.Node.Hints;
@@ -21,6 +22,7 @@ internal sealed class HintKeeper : IAsyncDisposable
     private readonly Action<HintLosses> _lost;
     private readonly GroupCommitWriter<Post> _writer;
     private readonly Task _running;
+    private volatile Dictionary<NodeId, (long Bytes, long OldestMs)> _pending = []; // replaced under _gate
 
     /// <summary>Starts to deliver.</summary>
     /// <param name="store">Opened; this closes it.</param>
@@ -35,22 +37,18 @@ internal sealed class HintKeeper : IAsyncDisposable
     {
         (_store, _deliver, _time, _diskFailed, _lost) = (store, deliver, time, diskFailed, lost);
         _delivery = new HintDelivery(store, routes);
+        Publish();
         _writer = new(MaxQueued, MaxQueued, Commit, diskFailed);
         _writer.Start("hints");
         _running = Task.Run(RunAsync);
     }
 
     /// <summary>Bytes that are kept for all members.</summary>
-    public long Bytes
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _store.Targets.Sum(_store.BytesFor);
-            }
-        }
-    }
+    public long Bytes => _pending.Values.Sum(queue => queue.Bytes);
+
+    /// <summary>The age of a member's oldest hint or unacknowledged write. It does not wait for the disk.</summary>
+    public TimeSpan LagOf(NodeId target, PeerBacklog sent) => TimeSpan.FromMilliseconds(Math.Max(
+        sent.LagOf(target).TotalMilliseconds, _pending.TryGetValue(target, out var queue) ? NowMs - queue.OldestMs : 0));
 
     /// <summary>Why a node does not start with these hints, and what its operator can do.</summary>
     public static string Refusal(HintOpenResult.Refused refused, string directory) =>
@@ -83,6 +81,7 @@ internal sealed class HintKeeper : IAsyncDisposable
             {
                 posts.ForEach(post => post.Result = _delivery.Add(post.Target, post.Hints, NowMs, post.Expires));
                 _store.Commit();
+                Publish();
             }
         }
         catch (IOException error)
@@ -129,7 +128,9 @@ internal sealed class HintKeeper : IAsyncDisposable
                 _lost(losses);
             }
 
-            return _delivery.Tick(NowMs);
+            var due = _delivery.Tick(NowMs);
+            Publish();
+            return due;
         }
     }
 
@@ -139,8 +140,14 @@ internal sealed class HintKeeper : IAsyncDisposable
         lock (_gate)
         {
             _delivery.Answered(send, isStored, NowMs);
+            Publish();
         }
     }
+
+    /// <summary>A hint that never expires has no time, so it counts from when it was first seen here.</summary>
+    private void Publish() => _pending = _store.Targets.ToDictionary(target => target, target => (
+        _store.BytesFor(target),
+        _store.OldestMsFor(target) ?? (_pending.TryGetValue(target, out var known) ? known.OldestMs : NowMs)));
 
     private sealed class Post(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires)
         : PendingWrite<bool>(new WriteSize(hints.Sum(hint => (long)hint.Length)))

@@ -44,10 +44,16 @@ internal sealed class PointReplication : IAsyncDisposable
         var peers = new PointPeers(newClient(), router, service.Store)
         {
             WaitingBytes = PointLimits.OfPort(config).QueueBytes,
+            Backlog = new(time),
         };
         var hints = new HintKeeper(
-            store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed,
-            lost => NodeLog.HintsLost(log, "points", lost.Expired, lost.Refused, lost.Unreadable));
+            store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed, lost =>
+            {
+                NodeLog.HintsLost(log, "points", lost.Expired, lost.Refused, lost.Unreadable);
+
+                // No delivery will settle lost hints, so from now on only the remaining ones count as lag.
+                peers.Backlog.Behind.ToList().ForEach(peer => peers.Backlog.Repaired(peer));
+            });
         var coordinator = new WriteCoordinator(
             service, router, clock, peers, (node, points) => hints.KeepAsync(node, [points]), time)
         {
@@ -60,6 +66,8 @@ internal sealed class PointReplication : IAsyncDisposable
             ? PointHintRoutes.StoreHereAsync(service.Pump, parcel.Hints)
             : peers.DeliverAsync(parcel.To, parcel.Hints, ended);
     }
+
+    public TimeSpan LagOf(NodeId peer) => _hints.LagOf(peer, _peers.Backlog);
 
     /// <summary>Ends calls, then what is kept for others.</summary>
     public async ValueTask DisposeAsync()

@@ -129,7 +129,11 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             Guard = node.Guard,
             Grace = QueryGrace,
             Limits = PointLimits.OfPort(_config),
+            Queries = node.Probes.TimeSeries.Queries,
+            Writes = node.Probes.TimeSeries.Writes,
         };
+        node.Api.Metrics.Include(_api.Metrics);
+        node.Probes.TimeSeries.IsOn = true;
         try
         {
             _listener = await TimeSeriesListener.StartAsync(
@@ -147,7 +151,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     {
         if (node.StaticCluster is { } file)
         {
-            _stops.Push((_staticPeers = new(ShardRouter.Of(file), time)).DisposeAsync);
+            _stops.Push((node.Probes.StaticPeers = _staticPeers = new(ShardRouter.Of(file), time)).DisposeAsync);
         }
 
         var began = time.GetTimestamp();
@@ -343,6 +347,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         _stops.Push(node.Calls.DisposeAsync);
         _looked = syncing.StartSchema(_peers!).Looked;
         _syncer = syncing.Start(_looked);
+        var probe = node.Probes.TimeSeries;
+        (probe.LagOf, probe.HintBytes) = (_replication.LagOf, _replication.Coordinator.HintBytes);
         _replication.Coordinator.IsUp = node.Cluster.IsUp;
         return _replication.Coordinator;
     }

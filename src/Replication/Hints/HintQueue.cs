@@ -28,6 +28,9 @@ internal sealed class HintQueue : IDisposable
     /// <summary>Hints that were not delivered.</summary>
     public long Count => (long)(_log.NextLsn - _next);
 
+    /// <summary>When the oldest of them came; null if it has no time.</summary>
+    public long? OldestMs => _oldestMs < Ageless ? _oldestMs : null;
+
     /// <summary>When to look again; null while there is nothing to do.</summary>
     public long? DueMs => Count == 0 || _underWay ? null : _pausedUntilMs;
 

@@ -160,6 +160,9 @@ public sealed class HintStore : IDisposable
     /// <summary>Bytes kept for a member.</summary>
     public long BytesFor(NodeId target) => _queues.TryGetValue(target, out var queue) ? queue.Bytes : 0;
 
+    /// <summary>When the oldest hint for one of <see cref="Targets"/> came; null if it never expires.</summary>
+    internal long? OldestMsFor(NodeId target) => _queues[target].OldestMs;
+
     /// <summary>Closes the logs. What was not committed is lost.</summary>
     public void Dispose()
     {

@@ -139,6 +139,13 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         return true;
     }
 
+    /// <summary>A node has everything that was here at this instant; null until each set was compared with it.</summary>
+    internal TimeSpan? CompleteSince(NodeId node)
+    {
+        var times = _entries.Where(entry => entry.Key.Node == node).Select(entry => entry.Value.CompleteSince).ToList();
+        return times.Contains(null) ? null : times.Min();
+    }
+
     private sealed class Entry
     {
         public TimeSpan Due { get; set; }

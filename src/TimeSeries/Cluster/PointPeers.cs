@@ -26,6 +26,9 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
     /// <summary>Bytes of points that may wait for one peer.</summary>
     internal long WaitingBytes { get; init; } = Limits.Waiting;
 
+    /// <summary>Writes in flight, and those that failed since the last delivery of hints, which stand for older ones.</summary>
+    internal PeerBacklog Backlog { get; init; } = new(TimeProvider.System);
+
     /// <summary>Whether a node answered when it was asked last.</summary>
     public bool IsThere(NodeId node) => !_peers.TryGetValue(node, out var peer) || !peer.IsAway;
 
@@ -37,13 +40,14 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
     {
         ArgumentNullException.ThrowIfNull(hints);
         var writes = PointHintRoutes.ToSend(hints, store);
-        if (writes.Length == 0)
+        var answers = writes.Length == 0 ? [] : await CallAsync(PeerOf(target), writes).WaitAsync(ended);
+        var isSettled = answers.All(answer => answer.IsSettled);
+        if (isSettled)
         {
-            return true;
+            Backlog.Repaired(target);
         }
 
-        var answers = await CallAsync(PeerOf(target), writes).WaitAsync(ended);
-        return answers.All(answer => answer.IsSettled);
+        return isSettled;
     }
 
     /// <summary>Ends all calls.</summary>
@@ -55,7 +59,8 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
     }
 
     /// <summary>Completes when the node has the points on its disk, or has said or shown that it has not.</summary>
-    internal Task<PointAnswer> SendAsync(NodeId node, PointWrite write) => PeerOf(node).Calls.SendAsync(write, write.Points.Length);
+    internal Task<PointAnswer> SendAsync(NodeId node, PointWrite write) => Backlog.TrackAsync(
+        node, PeerOf(node).Calls.SendAsync(write, write.Points.Length), answer => answer.Error is { IsTransient: true });
 
     private Peer PeerOf(NodeId node) => _peers.GetOrAdd(node, id => new Peer(id, this));
 

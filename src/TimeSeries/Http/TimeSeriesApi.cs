@@ -41,6 +41,11 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     internal MetricRegistry Metrics { get; } = new();
 
+    /// <summary>Times the queries of clients.</summary>
+    internal Timings Queries { get; init; } = new();
+
+    internal Timings Writes { get; init; } = new();
+
     /// <summary>Why this node serves no points, as before joining a cluster or after leaving it; null if it does.</summary>
     internal Func<string?> NotJoined { get; set; } = static () => null;
 
@@ -143,7 +148,12 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     void IHttpApi.Faulted(string requestId, Exception fault) => _failed(requestId, fault);
 
-    void IHttpApi.Completed(HttpContext context, TimeSpan took) => _requests.Record(context, took);
+    void IHttpApi.Completed(HttpContext context, TimeSpan took)
+    {
+        _requests.Record(context, took);
+        var route = context.GetEndpoint()?.DisplayName;
+        (route == "/query" ? Queries : route is "/write" or "/api/v2/write" ? Writes : null)?.Record(took);
+    }
 
     private static KeyValuePair<string, (string[], Need, Endpoint)> Route(string path, Need need, params string[] methods) =>
         new(path, (methods, need, new(null, null, path)));

@@ -64,6 +64,8 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public Task TerminateAsync() => Tool.SignalAsync(_process!.Id, "-TERM");
 
+    public Task SignalAsync(string signal) => Tool.SignalAsync(_process!.Id, signal);
+
     public async Task StopAsync()
     {
         await TerminateAsync();

@@ -3,6 +3,7 @@ using Trefoil.Assertions.Http;
 using Trefoil.Gateway;
 using Trefoil.Gateway.Http;
 using Trefoil.Http;
+using Trefoil.Node.Observability;
 using Trefoil.TimeSeries.Http;
 using Xunit;
 using static Trefoil.Unit.Docs.ReferenceTests;
@@ -71,12 +72,36 @@ public sealed class HttpReferenceTests
         using var claims = new AssertionApi(() => null!, _ => { });
         using var points = new TimeSeriesApi(_ => { });
         using var gateway = new MetricRegistry();
+        using var node = new MetricRegistry();
+        NodeMetrics.Register(node, node: null!);
         GatewayMetrics.Register(gateway, [], () => SeenCluster.Empty);
         GatewayMetrics.Register(gateway, keys: null!);
         Check("metrics", "Metrics", $"""
-            Each HTTP port serves its own metrics at `/metrics` in Prometheus' text format. A metric is absent until it has a
-            value. Programs that embed a node can also listen to the .NET meter `Trefoil`. A request that was aborted before
-            its response began is counted with status 499.
+            Each HTTP port serves `/metrics` in Prometheus' text format. One scrape of `api_port` has everything on this page
+            that the node has, including the metrics of its InfluxDB port and its gateway. A metric is absent until it has a
+            value. A request that was aborted before its response began is counted with status 499.
+
+            Programs that embed a node can also listen to the .NET meter `Trefoil`. It has the histograms of the first table
+            only while `otlp_endpoint` is set.
+
+            ## Node
+
+            Only on `api_port`. `model` is `keys`, `assertions` or `timeseries`, and `peer` is a member's RESP address. The
+            buckets of these histograms go from 1 µs to 10 s. `CONFIG RESETSTAT` resets the counters of keys and commands.
+
+            {Metrics(node)}Members, slots and ranges describe the whole cluster as this node sees it, so aggregate them with `max`, not
+            `sum`. A static cluster has no `raft` metrics, and notices dead peers only if time series are on.
+
+            ### Replication lag
+
+            | Model | Reported by | Back at 0 when |
+            |---|---|---|
+            | `keys` | the primary, also for a replica that has left the replica set | the replica has acknowledged the whole log |
+            | `assertions` | the owner that took the write, and nodes that hold hints | anti-entropy has compared every shared range, and the hints are delivered |
+            | `timeseries` | the node that took the write | the hints are delivered or have expired |
+
+            A peer that is down has no lag until it misses a write. After a failover, the lag of keys counts from the
+            promotion. After a restart, a node knows only of the missed writes that it holds as hints.
 
             ## API port
 
@@ -84,7 +109,8 @@ public sealed class HttpReferenceTests
 
             {Metrics(points.Metrics)}## Gateway
 
-            The `redis` metrics exist only on a standalone gateway.
+            The `redis` metrics exist only on a standalone gateway, which also has the `process`, `gc` and `certificate`
+            metrics of a node.
 
             {Metrics(gateway)}
             """, nameof(HttpReferenceTests));

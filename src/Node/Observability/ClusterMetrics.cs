@@ -1,0 +1,84 @@
+using Trefoil.ControlPlane;
+using Trefoil.Http;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Observability;
+
+/// <summary>The cluster as one node sees it: members, Raft, slots and ranges.</summary>
+internal static class ClusterMetrics
+{
+    private static readonly string[] States = ["alive", "suspect", "dead", "left"];
+
+    public static void Register(MetricRegistry metrics, NodeContext node)
+    {
+        metrics.Gauge(
+            "trefoil_members", "Members, this node included, by state: alive, suspect, dead or left.", ["state"], () =>
+            {
+                var states = node.Cluster.Topology.Nodes.ToLookup(member => StateOf(node, member.Id));
+                return States.Select(state => new Reading(states[state].Count(), state));
+            });
+        metrics.Gauge(
+            "trefoil_peer_up", "0 if the peer is dead or has left, else 1.", ["peer"],
+            () => PeersOf(node).Select(peer => new Reading(IsUp(node, peer.Id) ? 1 : 0, peer.Address)));
+        RegisterRaft(metrics, node);
+        metrics.Gauge(
+            "trefoil_topology_version", "Version of this node's topology.", () => (long)node.Cluster.Topology.Version);
+        metrics.Gauge(
+            "trefoil_slots", "Slots of the cluster by state: ok, unavailable, unassigned or migrating.", ["state"],
+            () => Coverage().Slots());
+        metrics.Gauge(
+            "trefoil_slots_owned", "Slots of which this node is the primary.",
+            () => node.Cluster.Topology.SlotCountOf(node.Cluster.Self));
+        metrics.Gauge(
+            "trefoil_migrations_active", "Atomic slot migrations that are running in the cluster.",
+            () => node.Cluster.Topology.Migrations.Count(move => move.State == MigrationState.Running));
+        Ranges("trefoil_ranges", "Ranges in the cluster. For keys, a range is a shard with slots.", _ => true);
+        Ranges(
+            "trefoil_under_replicated_ranges", "Ranges with a complete copy on a live node, but fewer than they should have.",
+            range => range.Copies > 0 && range.Copies < range.Wanted);
+        Ranges(
+            "trefoil_unavailable_ranges",
+            "Ranges without a complete copy on a live node, and shards of keys without a primary that can take writes.",
+            range => !range.IsAvailable);
+
+        Coverage Coverage() =>
+            new(node.Cluster.Topology, id => IsUp(node, id), node.Cluster.HasMajority, node.Probes.StaticPeers?.Router);
+
+        void Ranges(string name, string help, Func<RangeCopies, bool> counts) => metrics.Gauge(
+            name, help, ["model"], () => Coverage().Models().Select(each => new Reading(each.Ranges.Count(counts), each.Model)));
+    }
+
+    /// <summary>The other members by RESP address. Of two at one address, the one that is up stands for it.</summary>
+    public static IEnumerable<(NodeId Id, string Address)> PeersOf(NodeContext node) => node.Cluster.Topology.Nodes
+        .Where(member => member.Id != node.Cluster.Self)
+        .OrderByDescending(member => IsUp(node, member.Id))
+        .Select(member => (member.Id, Address: new HostPort(member.Endpoints.Host, member.Endpoints.RespPort).ToString()))
+        .DistinctBy(peer => peer.Address);
+
+    private static void RegisterRaft(MetricRegistry metrics, NodeContext node)
+    {
+        Raft("term", "Raft term; 0 on a node without the Raft log.", status => (long)status.Term);
+        Raft("commit_index", "Highest Raft index known to be committed.", status => (long)status.Commit);
+        Raft("is_leader", "1 on the Raft leader.", status => status.Role == "leader" ? 1 : 0);
+        Raft(
+            "has_leader", "1 if this node knows a Raft leader that is not dead.",
+            status => !status.Leader.IsNone && IsUp(node, status.Leader) ? 1 : 0);
+        Raft("voters", "Raft voters.", status => status.Voters.Count);
+
+        void Raft(string name, string help, Func<ControlStatus, long> read) => metrics.Gauge(
+            "trefoil_raft_" + name, help, () => node.Control?.Control?.Status is { } status ? read(status) : null);
+    }
+
+    private static bool IsUp(NodeContext node, NodeId id) => StateOf(node, id) is "alive" or "suspect";
+
+    /// <summary>A member that has not been heard since this node started counts as dead.</summary>
+    private static string StateOf(NodeContext node, NodeId id) => node.Probes.StaticPeers?.IsUp(id) == false ? "dead"
+        : node.Cluster.HealthOf(id).State switch
+        {
+            NodeLiveness.Alive => "alive",
+            NodeLiveness.Suspect => "suspect",
+            _ => node.Control?.HasLeft(id) == true ? "left" : "dead",
+        };
+}

@@ -1,0 +1,45 @@
+using Trefoil.Http;
+using Trefoil.KeyValue.Server;
+
+namespace Trefoil.Node.Observability;
+
+/// <summary>The metrics of keys and commands, mostly the counters of INFO. They are absent during recovery.</summary>
+internal static class KeyMetrics
+{
+    private const string Prefix = "trefoil_keys";
+
+    public static void Register(MetricRegistry metrics, Func<KeyValueServer?> keys)
+    {
+        metrics.Gauge(Prefix, "Keys on this node, as a primary or a replica.", () => keys()?.Store.Count);
+        metrics.Gauge(
+            Prefix + "_is_primary", "1 if this node is the primary of a shard with slots.",
+            () => keys()?.Cluster is { } cluster ? Math.Sign(cluster.Topology.SlotCountOf(cluster.Self)) : null);
+        metrics.Gauge(Prefix + "_memory_bytes", "Memory that counts against maxmemory.", () => keys()?.Memory.Used);
+        metrics.Gauge(Prefix + "_max_memory_bytes", "maxmemory; 0 if unlimited.", () => keys()?.Settings.MaxMemory);
+        metrics.Counter(Prefix + "_evicted_total", "Keys evicted because of maxmemory.", () => keys()?.Store.EvictedCount);
+        metrics.Counter(Prefix + "_expired_total", "Keys that expired.", () => keys()?.Store.ExpiredCount);
+        metrics.Counter(Prefix + "_hits_total", "Reads that found their key.", () => keys()?.Store.Hits);
+        metrics.Counter(Prefix + "_misses_total", "Reads that did not find their key.", () => keys()?.Store.Misses);
+        metrics.Gauge(Prefix + "_clients", "Connections to the RESP port.", () => keys()?.Clients.Count);
+        metrics.Counter(
+            Prefix + "_rejected_connections_total", "Connections refused by the RESP port.",
+            () => keys()?.Statistics.RejectedConnections);
+        metrics.Counter(
+            "trefoil_commands_total", "Commands run. Except for get and set, a command is absent until its first call.",
+            ["command"],
+            () => from spec in keys()?.Table.All ?? []
+                  where spec.Statistics.Calls > 0 || spec.Name is "get" or "set"
+                  select new Reading(spec.Statistics.Calls, spec.Name));
+        metrics.Counter(
+            "trefoil_command_errors_total", "Error replies other than redirects.", () => Errors(areRedirects: false));
+        metrics.Counter("trefoil_command_redirects_total", "MOVED and ASK replies.", () => Errors(areRedirects: true));
+        metrics.Durations(
+            "trefoil_command_duration_seconds",
+            "Time to run a data or pub/sub command, without waiting for the WAL sync, replicas or a blocked key.", [],
+            () => keys() is { } server ? [new(server.Statistics.Durations)] : []);
+
+        long? Errors(bool areRedirects) =>
+            keys()?.Statistics.Errors
+                .Where(error => (error.Key is "MOVED" or "ASK") == areRedirects).Sum(error => error.Value);
+    }
+}

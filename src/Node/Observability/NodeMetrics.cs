@@ -1,0 +1,64 @@
+using Trefoil.Http;
+using Trefoil.Node.Recovery;
+
+namespace Trefoil.Node.Observability;
+
+/// <summary>The metrics that make one scrape of the API port describe the whole node.</summary>
+internal static class NodeMetrics
+{
+    /// <summary>Reads nothing yet, so it can run before the node's parts exist.</summary>
+    public static void Register(MetricRegistry metrics, NodeContext node)
+    {
+        metrics.Gauge(
+            "trefoil_node_info", "Always 1. The labels describe the node.", ["node_id", "version", "zone"],
+            () => [new(1, node.Cluster.Self.ToString(), NodeHost.Version, node.Config.Zone)]);
+        metrics.Gauge("trefoil_node_ready", "1 while /readyz returns 200.", () => node.Api.NotReady().Count == 0 ? 1 : 0);
+        ClusterMetrics.Register(metrics, node);
+        metrics.Gauge(
+            "trefoil_replication_lag_seconds",
+            "Age of this node's oldest write or hint that the peer has not acknowledged; 0 if there is none.",
+            ["peer", "model"],
+            () => ClusterMetrics.PeersOf(node).SelectMany(peer => node.Probes.LagsOf(peer.Id)
+                .Select(lag => new Reading(lag.Lag.TotalSeconds, peer.Address, lag.Model))));
+        metrics.Gauge(
+            "trefoil_hint_bytes", "Bytes of hints that this node keeps for unreachable nodes.", ["model"],
+            () => node.Probes.Leaderless.Select(model => new Reading(model.HintBytes(), model.Name)));
+        KeyMetrics.Register(metrics, () => node.Probes.Keys);
+        metrics.Durations(
+            "trefoil_query_duration_seconds", "Time to answer a client's query, on the node that received it.", ["model"],
+            () => node.Probes.Leaderless.Select(model => new TimingSeries(model.Queries, model.Name)));
+        metrics.Durations(
+            "trefoil_write_duration_seconds", "Time to answer a client's write, on the node that received it.", ["model"],
+            () => node.Probes.Leaderless.Select(model => new TimingSeries(model.Writes, model.Name)));
+        RegisterStorage(metrics, node);
+        ProcessMetrics.Register(metrics, () => node.Security.Tls);
+    }
+
+    /// <summary>The free and total bytes of the data directory's file system; null if it cannot be asked.</summary>
+    public static (long Free, long Size)? DiskOf(NodeContext node)
+    {
+        try
+        {
+            var drive = new DriveInfo(Path.GetFullPath(node.Config.DataDir));
+            return (drive.AvailableFreeSpace, drive.TotalSize);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
+    private static void RegisterStorage(MetricRegistry metrics, NodeContext node)
+    {
+        metrics.Durations(
+            "trefoil_wal_fsync_duration_seconds", "Time to sync a WAL: keys, assertions, timeseries, raft or hints.",
+            ["log"], () => node.Probes.Fsyncs);
+        metrics.Gauge("trefoil_disk_free_bytes", "Free space in the file system of data_dir.", () => DiskOf(node)?.Free);
+        metrics.Gauge("trefoil_disk_size_bytes", "Size of the file system of data_dir.", () => DiskOf(node)?.Size);
+        (ModelStore Store, string Model)[] stores =
+            [(ModelStore.Keys, "keys"), (ModelStore.Claims, "assertions"), (ModelStore.Points, "timeseries")];
+        metrics.Gauge(
+            "trefoil_store_damaged", "1 if damage was found in a store and is not repaired yet.", ["model"],
+            () => stores.Select(each => new Reading(node.Status.Damage.Has(each.Store) ? 1 : 0, each.Model)));
+    }
+}

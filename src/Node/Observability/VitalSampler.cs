@@ -1,0 +1,69 @@
+using Trefoil.Http;
+
+namespace Trefoil.Node.Observability;
+
+/// <summary>Fills a node's <see cref="Vitals"/> from the changes of its histograms.</summary>
+internal sealed class VitalSampler : IAsyncDisposable
+{
+    private readonly NodeContext _node;
+    private readonly PeriodicTimer _timer;
+    private readonly Dictionary<Timings, TimingBucket[]> _seen = [];
+    private readonly Task _running;
+    private long _sampledAt;
+    private TimeSpan _cpu = Environment.CpuUsage.TotalTime;
+
+    public VitalSampler(NodeContext node)
+    {
+        (_node, _timer, _sampledAt) = (node, new(Vitals.Interval, node.Time), node.Time.GetTimestamp());
+        _running = RunAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _timer.Dispose();
+        await _running;
+    }
+
+    private async Task RunAsync()
+    {
+        while (await _timer.WaitForNextTickAsync())
+        {
+            // After a pause of the process, two ticks may come at once.
+            if (_node.Time.GetElapsedTime(_sampledAt) >= Vitals.Interval / 4)
+            {
+                _node.Vitals.Add(Sample());
+            }
+        }
+    }
+
+    private VitalSample Sample()
+    {
+        var (probes, now, cpu) = (_node.Probes, _node.Time.GetTimestamp(), Environment.CpuUsage.TotalTime);
+        var seconds = _node.Time.GetElapsedTime(_sampledAt, now).TotalSeconds;
+        var cores = (cpu - _cpu).TotalSeconds / seconds;
+        (_sampledAt, _cpu) = (now, cpu);
+        var lag = _node.Cluster.Topology.Nodes.SelectMany(peer => probes.LagsOf(peer.Id))
+            .Select(each => each.Lag.TotalSeconds).DefaultIfEmpty().Max();
+        return new(
+            _node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            LoadOf(seconds, probes.Keys is { } keys ? [keys.Statistics.Durations] : []),
+            LoadOf(seconds, [probes.Assertions.Queries, probes.Assertions.Writes]),
+            LoadOf(seconds, [probes.TimeSeries.Queries, probes.TimeSeries.Writes]),
+            lag, Environment.WorkingSet, cores, NodeMetrics.DiskOf(_node)?.Free ?? 0);
+    }
+
+    private ModelLoad LoadOf(double seconds, Timings[] histograms)
+    {
+        var counts = new long[Timings.BoundNanos.Length + 1];
+        foreach (var histogram in histograms)
+        {
+            var (before, now) = (_seen.GetValueOrDefault(histogram), _seen[histogram] = histogram.Read());
+            for (var i = 0; i < counts.Length; i++)
+            {
+                counts[i] += now[i].Count - (before?[i].Count ?? 0);
+            }
+        }
+
+        return new(counts.Sum() / seconds, Timings.QuantileSeconds(counts, 0.99));
+    }
+}
