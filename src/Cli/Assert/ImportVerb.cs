@@ -1,6 +1,7 @@
 using Spectre.Console;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Assert;
 

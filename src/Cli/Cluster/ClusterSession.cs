@@ -1,6 +1,6 @@
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Cli.Cluster.Checking;
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster;

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Verbs;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster;

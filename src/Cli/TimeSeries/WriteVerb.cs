@@ -2,6 +2,7 @@ using Spectre.Console;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.TimeSeries;
 

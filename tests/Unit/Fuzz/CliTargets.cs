@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Cli.Assert;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Local;
 using Trefoil.Cli.TimeSeries;
 using Trefoil.Client;
@@ -9,6 +8,7 @@ using Trefoil.ControlPlane.Seeds;
 using Trefoil.Gateway.Http;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.TimeSeries.Store;
 using Problem = Trefoil.Cli.Assert.Problem;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Spectre.Console;
 using Spectre.Console.Rendering;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Moving;
 

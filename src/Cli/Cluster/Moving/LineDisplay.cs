@@ -1,5 +1,5 @@
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Moving;
 

@@ -1,6 +1,7 @@
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster.Moving;
@@ -124,7 +125,7 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
         _now = now;
         var source = now.Primaries.FirstOrDefault(primary => SlotRanges.Except(job.Move.Ranges, primary.Ranges).Count == 0);
         var target = now.Find(job.Move.Target) is { IsPrimary: false } former ? now.Find(former.PrimaryId) : now.Find(job.Move.Target);
-        return source is null || source.Id == target?.Id ? (null, $"{SlotRanges.Show(job.Move.Ranges, Checking.Check.MostRanges)}: another operation has moved these slots.")
+        return source is null || source.Id == target?.Id ? (null, $"{SlotRanges.Show(job.Move.Ranges, Check.MostRanges)}: another operation has moved these slots.")
             : target is null ? (null, $"{view.NameOf(job.Move.Target)} has left the cluster.")
             : (job with { Move = job.Move with { Source = source.Id, Target = target.Id } }, null);
     }

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Trefoil.Cli.Cluster.Checking;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Cluster.Printing;

@@ -1,7 +1,7 @@
 using System.Text;
-using Trefoil.Cli.Cluster.Checking;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster.Printing;
@@ -106,7 +106,7 @@ internal static class ClusterText
     public static string Plan(ClusterView view, IReadOnlyList<Move> moves) =>
         TextTable.Format(
             ["FROM", "TO", "SLOTS", "RANGES"],
-            [.. moves.Select(move => new[] { view.NameOf(move.Source), view.NameOf(move.Target), Say.Number(move.Count), SlotRanges.Show(move.Ranges, Checking.Check.MostRanges) })])
+            [.. moves.Select(move => new[] { view.NameOf(move.Source), view.NameOf(move.Target), Say.Number(move.Count), SlotRanges.Show(move.Ranges, Node.Overview.Checking.Check.MostRanges) })])
         + AfterPlan(view, moves);
 
     private static string AfterPlan(ClusterView view, IReadOnlyList<Move> moves)

@@ -1,4 +1,4 @@
-using Trefoil.Cli.Cluster.Checking;
+using Trefoil.Node.Overview.Checking;
 
 namespace Trefoil.Cli.Cluster.Printing;
 

@@ -1,7 +1,7 @@
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster.Verbs;

@@ -1,8 +1,8 @@
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Local;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster.Verbs;

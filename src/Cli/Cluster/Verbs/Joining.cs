@@ -1,4 +1,4 @@
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
@@ -39,5 +39,6 @@ internal static class Joining
             : null;
     }
 
-    private static string? Check(ClusterView view) => Checking.Check.IsUnsettled(view) ? "the nodes show different topologies" : null;
+    private static string? Check(ClusterView view) =>
+        Node.Overview.Checking.Check.IsUnsettled(view) ? "the nodes show different topologies" : null;
 }

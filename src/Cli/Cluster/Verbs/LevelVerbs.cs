@@ -1,6 +1,6 @@
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

@@ -1,6 +1,6 @@
-using Trefoil.Cli.Cluster.Checking;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

@@ -1,8 +1,8 @@
 using Spectre.Console;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

@@ -1,5 +1,5 @@
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

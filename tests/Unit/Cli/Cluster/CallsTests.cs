@@ -1,8 +1,8 @@
 using Spectre.Console;
 using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Unit.Client;
 using Xunit;
 using static Trefoil.Unit.Cli.Cluster.Pictures;

@@ -1,6 +1,6 @@
-using Trefoil.Cli.Cluster.Checking;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Cli.Cluster.Pictures;

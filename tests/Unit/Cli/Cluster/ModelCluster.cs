@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using Trefoil.Cli.Cluster;
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 using Trefoil.Unit.Client;
 using Xunit;

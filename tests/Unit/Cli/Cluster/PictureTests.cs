@@ -1,4 +1,4 @@
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 using Xunit;

@@ -1,8 +1,8 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Xunit;

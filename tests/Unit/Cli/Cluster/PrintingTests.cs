@@ -1,7 +1,7 @@
-using Trefoil.Cli.Cluster.Checking;
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Cli.Cluster.Pictures;

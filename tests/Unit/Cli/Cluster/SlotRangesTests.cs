@@ -1,6 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Xunit;

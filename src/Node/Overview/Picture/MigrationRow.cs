@@ -2,7 +2,7 @@ using System.Globalization;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
-namespace Trefoil.Cli.Cluster.Picture;
+namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>One migration as CLUSTER GETSLOTMIGRATIONS tells it. Fields that a server does not send are 0 or "".</summary>
 /// <param name="Name">40 hex digits.</param>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Trefoil.Cli.Cluster;
+namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>Numbers in words.</summary>
 internal static class Say

@@ -1,7 +1,7 @@
-using Trefoil.Cli.Cluster.Picture;
 using Trefoil.ControlPlane;
+using Trefoil.Node.Overview.Picture;
 
-namespace Trefoil.Cli.Cluster.Checking;
+namespace Trefoil.Node.Overview.Checking;
 
 /// <summary>What the next death would take with it. Pure.</summary>
 internal static class RedundancyChecks

@@ -1,6 +1,6 @@
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Picture;
 
-namespace Trefoil.Cli.Cluster.Checking;
+namespace Trefoil.Node.Overview.Checking;
 
 /// <summary>Migrations that run, and those of which the last word was that they failed. Pure.</summary>
 internal static class MigrationChecks

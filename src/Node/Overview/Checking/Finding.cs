@@ -1,4 +1,4 @@
-namespace Trefoil.Cli.Cluster.Checking;
+namespace Trefoil.Node.Overview.Checking;
 
 /// <summary>How bad a finding is. <see cref="Error"/>: data is not served, or the nodes contradict each other.</summary>
 internal enum Severity

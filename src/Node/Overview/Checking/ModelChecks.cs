@@ -1,6 +1,6 @@
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Picture;
 
-namespace Trefoil.Cli.Cluster.Checking;
+namespace Trefoil.Node.Overview.Checking;
 
 /// <summary>Findings about claims, points and damaged stores. Pure.</summary>
 internal static class ModelChecks

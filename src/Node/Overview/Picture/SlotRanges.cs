@@ -2,7 +2,7 @@ using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
-namespace Trefoil.Cli.Cluster.Picture;
+namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>Sets of slots as ascending ranges that do not touch. Pure.</summary>
 internal static class SlotRanges

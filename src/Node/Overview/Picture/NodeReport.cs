@@ -2,7 +2,7 @@ using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
-namespace Trefoil.Cli.Cluster.Picture;
+namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>Everything one node said, asked in one round trip.</summary>
 /// <param name="Asked">Where it was asked.</param>

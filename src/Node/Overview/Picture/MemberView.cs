@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
-namespace Trefoil.Cli.Cluster.Picture;
+namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>One member: what the cluster says of it, and what it says itself.</summary>
 /// <param name="Line">By the node that knows most.</param>

@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
-namespace Trefoil.Cli.Cluster.Picture;
+namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>One moment of a cluster as its members tell it. Pure: composed of their reports.</summary>
 /// <param name="Best">The report of the node that knows most: the highest topology version.</param>

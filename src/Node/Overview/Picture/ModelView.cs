@@ -2,7 +2,7 @@ using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
-namespace Trefoil.Cli.Cluster.Picture;
+namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>How well claims or points are replicated at one moment. Pure.</summary>
 /// <param name="Name">claims or points.</param>

@@ -2,7 +2,7 @@ using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
-namespace Trefoil.Cli.Cluster.Picture;
+namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>One line of CLUSTER NODES: what one node says about another, or about itself.</summary>
 /// <param name="Id">40 hex digits.</param>

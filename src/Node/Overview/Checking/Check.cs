@@ -1,6 +1,6 @@
-using Trefoil.Cli.Cluster.Picture;
+using Trefoil.Node.Overview.Picture;
 
-namespace Trefoil.Cli.Cluster.Checking;
+namespace Trefoil.Node.Overview.Checking;
 
 /// <summary>What is wrong with a cluster, or will be when something dies. Pure.</summary>
 internal static class Check
