@@ -35,9 +35,8 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
     public async ValueTask<Visitor?> AdmitAsync(IHttpApi api, HttpContext context)
     {
         var rule = api.Route(context);
-        var visitor = new Visitor(
-            context, rule.Need == Need.Metrics && policy.PublicMetrics ? rule with { Need = Need.Open } : rule, access,
-            _proxies)
+        var isPublic = policy.PublicMetrics && rule is { Need: Need.Metrics, Pattern: "/metrics" };
+        var visitor = new Visitor(context, isPublic ? rule with { Need = Need.Open } : rule, access, _proxies)
         {
             IsForeign = !_origins.Admit(context),
         };

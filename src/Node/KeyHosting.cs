@@ -36,9 +36,10 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
 
         stops.Push(NodeHost.Stop(storage.Dispose));
         var settings = SettingsOf(config, node.Security.Access);
+        node.Password = () => settings.Password;
         if (source is ConsensusClusterSource member)
         {
-            member.Password = () => settings.Password;
+            member.Password = node.Password;
         }
 
         var server = new KeyValueServer(keys, source, time, settings, random.Fork(), storage)

@@ -60,6 +60,9 @@ internal sealed record NodeContext(
     /// <summary>The API port. Add metrics to its <c>Metrics</c> and route handlers to its <c>NodeRoutes</c>.</summary>
     public AssertionApi Api { get; set; } = null!;
 
+    /// <summary>The current <c>requirepass</c>, once keys are served.</summary>
+    public Func<string> Password { get; set; } = static () => "";
+
     /// <summary>The gRPC server. A model adds its methods once it has recovered.</summary>
     public RpcServer Calls { get; set; } = null!;
 

@@ -5,6 +5,7 @@ using Trefoil.Membership;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Overview;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Security;
 using Trefoil.Node.TimeSeries;
@@ -231,6 +232,7 @@ public sealed class NodeHost : IAsyncDisposable
             return StartFailure.Configuration(problem);
         }
 
+        OverviewRoutes.Start(node);
         if ((failure = await NodeGateway.StartAsync(node)) is null && node.Control is { } control
             && node.Config.HasOtherSeeds)
         {

@@ -32,10 +32,16 @@ internal static class Readiness
     {
         var keepers = topology.Nodes.Where(node => node.Keeps(kind)).ToList();
         var up = keepers.Select(node => node.Id).Where(isUp).ToHashSet();
-        var (ranges, minimum) = (topology.MapOf(kind).Ranges, topology.MinCopies(kind));
-        var level = Consistencies.Of(PointSettings.ModeOf(topology));
-        return up.Count == keepers.Count || !ranges.Any() || ranges.Any(IsWritable) ? null
+        var ranges = topology.MapOf(kind).Count;
+        return up.Count == keepers.Count || ranges == 0 || UnwritableRanges(topology, kind, up) < ranges ? null
             : TooFew(kind, up.Count, keepers.Count);
+    }
+
+    /// <summary>How many ranges cannot take a write at the default level, given the model's nodes that are up.</summary>
+    public static int UnwritableRanges(Topology topology, RangeKind kind, IReadOnlySet<NodeId> up)
+    {
+        var (minimum, level) = (topology.MinCopies(kind), Consistencies.Of(PointSettings.ModeOf(topology)));
+        return topology.MapOf(kind).Ranges.Count(range => !IsWritable(range));
 
         // Hints count as copies of a claim, and of a point only at consistency=any.
         bool IsWritable(RangeDescriptor range)
@@ -49,13 +55,15 @@ internal static class Readiness
     }
 
     /// <summary>The same for the points of a static cluster.</summary>
-    public static string? Unwritable(ShardRouter router, Func<NodeId, bool> isUp)
+    public static string? Unwritable(ShardRouter router, Func<NodeId, bool> isUp) =>
+        UnwritableRanges(router, isUp) < router.Shards.Count ? null
+        : TooFew(RangeKind.TimeSeries, router.Nodes.Count(node => isUp(node.Id)), router.Nodes.Count);
+
+    public static int UnwritableRanges(ShardRouter router, Func<NodeId, bool> isUp)
     {
         var level = Consistencies.Of(router.Mode);
-        return level == Consistency.Any || router.Shards.Any(IsWritable) ? null
-            : TooFew(RangeKind.TimeSeries, router.Nodes.Count(node => isUp(node.Id)), router.Nodes.Count);
-
-        bool IsWritable(Shard shard) => shard.Owners.Count(isUp) >= Consistencies.CopiesOf(level, shard.Owners.Count);
+        return level == Consistency.Any ? 0
+            : router.Shards.Count(shard => shard.Owners.Count(isUp) < Consistencies.CopiesOf(level, shard.Owners.Count));
     }
 
     private static string TooFew(RangeKind kind, int up, int all) =>

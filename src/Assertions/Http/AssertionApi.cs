@@ -56,6 +56,11 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     /// <summary>Handlers of the routes about the whole node, by pattern. The node adds each when it can serve it.</summary>
     internal ConcurrentDictionary<string, Func<Exchange, Task>> NodeRoutes { get; } = [];
 
+    internal EventStreams Streams => new(_metrics, _stopping.Token);
+
+    /// <summary>Claims stored here; null while recovering, and without assertions.</summary>
+    internal long? Claims => _service?.Counts.Claims;
+
     /// <summary>The node runs without assertions: only the operational routes are served.</summary>
     internal bool IsOff { get; set; }
 

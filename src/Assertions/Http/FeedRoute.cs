@@ -4,7 +4,6 @@ using System.Text;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
-using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
@@ -13,7 +12,7 @@ namespace Trefoil.Assertions.Http;
 /// Each client has a place in the store and no queue: what it has not taken stays in the store, one page of events is in memory, and one that
 /// takes nothing is closed by Kestrel's least rate. What changed again is told again, with its newest state.
 /// </remarks>
-internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, CancellationToken stopping)
+internal sealed class FeedRoute(AssertionService service, EventStreams streams)
 {
     private const int PageArrivals = 256;
     private const int PageBytes = 256 << 10;
@@ -35,50 +34,11 @@ internal sealed class FeedRoute(AssertionService service, ApiMetrics metrics, Ca
             return;
         }
 
-        if (Interlocked.Increment(ref metrics.Feeds) > exchange.Limits.MaxFeeds)
+        await streams.ServeAsync(exchange, async ended =>
         {
-            Interlocked.Decrement(ref metrics.Feeds);
-            await exchange.RefuseAsync(
-                ProblemCodes.TooManyFeeds, $"{exchange.Limits.MaxFeeds} feeds are open, the limit of max_feeds");
-            return;
-        }
-
-        var (visitor, revoked) = (exchange.Visitor, new CancellationTokenSource()); // may be cancelled after the end
-        void Check()
-        {
-            if (NodeLogins.Lack(visitor.User, visitor.Rule) is not null)
-            {
-                _ = revoked.CancelAsync();
-            }
-        }
-
-        try
-        {
-            visitor.Access.Changed += Check;
-            Check();
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, stopping, revoked.Token);
-            var response = exchange.Context.Response;
-            exchange.WriteToken();
-            response.ContentType = "text/event-stream";
-            response.Headers.CacheControl = "no-store";
-            response.Headers["X-Accel-Buffering"] = "no"; // nginx would hold events back
-            if (Microsoft.AspNetCore.Http.HttpMethods.IsHead(exchange.Context.Request.Method))
-            {
-                return;
-            }
-
-            await response.BodyWriter.WriteAsync(": a feed of arrivals\nretry: 2000\n\n"u8.ToArray(), ended.Token);
-            await PumpAsync(exchange, new Place { After = (ulong)since, Left = limit, Prefix = prefix }, ended.Token);
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested || revoked.IsCancellationRequested)
-        {
-            // The stream ends cleanly, and its client reconnects.
-        }
-        finally
-        {
-            visitor.Access.Changed -= Check;
-            Interlocked.Decrement(ref metrics.Feeds);
-        }
+            await exchange.Context.Response.BodyWriter.WriteAsync(": a feed of arrivals\nretry: 2000\n\n"u8.ToArray(), ended);
+            await PumpAsync(exchange, new Place { After = (ulong)since, Left = limit, Prefix = prefix }, ended);
+        });
     }
 
     private async Task PumpAsync(Exchange exchange, Place place, CancellationToken ended)

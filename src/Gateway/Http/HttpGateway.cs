@@ -35,6 +35,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private readonly Func<bool> _isStopping;
     private readonly MetricRegistry _metrics = new();
     private readonly RequestMetrics _requests;
+    private readonly CancellationTokenSource _closing = new(); // has no timer, so it needs no disposal
     private HttpHost? _host;
 
     private HttpGateway(Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
@@ -97,6 +98,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await _closing.CancelAsync();
         await (_host?.DisposeAsync() ?? ValueTask.CompletedTask);
         _metrics.Dispose();
         _assertions.Dispose();
@@ -189,6 +191,11 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         headers.Remove("X-Trefoil-Passed");
         headers[Visitor.ForwardedHeader] = visitor.Forwarding(visitor.IsCounted);
         CrossOrigin.PassVerdict(headers, visitor.IsForeign);
+
+        // A feed never ends by itself, so a gateway that stops does not wait for it.
+        using var ending = context.Request.Path.Value is "/v1/feed" or "/v1/overview/feed"
+            ? _closing.Token.Register(context.Abort)
+            : default;
         await forwarder.ForwardAsync(context, timeout);
         _logins.Learn(visitor, response.StatusCode, response.Headers[Visitor.UserHeader]);
     }

@@ -68,6 +68,9 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <summary>Where this process can be reached. The topology may still have an earlier address.</summary>
     internal NodeEndpoints Endpoints => _endpoints;
 
+    /// <summary>For members that were heard of: whether the last news was an orderly departure.</summary>
+    internal ConcurrentDictionary<NodeId, bool> HasLeft { get; } = [];
+
     /// <summary>Further fields of TREFOIL.PEER.</summary>
     internal Func<IEnumerable<KeyValuePair<string, string>>> Report { get; set; } = static () => [];
 

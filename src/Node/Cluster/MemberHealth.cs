@@ -52,6 +52,7 @@ internal sealed class MemberHealth(
 
         NodeLog.Member(log, what, member.Id.ToString(), member.Address.ToString());
         control(new ControlInput.Health(member.Id, health));
+        source.HasLeft[member.Id] = what == "left";
         source.SetHealth(member.Id, liveness);
     }
 

@@ -44,11 +44,11 @@ public sealed class HttpReferenceTests
             entry of an internal error has the same id.
 
             A right on claims must cover the request's subject or prefix, and one on a database that database. `admin` has
-            every right. `public_metrics = true` opens `/metrics`.
+            every right. `public_metrics = true` opens `/metrics`, but not the overview.
 
             ## API port
 
-            On `api_port`. `/openapi.json` describes bodies and responses. With `assertions = false`, the routes below `/v1`
+            On `api_port`. `/openapi.json` describes bodies and responses. With `assertions = false`, the routes of claims
             answer `assertions_off`.
 
             {Table(["Route", "Right", "Query parameters", "Description"], routes)}Errors are RFC 9457 problems with a stable `code`:

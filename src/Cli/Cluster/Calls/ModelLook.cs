@@ -29,7 +29,7 @@ internal static class ModelLook
                 ? member with { Report = null, Failure = failure.Message }
                 : member with { Damage = Field(Departures.DamageField), Unsent = Field(Departures.UnsentField) };
 
-            string? Field(string name) => fields?.Items?.Chunk(2).FirstOrDefault(pair => pair[0].Text == name)?[^1].Text;
+            string? Field(string name) => MemberView.PeerField(fields, name);
         }));
         return (view with { Topology = topology, Members = members }, null);
     }

@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Overview.Picture;
 
@@ -48,4 +49,8 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     };
 
     public string Role => IsPrimary ? "primary" : "replica";
+
+    /// <summary>One field of a reply to TREFOIL.PEER.</summary>
+    public static string? PeerField(RespReply? reply, string name) =>
+        reply?.Items?.Chunk(2).FirstOrDefault(pair => pair[0].Text == name)?[^1].Text;
 }

@@ -55,6 +55,8 @@ internal sealed record NodeReport(
 
     public long Offset => Number(Info, "master_repl_offset");
 
+    public long UptimeSeconds => Number(Info, "uptime_in_seconds");
+
     public long MemoryBytes => Number(Info, "used_memory");
 
     /// <summary>A replica that follows its primary, and no copy of the data is on its way to it.</summary>

@@ -1,0 +1,56 @@
+using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
+
+namespace Trefoil.Assertions.Http;
+
+/// <summary>What all routes of server-sent events share: <c>max_feeds</c>, the headers, and when they end.</summary>
+internal sealed class EventStreams(ApiMetrics metrics, CancellationToken stopping)
+{
+    /// <summary>Runs <paramref name="pump"/> until the client leaves or loses its right, or the port closes.</summary>
+    public async Task ServeAsync(Exchange exchange, Func<CancellationToken, Task> pump)
+    {
+        if (Interlocked.Increment(ref metrics.Feeds) > exchange.Limits.MaxFeeds)
+        {
+            Interlocked.Decrement(ref metrics.Feeds);
+            await exchange.RefuseAsync(
+                ProblemCodes.TooManyFeeds, $"{exchange.Limits.MaxFeeds} feeds are open, the limit of max_feeds");
+            return;
+        }
+
+        var (visitor, revoked) = (exchange.Visitor, new CancellationTokenSource()); // may be cancelled after the end
+        void Check()
+        {
+            if (NodeLogins.Lack(visitor.User, visitor.Rule) is not null)
+            {
+                _ = revoked.CancelAsync();
+            }
+        }
+
+        try
+        {
+            visitor.Access.Changed += Check;
+            Check();
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, stopping, revoked.Token);
+            var response = exchange.Context.Response;
+            exchange.WriteToken();
+            response.ContentType = "text/event-stream";
+            response.Headers.CacheControl = "no-store";
+            response.Headers["X-Accel-Buffering"] = "no"; // nginx would hold events back
+            if (HttpMethods.IsHead(exchange.Context.Request.Method))
+            {
+                return;
+            }
+
+            await pump(ended.Token);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested || revoked.IsCancellationRequested)
+        {
+            // The stream ends cleanly, and its client reconnects.
+        }
+        finally
+        {
+            visitor.Access.Changed -= Check;
+            Interlocked.Decrement(ref metrics.Feeds);
+        }
+    }
+}

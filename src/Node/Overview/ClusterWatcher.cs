@@ -1,0 +1,65 @@
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Primitives;
+
+namespace Trefoil.Node.Overview;
+
+/// <summary>Feeds the node's <see cref="Timeline"/>, whether or not anybody looks. It asks no other node.</summary>
+internal sealed class ClusterWatcher : IAsyncDisposable
+{
+    /// <summary>For what raises no event: the Raft leader, and damage.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private readonly NodeContext _node;
+    private readonly Timeline _timeline;
+    private readonly ITimer _timer;
+
+    public ClusterWatcher(NodeContext node)
+    {
+        _node = node;
+        _timeline = new(Now());
+        _timer = node.Time.CreateTimer(_ => Look(), null, TimeSpan.Zero, Interval);
+        node.Cluster.TopologyChanged += Wake;
+    }
+
+    /// <summary>Brings the timeline up to date.</summary>
+    public (Moment Now, IReadOnlyList<ClusterEvent> Events) Look()
+    {
+        lock (_gate)
+        {
+            var now = Now();
+            _timeline.Observe(now);
+            return (now, _timeline.Events);
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _node.Cluster.TopologyChanged -= Wake;
+        return _timer.DisposeAsync();
+    }
+
+    /// <summary>Runs on the control and SWIM threads, so the work is left to the thread pool.</summary>
+    private void Wake() => _timer.Change(TimeSpan.Zero, Interval);
+
+    private Moment Now()
+    {
+        var (cluster, source, topology) = (_node.Cluster, _node.Control?.Source, _node.Cluster.Topology);
+        Dictionary<NodeId, string> absent = [];
+        foreach (var id in topology.Nodes.Select(member => member.Id))
+        {
+            if (source?.LivenessOf(id) is (NodeLiveness.Suspect or NodeLiveness.Dead) and var state)
+            {
+                absent[id] = state == NodeLiveness.Suspect ? "suspect" : source!.HasLeft.GetValueOrDefault(id) ? "left" : "dead";
+            }
+        }
+
+        return new(_node.Time.GetUtcNow().ToUnixTimeMilliseconds(), cluster.Self, topology, absent)
+        {
+            Address = new(_node.Config.Announced, _node.Config.RespPort),
+            Leader = _node.Control?.Control.Status.Leader ?? NodeId.None,
+            HasMajority = cluster.HasMajority,
+            Damage = _node.Status.Damage.Reasons,
+        };
+    }
+}

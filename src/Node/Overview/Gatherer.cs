@@ -1,0 +1,126 @@
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+
+namespace Trefoil.Node.Overview;
+
+/// <summary>Composes the overview on demand. Callers within the same second share one gathering. Any thread.</summary>
+internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberCalls calls) : IAsyncDisposable
+{
+    /// <summary>Just below the feed's interval, so that a lone viewer never gets the same overview twice.</summary>
+    private static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(900);
+
+    private readonly Lock _gate = new();
+    private readonly ShardRouter? _staticPoints =
+        node.StaticCluster is { } file && node.Config.TimeSeries != false ? ShardRouter.Of(file) : null;
+
+    private Task<ClusterOverview>? _latest;
+    private long _began;
+    private bool _wasUnsettled;
+    private bool _isClosed;
+
+    /// <summary>The overview, with all samples; null once the node has stopped gathering.</summary>
+    public Task<ClusterOverview>? GetAsync()
+    {
+        lock (_gate)
+        {
+            if (_isClosed)
+            {
+                return null;
+            }
+
+            if (_latest is null || (_latest.IsCompleted && node.Time.GetElapsedTime(_began) >= Fresh))
+            {
+                (_latest, _began) = (Task.Run(GatherAsync), node.Time.GetTimestamp());
+            }
+
+            return _latest;
+        }
+    }
+
+    /// <summary>Lets a running gathering end, and closes the connections.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+        }
+
+        await (_latest ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await calls.DisposeAsync();
+    }
+
+    /// <summary>The reports, best first on a tie. If there is none, this node's own map stands in.</summary>
+    private static ClusterView ViewOf(Moment now, MemberAnswer[] answers)
+    {
+        List<NodeReport> reports =
+            [.. answers.OrderByDescending(answer => answer.Node.Id == now.Self).Select(answer => answer.Report).OfType<NodeReport>()];
+        var byId = answers.ToDictionary(answer => answer.Node.RespId);
+        var view = reports.Count > 0
+            ? ClusterView.From(reports, byId.Where(pair => pair.Value.Failure is not null).ToDictionary(pair => pair.Key, pair => pair.Value.Failure!))
+            : new(new(default, 0, [], new Dictionary<string, string>(), new Dictionary<string, string>(), null),
+                [.. answers.Select(answer => new MemberView(LineOf(answer.Node), null, answer.Failure))]);
+        return view with
+        {
+            Topology = now.Topology,
+            Members = [.. view.Members.Select(member => member with { Damage = byId.GetValueOrDefault(member.Id)?.Damage })],
+        };
+
+        NodeLine LineOf(NodeRecord member) => new(
+            member.RespId, MemberCalls.AddressOf(member), member.IsPrimary ? [] : ["slave"],
+            member.IsPrimary ? "" : NodeRecord.RespIdOf(member.PrimaryId), [.. now.Topology.RangesOf(member.Id)], []);
+    }
+
+    private async Task<ClusterOverview> GatherAsync()
+    {
+        var (now, _) = watcher.Look();
+        var topology = now.Topology;
+        var answers = await calls.AskAsync(topology.Find(now.Self) is null && node.Control is { Source: var source }
+            ? [.. topology.Nodes, new() { Id = now.Self, Endpoints = source.Endpoints }]
+            : topology.Nodes);
+        var view = ViewOf(now, answers);
+
+        // Nodes learn of a change one after the other, so a difference counts only when it is seen twice.
+        List<Finding> findings = [.. Check.Of(view).Where(found => _wasUnsettled || found.Code is not ("map-differs" or "topology-lags"))];
+        _wasUnsettled = Check.IsUnsettled(view);
+        var isStatic = node.StaticCluster is not null;
+        var models = isStatic ? ModelCopies.Of(topology, _staticPoints, !node.Api.IsOff, view.IsUp)
+            : ModelCopies.Of(topology, view.IsUp, Verdict.HasMajority(view));
+        var (keys, points) = isStatic ? (node.StaticCluster!.ReplicationMode, node.StaticCluster.ReplicationMode)
+            : (topology.WantedMode, PointSettings.ModeOf(topology));
+        string[] asynchronous =
+            [.. new[] { ("keys", keys), ("points", points) }.Where(model => model.Item2 == ReplicationMode.Asynchronous).Select(model => model.Item1)];
+        var order = answers.Select(answer => RowOf(answer, view, now)).OrderBy(row => row.Address.Length).ThenBy(row => row.Address, StringComparer.Ordinal);
+        return new(
+            now.Time,
+            new(topology.ClusterName.Length > 0 ? topology.ClusterName : node.Config.ClusterName, topology.ClusterId.ToString(),
+                isStatic ? "static" : topology.IsManaged() ? "managed" : "manual", topology.IsSharded() || models[0].Ranges > 1,
+                keys switch { ReplicationMode.Quorum => "quorum", ReplicationMode.Synchronous => "sync", _ => "async" }),
+            NodeRecord.RespIdOf(now.Self), Verdict.Of(view, models, findings, asynchronous), [.. order], models,
+            Transfers.Of(view, topology), watcher.Look().Events);
+    }
+
+    private NodeRow RowOf(MemberAnswer answer, ClusterView view, Moment now)
+    {
+        var ((member, report, _), details, topology) = (answer, answer.Details, now.Topology);
+        var (id, at, primary) = (member.Id, member.Endpoints, member.IsPrimary ? member.Id : member.PrimaryId);
+        var holdsKeys = topology.ShardOf(id) is { } shard ? topology.HoldsKeys(shard) : topology.SlotCountOf(primary) > 0;
+        IReadOnlyList<string> notReady = report is null ? ["it does not answer"]
+            : details?.NotReady ?? (IReadOnlyList<string>)(report.IsClusterOk ? [] : ["cluster_state is fail"]);
+        var raft = report?.Info.GetValueOrDefault("raft_role") is ("leader" or "learner") and var role ? role
+            : view.Best.Voters.Contains(member.RespId) ? "voter" : "none";
+        return new(
+            member.RespId, MemberCalls.AddressOf(member).ToString(),
+            at.ApiPort == 0 ? null : $"{(node.Security.Tls?.Dialer is null ? "http" : "https")}://{new HostPort(at.Host, at.ApiPort)}",
+            member.Zone, report?.Version, node.StaticCluster is not null && report is null ? "dead" : now.StateOf(id),
+            report is not null, notReady.Count == 0, notReady,
+            !holdsKeys || topology.IsStandby(id) ? "none" : member.IsPrimary ? "primary" : "replica",
+            member.IsPrimary ? null : NodeRecord.RespIdOf(primary), raft,
+            [.. topology.RangesOf(primary).Select(range => new[] { range.Start, range.End })],
+            topology.Ranges.Ranges.Count(range => range.IsOwnedBy(id)),
+            _staticPoints?.ShardsOf(id).Count() ?? topology.TimeSeries.Ranges.Count(range => range.IsOwnedBy(id)),
+            report?.UptimeSeconds, report?.Keys, details is { HasClaims: true } ? details.Claims : null, answer.Samples);
+    }
+}

@@ -1,0 +1,149 @@
+using Trefoil.Node.Overview.Checking;
+using Trefoil.Node.Overview.Picture;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Overview;
+
+/// <summary>Says whether the data is safe, and if not, why. Pure.</summary>
+internal static class Verdict
+{
+    private const int MostNamed = 3;
+
+    /// <param name="view">The members' reports, and the topology.</param>
+    /// <param name="models">The copies of each model.</param>
+    /// <param name="findings">Those of <see cref="Check"/>.</param>
+    /// <param name="asynchronous">The nouns of the models that acknowledge a write before a replica has it.</param>
+    public static Safety Of(
+        ClusterView view, IReadOnlyList<ModelCopies> models, IReadOnlyList<Finding> findings, IReadOnlyList<string> asynchronous)
+    {
+        models = [.. models.Where(model => model.Enabled && model.Ranges > 0)];
+        List<string> faults = [.. Faults(view)], outages = [.. Outages(view, models)];
+        List<string> risks = outages.Count > 0 ? [] : [.. Risks(view, models, asynchronous)];
+        if (faults.Count + outages.Count == 0 && findings.FirstOrDefault(found => found.Severity == Severity.Error) is { } error)
+        {
+            risks.Add(error.Text);
+        }
+
+        var level = outages.Count > 0 ? Safety.Unavailable
+            : faults.Count + risks.Count > 0 || models.Any(model => model.UnderReplicated > 0) ? Safety.Degraded
+            : Safety.Safe;
+        string[] sentences = [.. faults, .. outages.Count > 0 ? outages : [Copies(models)], .. risks];
+        return new(level, string.Join(' ', sentences),
+        [
+            .. findings.Select(found => new SafetyFinding(
+                found.Severity.ToString().ToLowerInvariant(), found.Code, found.Text, found.Remedy.Length > 0 ? found.Remedy : null)),
+        ]);
+    }
+
+    public static bool HasMajority(ClusterView view) => view.Best.Voters.Count is var all && (all == 0 || VotersUp(view) > all / 2);
+
+    /// <summary><c>a, b and c</c>.</summary>
+    public static string List(IReadOnlyList<string> names) => names.Count switch
+    {
+        1 => names[0],
+        > MostNamed => $"{string.Join(", ", names.Take(MostNamed))} and {names.Count - MostNamed} more",
+        _ => $"{string.Join(", ", names.SkipLast(1))} and {names[^1]}",
+    };
+
+    private static int VotersUp(ClusterView view) =>
+        view.Best.Voters.Count(id => view.Find(id) is { Report: not null, Line.IsDead: false });
+
+    private static IEnumerable<string> Faults(ClusterView view)
+    {
+        // Without a majority, this node cannot tell whether the others failed or it was cut off from them.
+        var hasMajority = HasMajority(view);
+        string?[] sentences =
+        [
+            About(member => hasMajority && member.Line.IsDead, "is down", "are down"),
+            About(member => member.Line.IsDead ? !hasMajority : member.Report is null, "does not answer", "do not answer"),
+            About(member => member.Damage is not null, "has a damaged store", "have damaged stores"),
+        ];
+        return sentences.OfType<string>();
+
+        string? About(Func<MemberView, bool> fits, string one, string many) =>
+            view.Members.Where(fits).Select(member => member.Address.ToString()).Order(StringComparer.Ordinal).ToList() switch
+            {
+                [] => null,
+                [var only] => $"Node {only} {one}.",
+                var names => $"Nodes {List(names)} {many}.",
+            };
+    }
+
+    private static IEnumerable<string> Outages(ClusterView view, IReadOnlyList<ModelCopies> models)
+    {
+        if (view.Topology?.IsRemoved() == true)
+        {
+            yield return "This node was removed from its cluster and serves no data. Ask another node.";
+            yield break;
+        }
+
+        if (view.Topology?.IsUnopened() == true)
+        {
+            yield return "The cluster is forming and serves no data yet.";
+            yield break;
+        }
+
+        if (!HasMajority(view))
+        {
+            yield return $"This node reaches only {VotersUp(view)} of {view.Best.Voters.Count} Raft voters: "
+                + "the others are down, or it is cut off from them.";
+        }
+
+        if (HashSlot.Count - view.AssignedSlots is > 0 and var free)
+        {
+            yield return $"{Say.Some(free, "slot has", "slots have")} no owner, so their keys cannot be stored.";
+        }
+
+        foreach (var model in models.Where(model => model.Unavailable > 0))
+        {
+            var isFailingOver = model.Model == "keys" && model.FewestCopies > 0 && HasMajority(view);
+            yield return $"{Part(model, model.Unavailable)} are unavailable{(isFailingOver ? " until a failover completes" : "")}.";
+        }
+
+        foreach (var model in models.Where(model => model.Unavailable == 0 && model.Unwritable > 0))
+        {
+            yield return $"{Part(model, model.Unwritable)} have too few copies to take writes.";
+        }
+    }
+
+    private static IEnumerable<string> Risks(ClusterView view, IReadOnlyList<ModelCopies> models, IReadOnlyList<string> asynchronous)
+    {
+        if (models.Any(model => model.UnderReplicated > 0) && view.Members.All(member => member.Health == "ok"))
+        {
+            yield return "The missing copies are being made.";
+        }
+
+        if (Nouns(models.Where(model => model.FewestCopies == 1)) is [_, ..] alone)
+        {
+            yield return view.Members.Count == 1 ? "Losing this node's disk would lose it."
+                : $"Losing one node's disk could lose {List(alone)}.";
+        }
+
+        if (Nouns(models.Where(model => model.FewestCopies > 1 && asynchronous.Contains(model.Noun))) is [_, ..] lagging)
+        {
+            yield return $"Replication of {List(lagging)} is asynchronous, so losing a node can lose the newest writes.";
+        }
+    }
+
+    private static string Copies(IReadOnlyList<ModelCopies> models)
+    {
+        if (models.Where(model => model.UnderReplicated > 0).MinBy(model => model.FewestCopies) is { } worst)
+        {
+            return models.All(model => model.UnderReplicated == model.Ranges && model.FewestCopies == worst.FewestCopies)
+                ? $"All data is available, with {worst.FewestCopies} of {worst.CopiesWanted} copies."
+                : $"All data is available, but some {worst.Noun} have only {worst.FewestCopies} of {worst.CopiesWanted} copies.";
+        }
+
+        var fewest = models.Min(model => model.FewestCopies);
+        var least = models.Any(model => model.FewestCopies > fewest) ? "at least " : "";
+        return fewest > 1 ? $"All data has {least}{fewest} copies."
+            : $"All data is available, but {(least.Length > 0 ? "some" : "it")} has only one copy.";
+    }
+
+    private static List<string> Nouns(IEnumerable<ModelCopies> models) => [.. models.Select(model => model.Noun)];
+
+    private static string Part(ModelCopies model, int ranges) => ranges == model.Ranges
+        ? char.ToUpperInvariant(model.Noun[0]) + model.Noun[1..]
+        : $"The {model.Noun} of {ranges} of {model.Ranges} {(model.Model == "keys" ? "shards" : "ranges")}";
+}
