@@ -27,7 +27,7 @@ internal static class HttpPipeline
         new(endpoint, limits.Transport(sockets ?? new()), listen => listen.Protocols = HttpProtocols.Http1AndHttp2)
         {
             Limits = limits.Apply,
-            Application = app => app.Run(context => RunAsync(api, context, limits.Drain)),
+            Application = app => app.Run(context => RunAsync(api.For(context), context, limits.Drain)),
         };
 
     private static async Task RunAsync(IHttpApi api, HttpContext context, ConnectionDrain? drain)

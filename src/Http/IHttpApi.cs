@@ -10,6 +10,9 @@ internal interface IHttpApi
 
     HttpGuard Guard { get; }
 
+    /// <summary>The API that answers a request to this port; usually this one.</summary>
+    IHttpApi For(HttpContext context) => this;
+
     /// <summary>Finds a request's route. The name of the endpoint that it sets is the route in metrics.</summary>
     RouteRule Route(HttpContext context);
 

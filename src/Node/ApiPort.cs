@@ -17,6 +17,8 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
     {
         var (config, status) = (node.Config, node.Status);
         var hasSeeds = config.HasOtherSeeds && node.Cluster is ConsensusClusterSource;
+        node.Queries = new(new((request, fault) => NodeLog.PointRequestFaulted(node.Log, request, fault)) { Guard = node.Guard });
+        node.Stops.Push(NodeHost.Stop(node.Queries.Dispose));
         var api = new AssertionApi(
             () => ClusterViews.Of(node.Cluster, hasSeeds), ClaimLimits.Of(config), (request, fault) =>
             {
@@ -25,6 +27,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
             })
         {
             Guard = node.Guard,
+            InfluxQl = node.Queries.Enter,
             Unready = () => status.Unready(),
             Queries = node.Probes.Assertions.Queries,
             Writes = node.Probes.Assertions.Writes,

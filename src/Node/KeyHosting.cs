@@ -3,6 +3,7 @@ using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.Node.Browsing;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Migrations;
@@ -74,6 +75,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         {
             var listener = await RespListener.StartAsync(server, node.Endpoint(config.RespPort), cancellation);
             stops.Push(listener.DisposeAsync);
+            KeyRoutes.Add(node);
             return null;
         }
         catch (IOException error)

@@ -8,6 +8,7 @@ using Trefoil.Node.Configuration;
 using Trefoil.Node.Observability;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Security;
+using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
@@ -62,6 +63,9 @@ internal sealed record NodeContext(
 
     /// <summary>The current <c>requirepass</c>, once keys are served.</summary>
     public Func<string> Password { get; set; } = static () => "";
+
+    /// <summary><c>/query</c> on the API port.</summary>
+    public ApiPortQueries Queries { get; set; } = null!;
 
     /// <summary>The gRPC server. A model adds its methods once it has recovered.</summary>
     public RpcServer Calls { get; set; } = null!;

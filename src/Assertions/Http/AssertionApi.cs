@@ -61,6 +61,9 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     /// <summary>Claims stored here; null while recovering, and without assertions.</summary>
     internal long? Claims => _service?.Counts.Claims;
 
+    /// <summary>Picks the API that answers InfluxQL's <c>/query</c> on this port.</summary>
+    internal Func<HttpContext, IHttpApi>? InfluxQl { get; init; }
+
     /// <summary>The node runs without assertions: only the operational routes are served.</summary>
     internal bool IsOff { get; set; }
 
@@ -97,6 +100,9 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     bool IHttpApi.IsStopping => _stopping.IsCancellationRequested;
 
     HttpGuard IHttpApi.Guard => Guard;
+
+    IHttpApi IHttpApi.For(HttpContext context) =>
+        context.Request.Path.Value == "/query" && InfluxQl is not null ? InfluxQl(context) : this;
 
     RouteRule IHttpApi.Route(HttpContext context)
     {

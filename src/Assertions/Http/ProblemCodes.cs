@@ -26,6 +26,8 @@ public static class ProblemCodes
     public const string MalformedRequest = "malformed_request";
     public const string TooSlow = "request_too_slow";
     public const string Internal = "internal";
+    internal const string UnknownKey = "unknown_key";
+    internal const string KeysUnavailable = "keys_unavailable";
     internal const string Unauthenticated = "unauthenticated";
     internal const string Forbidden = "forbidden";
     internal const string OriginNotAllowed = "origin_not_allowed";
@@ -54,6 +56,8 @@ public static class ProblemCodes
         (ClockOff, 503, "The node's clock differs from those of the others; nothing was stored."),
         (TooManyFeeds, 503, "Too many feeds are open."),
         (NotOnOneNode, 501, "This route needs a cluster with assertion ranges."),
+        (UnknownKey, 404, "The key does not exist."),
+        (KeysUnavailable, 503, "The key's shard is unavailable."),
         (Internal, 500, "Internal error; see the server's log."),
         (Unauthenticated, 401, "Credentials are missing or wrong."),
         (Forbidden, 403, "The user lacks a right."),

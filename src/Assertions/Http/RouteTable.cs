@@ -33,6 +33,8 @@ internal static class RouteTable
             new("POST", "/v1/votes", Need.WriteClaims, About.Content, write.VoteAsync),
             new("POST", "/v1/retractions", Need.WriteClaims, About.Content, write.RetractAsync),
             new("POST", "/v1/lifecycle", Need.ReviewClaims, About.Content, write.StepAsync),
+            new("GET", "/v1/keys", Need.Login, About.Node, operation.ByNodeAsync, "pattern", "limit", "cursor") { IsAlwaysOpen = true },
+            new("GET", "/v1/keys/value", Need.Login, About.Node, operation.ByNodeAsync, "key", "ref", "limit", "cursor") { IsAlwaysOpen = true },
             new("GET", "/v1/cluster/status", Need.Admin, About.Node, clusters.StatusAsync),
             new("GET", "/v1/cluster/members", Need.Admin, About.Node, clusters.MembersAsync),
             new("GET", "/v1/cluster/shards", Need.Admin, About.Node, ClusterRoutes.ShardsAsync),

@@ -163,7 +163,7 @@ internal sealed class Permissions
     }
 
     /// <summary>As in Redis, one pattern must give all the rights that are needed.</summary>
-    private bool MayUseKey(ReadOnlySpan<byte> key, Rights needed)
+    public bool MayUseKey(ReadOnlySpan<byte> key, Rights needed)
     {
         foreach (var (rights, pattern) in _keys)
         {

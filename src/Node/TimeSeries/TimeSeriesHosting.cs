@@ -62,6 +62,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         if (ordered is null)
         {
             Announce(false, null);
+            await node.Queries.CloseAsync(
+                "time series are off on this node: use another node, or start this one with timeseries = true", QueryGrace);
             return failure;
         }
 
@@ -99,6 +101,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             await stop();
         }
 
+        await node.Queries.CloseAsync("stopping", QueryGrace);
         await (_listener?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (_replication?.DisposeAsync() ?? ValueTask.CompletedTask);
         _calls?.Dispose();
@@ -138,6 +141,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         {
             _listener = await TimeSeriesListener.StartAsync(
                 _api, node.Endpoint(_config.LineProtocolPort), node.HttpLimits, cancellation, node.Security.Tls);
+            node.Queries.Open(_api);
             return null;
         }
         catch (IOException error)

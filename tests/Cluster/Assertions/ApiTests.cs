@@ -68,6 +68,8 @@ public sealed class ApiTests
         Assert.Contains("trefoil_assertions_claims 3\n", await node.SendAsync("GET", "/metrics", null), StringComparison.Ordinal);
         Assert.Contains("\"claims\":3,", await node.SendAsync("GET", "/v1/overview", null), StringComparison.Ordinal);
         Assert.Contains("\ndata: {", await node.SendAsync("GET", "/v1/overview/feed?limit=1", null), StringComparison.Ordinal);
+        Assert.Contains("{\"keys\":[]", await node.SendAsync("GET", "/v1/keys", null), StringComparison.Ordinal);
+        Assert.Contains("missing_parameter", await node.SendAsync("GET", "/v1/keys/value", null), StringComparison.Ordinal);
         Assert.Contains("\"openapi\": \"3.1.0\"", await node.SendAsync("GET", "/openapi.json", null), StringComparison.Ordinal);
         Assert.DoesNotContain(AssertionApi.Routes, route => !node.Asked.Exists(asked => asked.Method == route.Method
             && Regex.IsMatch(asked.Path, "^" + Regex.Escape(route.Pattern).Replace("\\{id}", "[^/]+", StringComparison.Ordinal).Replace("\\{path}", ".+", StringComparison.Ordinal) + "$")));

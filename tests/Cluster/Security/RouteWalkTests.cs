@@ -34,11 +34,13 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
                 .Select(route => (Node.Api, route.Method, route.Pattern, route.Need)),
             .. TimeSeriesApi.Routes.SelectMany(route => route.Value.Methods.Where(method => method != "HEAD")
                 .Select(method => (Node.Influx, method, route.Key, route.Value.Need))),
+            (Node.Api, "GET", "/query", Need.Login), (Node.Api, "POST", "/query", Need.Login),
         ];
         Assert.Equal(
             ["/healthz", "/readyz", "/ping", "/health"], routes.Where(route => route.Need == Need.Open).Select(route => route.Pattern));
         Assert.Equal(
-            ["/openapi.json", "/query", "/query"], routes.Where(route => route.Need == Need.Login).Select(route => route.Pattern));
+            ["/v1/keys", "/v1/keys/value", "/openapi.json", "/query", "/query", "/query", "/query"],
+            routes.Where(route => route.Need == Need.Login).Select(route => route.Pattern));
 
         // For each right, a user with all the others.
         var lacking = new Dictionary<Need, string>();
@@ -51,7 +53,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         foreach (var (port, method, pattern, need) in routes)
         {
             var path = pattern.Replace("{id}", new string('0', 64), StringComparison.Ordinal)
-                .Replace("{path}", "a", StringComparison.Ordinal) + (port == Node.Api ? "" : "?db=d&bucket=d&q=SHOW+SERIES");
+                .Replace("{path}", "a", StringComparison.Ordinal) + (pattern == "/v1/keys/value" ? "?key=k"
+                    : port == Node.Api && pattern != "/query" ? "" : "?db=d&bucket=d&q=SHOW+SERIES");
             foreach (var root in new[] { port, cluster.Gateway, cluster.Embedded })
             {
                 Task<HttpReply> AskAsync(string? login) => cluster.SendAsync(root + path, login, method == "POST" ? "" : null);

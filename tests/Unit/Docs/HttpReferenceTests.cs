@@ -49,7 +49,7 @@ public sealed class HttpReferenceTests
             ## API port
 
             On `api_port`. `/openapi.json` describes bodies and responses. With `assertions = false`, the routes of claims
-            answer `assertions_off`.
+            answer `assertions_off`. This port also serves the InfluxDB port's `/query`.
 
             {Table(["Route", "Right", "Query parameters", "Description"], routes)}Errors are RFC 9457 problems with a stable `code`:
 

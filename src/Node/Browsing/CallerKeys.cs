@@ -1,0 +1,164 @@
+using System.Globalization;
+using System.Text;
+using Trefoil.Assertions.Http;
+using Trefoil.Client;
+using Trefoil.Http;
+using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Commands;
+using Trefoil.Primitives;
+using Trefoil.Security;
+using Trefoil.Wire.Resp;
+
+namespace Trefoil.Node.Browsing;
+
+/// <summary>Ends a request of the key browser with a problem.</summary>
+internal sealed class KeyProblem(string code, string detail) : Exception(detail)
+{
+    public string Code => code;
+}
+
+/// <summary>A key's type, its milliseconds to live, and its bytes or elements; null where the user may not ask.</summary>
+internal sealed record KeySummary(ReadOnlyMemory<byte> Key, string? Type, long? TtlMs, long? Size);
+
+/// <summary>The cluster's RESP ports for one HTTP request, logged in with that request's credentials.</summary>
+/// <remarks>
+/// The nodes enforce the rights. They are checked here too, so that the audit log names the client's address, and
+/// a listing causes no refusal for each key that it hides. Only the slot map is read with the node's own login.
+/// </remarks>
+internal sealed class CallerKeys : IAsyncDisposable
+{
+    private static readonly Dictionary<string, CommandSpec> Specs = CommandRows.All.ToDictionary(row => row.Name);
+
+    private readonly Visitor _visitor;
+    private readonly Permissions _rights;
+    private readonly ClusterClient _guide;
+    private readonly ClusterClient _client;
+    private readonly CancellationToken _aborted;
+    private readonly CancellationTokenSource _deadline;
+
+    public CallerKeys(NodeContext node, Exchange exchange)
+    {
+        (_visitor, _rights, _aborted) = (exchange.Visitor, Permissions.Of(exchange.Visitor.User), exchange.Aborted);
+        _deadline = CancellationTokenSource.CreateLinkedTokenSource(_aborted);
+        _deadline.CancelAfter(exchange.TimeLeft * 0.8); // before a gateway gives up
+        HostPort[] seeds =
+        [
+            .. node.Cluster.Topology.Nodes.OrderBy(member => member.Id != node.Cluster.Self)
+                .Select(member => new HostPort(member.Endpoints.Host, member.Endpoints.RespPort)),
+        ];
+        var options = new ClusterClientOptions
+        {
+            Deadline = TimeSpan.FromMilliseconds(500),
+            ConnectTimeout = exchange.TimeLeft * 0.4,
+            Dialer = node.Security.Tls?.Dialer,
+            IsDirect = true,
+        };
+        _guide = new(seeds, options with { Password = node.Password, NodePassword = _visitor.Access.NodePassword }, node.Time);
+
+        // An open server ignores a name that it does not know, and takes the client for the default user.
+        var (name, given) = (_visitor.User.Name, Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false));
+        if (given is not null && (given.Name ?? name) == name)
+        {
+            options = options with { User = name, Password = () => Encoding.UTF8.GetString(given.Secret) };
+        }
+
+        _client = new(seeds, options, node.Time) { Guide = _guide };
+    }
+
+    public bool MayRead(ReadOnlySpan<byte> key) => _rights.MayUseKey(key, Rights.Read);
+
+    public void Require(string command) => Require(_rights.MayRun(Specs[command]), $"+{command}");
+
+    public void RequireKey(ReadOnlySpan<byte> key) => Require(MayRead(key), "a pattern that lets it read this key");
+
+    /// <summary>One SCAN from a cursor, limited to the slots that one node owns in a row.</summary>
+    /// <returns>The keys that the user may read, in the order of their slots, and the next cursor.</returns>
+    public async Task<(List<ReadOnlyMemory<byte>> Keys, ScanCursor Next)> ScanAsync(ScanCursor from, byte[] pattern, int count)
+    {
+        SlotMap? map = null;
+        var scan = new RespCommand([Word("SCAN"), Word(from.Value), Word("MATCH"), pattern, Word("COUNT"), Word(count)]);
+        var reply = await CheckedAsync(async () =>
+        {
+            (var bytes, map) = await _client.ScanAsync(from.Slot, scan, _deadline.Token);
+            return bytes;
+        });
+        var end = from.Slot + 1;
+        while (end < HashSlot.Count && map!.IndexOf(end) == map.IndexOf(from.Slot))
+        {
+            end++;
+        }
+
+        var next = new ScanCursor(ulong.Parse(reply.Items![0].Text!, CultureInfo.InvariantCulture));
+        var keys = reply.Items[1].Items!.Select(key => key.Bytes!.Value);
+        return (
+            [.. keys.Where(key => HashSlot.Of(key.Span) < end && MayRead(key.Span))],
+            next.Value == 0 || next.Slot >= end ? ScanCursor.At(end) : next);
+    }
+
+    /// <summary>Null if the key does not exist.</summary>
+    public async Task<KeySummary?> DescribeAsync(ReadOnlyMemory<byte> key)
+    {
+        async Task<RespReply?> IfAllowedAsync(string? command) =>
+            command is not null && _rights.MayRun(Specs[command]) ? await ReadAsync(command, key) : null;
+
+        var type = (await IfAllowedAsync("type"))?.Text;
+        var ttl = (await IfAllowedAsync("pttl"))?.Integer;
+        var size = await IfAllowedAsync(type switch
+        {
+            "string" => "strlen",
+            "hash" => "hlen",
+            "list" => "llen",
+            "set" => "scard",
+            "zset" => "zcard",
+            _ => null,
+        });
+        return type == "none" || ttl == -2 ? null : new(key, type, ttl, size is { IsError: false } ? size.Integer : null);
+    }
+
+    /// <summary>Runs a command on a key. The only error that it returns is WRONGTYPE: the key was just replaced.</summary>
+    public Task<RespReply> ReadAsync(string command, ReadOnlyMemory<byte> key, params object[] more)
+    {
+        Require(command);
+        var words = new RespCommand([Word(command), key, .. more.Select(Word)]) { IsRepeatable = true };
+        return CheckedAsync(() => _client.ForwardAsync(HashSlot.Of(key.Span), words, _deadline.Token));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        await _guide.DisposeAsync();
+        _deadline.Dispose();
+    }
+
+    private static ReadOnlyMemory<byte> Word(object word) =>
+        Encoding.ASCII.GetBytes(Convert.ToString(word, CultureInfo.InvariantCulture)!);
+
+    private void Require(bool has, string right)
+    {
+        if (!has)
+        {
+            _visitor.AuditRefusal($"needs {right}");
+            throw new KeyProblem(ProblemCodes.Forbidden, $"user '{_visitor.User.Name}' lacks {right}");
+        }
+    }
+
+    private async Task<RespReply> CheckedAsync(Func<Task<byte[]>> call)
+    {
+        RespReply reply;
+        try
+        {
+            reply = RespReply.Parse(await call());
+        }
+        catch (OperationCanceledException) when (!_aborted.IsCancellationRequested)
+        {
+            throw new KeyProblem(ProblemCodes.KeysUnavailable, "the shard did not answer in time");
+        }
+
+        bool Says(string code) => reply.Text!.Contains(code, StringComparison.Ordinal);
+        return !reply.IsError || Says("WRONGTYPE") ? reply : throw new KeyProblem(
+            Says("NOAUTH") || Says("WRONGPASS") ? ProblemCodes.Unauthenticated
+            : Says("NOPERM") ? ProblemCodes.Forbidden
+            : ProblemCodes.KeysUnavailable,
+            reply.Text!);
+    }
+}

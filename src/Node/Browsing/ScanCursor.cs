@@ -1,0 +1,13 @@
+using Trefoil.Primitives;
+
+namespace Trefoil.Node.Browsing;
+
+/// <summary>A cursor of SCAN: a slot and a place in it. It is valid on whichever node owns the slot.</summary>
+internal readonly record struct ScanCursor(ulong Value)
+{
+    public int Slot => (int)Math.Min(Value >> 32, HashSlot.Count);
+
+    public bool IsEnd => Slot == HashSlot.Count;
+
+    public static ScanCursor At(int slot) => new((ulong)slot << 32);
+}
