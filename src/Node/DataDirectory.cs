@@ -47,7 +47,9 @@ internal sealed class DataDirectory : IDisposable
 
     private static string? Foreign(string path)
     {
-        var names = Directory.EnumerateFileSystemEntries(path).Select(entry => Path.GetFileName(entry)!).Order().ToList();
+        // The root of a new ext4 volume has lost+found.
+        var names = Directory.EnumerateFileSystemEntries(path).Select(entry => Path.GetFileName(entry)!)
+            .Where(name => name != "lost+found").Order().ToList();
         return names.Count == 0 || names.Contains("LOCK") || ControlStore.IsUsed(new FileDisk(path)) ? null : names[0];
     }
 }

@@ -39,7 +39,10 @@ public static class ConfigLoader
 
         foreach (var (name, text) in environment.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
-            config = ReadVariable(config, name, text, found, keys);
+            if (!ServiceVariables.Contains(environment, name, text))
+            {
+                config = ReadVariable(config, name, text, found, keys);
+            }
         }
 
         foreach (var (name, text) in flags)
