@@ -55,6 +55,7 @@ internal static class CommandLine
             ServeCommand.Start(TimeProvider.System),
             ServeCommand.Serve(TimeProvider.System),
             GatewayCommand.Build(TimeProvider.System),
+            HealthCommand.Build(),
             DemoCommand.Build(TimeProvider.System),
             LocalCommand.Build(TimeProvider.System),
             ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess),

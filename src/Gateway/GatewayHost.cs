@@ -21,6 +21,9 @@ public sealed class GatewayHost : IAsyncDisposable
 
     private GatewayHost(ILogger log, KeyProxy keys, TopologyFollower topology) => (_log, _keys, _topology) = (log, keys, topology);
 
+    /// <summary>Whether a node answered when the gateway last asked.</summary>
+    internal bool IsConnected => _topology.IsAnswered;
+
     /// <summary>Has sockets complete on the threads that poll them, which spares each request two changes of threads. For a process that is a gateway and nothing else, before its first socket.</summary>
     public static void ConfigureSockets() => Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
 

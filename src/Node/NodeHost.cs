@@ -32,6 +32,9 @@ public sealed class NodeHost : IAsyncDisposable
     /// <summary>Completes when a client said SHUTDOWN: whoever owns this host disposes it.</summary>
     public required Task StopRequested { get; init; }
 
+    /// <summary>What <c>/readyz</c> reports.</summary>
+    internal NodeStatus Status { get; private init; } = null!;
+
     /// <summary>Starts a node; on failure everything already started is stopped again and the failure says why.</summary>
     public static async Task<(NodeHost? Host, StartFailure? Failure)> StartAsync(
         NodeConfig config, ILoggerFactory logs, TimeProvider time, CancellationToken cancellation)
@@ -171,7 +174,7 @@ public sealed class NodeHost : IAsyncDisposable
             Ready();
         }
 
-        return (new NodeHost(log, stops, node.Cluster) { StopRequested = stopRequested.Task }, null);
+        return (new NodeHost(log, stops, node.Cluster) { StopRequested = stopRequested.Task, Status = node.Status }, null);
 
         async Task<StartFailure?> StartAllAsync()
         {

@@ -64,7 +64,9 @@ internal static class GatewayCommand
 
         await using (host)
         {
-            await ServeRun.StopRequestedAsync(stopWithStdin, cancellation);
+            await new SystemdStatus(time).ServeUntilAsync(
+                ServeRun.StopRequestedAsync(stopWithStdin, cancellation),
+                () => host.IsConnected ? "connected to the cluster" : "no node answers");
         }
 
         return null;

@@ -49,6 +49,6 @@ internal sealed class ConfigFlags
         Arity = key.IsBoolean ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
     };
 
-    private static Dictionary<string, string> Environments() => Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+    public static Dictionary<string, string> Environments() => Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
         .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);
 }

@@ -24,6 +24,8 @@ internal static class ServeRun
     public static async Task<CliFailure?> RunAsync(NodeConfig config, bool stopWithStdin, TimeProvider time, CancellationToken cancellation)
     {
         using var logs = Logs(config.LogLevel);
+        var systemd = new SystemdStatus(time);
+        systemd.Starting();
         var (host, failure) = await NodeHost.StartAsync(config, logs, time, cancellation);
         if (host is null)
         {
@@ -32,7 +34,9 @@ internal static class ServeRun
 
         await using (host)
         {
-            await Task.WhenAny(host.StopRequested, StopRequestedAsync(stopWithStdin, cancellation));
+            await systemd.ServeUntilAsync(
+                Task.WhenAny(host.StopRequested, StopRequestedAsync(stopWithStdin, cancellation)),
+                () => host.Status.Unready() is [_, ..] reasons ? $"not ready: {string.Join("; ", reasons)}" : "ready");
         }
 
         return null;

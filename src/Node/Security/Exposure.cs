@@ -18,7 +18,7 @@ internal static class Exposure
             .. settings.CertsDir.Length == 0 ? Array.Empty<string>()
                 : [Path.Combine(settings.CertsDir, Tls.KeyFile), Path.Combine(settings.CertsDir, Tls.SecretFile)],
         ];
-        foreach (var file in files.Where(PrivateFile.IsExposed))
+        foreach (var file in files.Where(file => PrivateFile.IsExposed(file) && !IsCredential(file)))
         {
             SecurityLog.Warning(log, $"other users of this machine can read '{file}'. Run chmod 600 on it");
         }
@@ -50,6 +50,10 @@ internal static class Exposure
 
         return null;
     }
+
+    /// <summary>systemd grants a service its credentials by an ACL, which looks like a right of the group.</summary>
+    private static bool IsCredential(string file) =>
+        Path.GetDirectoryName(file) == Environment.GetEnvironmentVariable("CREDENTIALS_DIRECTORY");
 
     private static string Refusal(NodeConfig config, string missing)
     {

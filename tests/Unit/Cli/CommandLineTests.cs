@@ -11,6 +11,7 @@ public sealed class CommandLineTests
     [InlineData("start")]
     [InlineData("serve")]
     [InlineData("gateway")]
+    [InlineData("health")]
     [InlineData("demo")]
     [InlineData("local")]
     [InlineData("local up")]
