@@ -5,7 +5,8 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
-readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables prometheus curl) # what the interop tests drive
+readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables systemd prometheus curl) # what the interop tests drive
+readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose) # PROGRAM:PACKAGE, from conda-forge
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=20m               # a project that hangs is killed after this long and counts as failed
 
@@ -27,6 +28,7 @@ usage: ./build.sh COMMAND
   help                  this text
 
 'check', 'interop', 'soak' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
+'interop' and 'soak' also need helm and docker-compose, which they install with micromamba if they are not on PATH.
 Exit codes: 0 ok, 1 failed, 2 usage, or something is not installed.
 EOF
 }
@@ -66,6 +68,7 @@ missing_packages() {
             influxdb) command -v influxd ;;
             influxdb-client) command -v influx ;;
             librocksdb7.8) PATH=$PATH:/usr/sbin:/sbin ldconfig -p | grep -F librocksdb.so.7.8 ;;
+            systemd) command -v systemd-analyze ;;
             prometheus) command -v promtool ;;
             *) false ;; # Without a line here it counts as missing even when it was installed, which nobody overlooks.
         esac >/dev/null 2>&1 || printf '%s\n' "$package"
@@ -85,6 +88,26 @@ need_packages() {
     install_packages "${missing[@]}"
     mapfile -t missing < <(missing_packages "$@")
     if ((${#missing[@]} > 0)); then
+        say "could not install: ${missing[*]}"
+        exit 2
+    fi
+}
+
+# Debian 12 has no Helm and only the retired Compose 1. Those that are not on PATH are installed below artifacts/.
+need_deploy_tools() {
+    local tool missing=() prefix=$PWD/artifacts/deploy-tools verb=create
+    PATH=$PATH:$prefix/bin
+    for tool in "${deploy_tools[@]}"; do
+        if ! command -v "${tool%:*}" >/dev/null; then missing+=("${tool#*:}"); fi
+    done
+    if ((${#missing[@]} == 0)); then return; fi
+    if ! command -v micromamba >/dev/null; then
+        say "needs the programs ${deploy_tools[*]%:*} on PATH, or micromamba to install them from conda-forge."
+        exit 2
+    fi
+    say "installing from conda-forge: ${missing[*]}"
+    if [[ -d $prefix/conda-meta ]]; then verb=install; fi
+    if ! micromamba "$verb" --yes --quiet --prefix "$prefix" --channel conda-forge "${missing[@]}" >&2; then
         say "could not install: ${missing[*]}"
         exit 2
     fi
@@ -183,7 +206,10 @@ run_test_projects() {
         fi
     done
     need_sdk
-    if [[ $tier == interop && " ${projects[*]} " == *" Cluster "* ]]; then need_packages "${interop_packages[@]}"; fi
+    if [[ $tier == interop && " ${projects[*]} " == *" Cluster "* ]]; then
+        need_packages "${interop_packages[@]}"
+        need_deploy_tools
+    fi
     mkdir -p artifacts/tests
     if build -p:RunAnalyzers=false; then # half the time; 'check' runs them
         # The launcher builds beside the unit tests, and use_launcher waits for its lock.
@@ -226,6 +252,7 @@ build_release() {
 soak() {
     local project
     need_packages "${interop_packages[@]}" shellcheck flake8 mypy librocksdb7.8
+    need_deploy_tools
     check_install
     build_release
     build

@@ -1,0 +1,35 @@
+# From the root of a checkout: docker build -f deploy/docker/Dockerfile -t trefoil:local .
+
+# Ubuntu packages the .NET 10 SDK, and Debian does not. This stage cross-compiles, so it never runs emulated.
+FROM --platform=$BUILDPLATFORM ubuntu:26.04 AS build
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends ca-certificates dotnet-sdk-10.0 nodejs npm
+WORKDIR /src
+COPY . .
+ARG TARGETARCH
+RUN ./build.sh dist "linux-$(echo "$TARGETARCH" | sed s/amd64/x64/)" \
+    && mkdir /opt/trefoil \
+    && tar -xzf artifacts/dist/*.tar.gz -C /opt/trefoil --strip-components 1
+
+FROM debian:12-slim
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends ca-certificates libssl3 libstdc++6 \
+    && rm -rf /var/lib/apt/lists/* \
+    && groupadd --gid 10001 trefoil \
+    && useradd --uid 10001 --gid 10001 --home-dir /var/lib/trefoil --shell /usr/sbin/nologin trefoil \
+    && install -d -o trefoil -g trefoil /var/lib/trefoil \
+    && ln -s /opt/trefoil/trefoil /usr/local/bin/trefoil
+COPY --from=build /opt/trefoil /opt/trefoil
+
+USER 10001:10001
+# The default data_dir is trefoil-data in the working directory. A variable for it would be refused by a gateway.
+WORKDIR /var/lib/trefoil
+VOLUME /var/lib/trefoil
+ENV TREFOIL_BIND=0.0.0.0
+EXPOSE 6379 8086 18180 18181 18182 18183 18183/udp
+
+# It reads the container's TREFOIL_ variables, so set ports and certs_dir there and not as flags.
+HEALTHCHECK --interval=10s --timeout=10s --start-period=2m CMD ["trefoil", "health"]
+# No shell stands between SIGTERM and the node, which hands over its roles before it exits.
+ENTRYPOINT ["trefoil"]
+CMD ["start"]

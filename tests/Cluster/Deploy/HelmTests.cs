@@ -1,0 +1,91 @@
+using Trefoil.Cluster.Failover.Network;
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.Deploy;
+
+[Interop]
+public sealed class HelmTests
+{
+    private const string Everything = "tls.enabled=true,gateway.enabled=true,serviceMonitor.enabled=true";
+
+    private static readonly string[] Pods = ["trefoil-0", "trefoil-1", "trefoil-2"];
+
+    [Theory]
+    [InlineData("replicas=3")]
+    [InlineData($"{Everything},tls.existingSecret=own,antiAffinity=preferred,failureDomain=zone,replicas=5")]
+    public async Task The_chart_passes_lint(string values) =>
+        (await Tool.RunAsync("helm", "lint", "--strict", Release.Chart, "--set", $"image.repository=x,{values}")).Ok();
+
+    [Theory]
+    [InlineData("replicas=3", "set image.repository")]
+    [InlineData("image.repository=x,replicaCount=3", "replicaCount")]
+    [InlineData("image.repository=x,settings.api_port=80", "settings.api_port cannot be changed")]
+    public async Task Wrong_values_are_refused(string values, string message)
+    {
+        var result = await Release.TemplateAsync(values);
+
+        Assert.True(result.ExitCode != 0 && result.Error.Contains(message, StringComparison.Ordinal), $"{result}");
+    }
+
+    [Fact]
+    public async Task With_existing_secrets_the_chart_makes_none()
+    {
+        var release = await Release.RenderAsync("auth.existingSecret=a,tls.enabled=true,tls.existingSecret=b");
+
+        Assert.Equal(["PodDisruptionBudget", "Service", "Service", "StatefulSet"], release.Kinds.Order());
+        Assert.Equal("true", $"{release.Find("Service", "trefoil-headless")["spec"]!["publishNotReadyAddresses"]}");
+    }
+
+    [Fact]
+    public async Task Pods_form_a_cluster_once_their_names_resolve_and_again_at_other_addresses()
+    {
+        var release = await Release.RenderAsync($"{Everything},settings.shutdown_delay_ms=0");
+        var nodes = release.Find("StatefulSet", Release.Name);
+        await using var lab = await NetworkLab.CreateAsync(6);
+        using var pods = new PodLab(release, lab);
+        var certs = pods.RootOf(Pods[0]) + "/etc/trefoil/certs";
+        var servers = Pods.Select((pod, i) => pods.Start(nodes, pod, 1 + i)).ToArray();
+        pods.Start(release.Find("Deployment", "trefoil-gateway"), "gateway", 5);
+
+        await Task.WhenAll(servers.Select(server => server.LogsAsync("cannot reach trefoil-")));
+        await pods.ProbeAsync(Pods[0], "startupProbe");
+        await pods.ProbeAsync(Pods[0], "livenessProbe");
+        await pods.ProbeAsync(Pods[0], "readinessProbe", "503");
+        await ServesAsync("OK", "set", "k", "v");
+        await servers[0].ExitsAsync(0, "all is well", "cluster", "check", "--certs-dir", certs);
+
+        // Two pods get an address that another had, and one a new address. Packets to the unused one are lost.
+        Array.ForEach(servers, server => server.Kill());
+        await lab.IsolateAsync(1);
+        servers = [.. Pods.Select((pod, i) => pods.Start(nodes, pod, 2 + i))];
+        await ServesAsync("v", "get", "k");
+
+        if (Soak.IsOn)
+        {
+            await lab.HealAsync();
+            await servers[2].StopAsync();
+            await lab.IsolateAsync(4);
+            pods.Start(nodes, Pods[2], 1);
+            await ServesAsync("OK", "set", "k", "w");
+            await servers[0].ExitsAsync(0, "all is well", "cluster", "check", "--certs-dir", certs);
+        }
+
+        async Task ServesAsync(string reply, params string[] command)
+        {
+            pods.PublishNames();
+            foreach (var pod in Pods.Append("gateway"))
+            {
+                await pods.ProbeAsync(pod, "readinessProbe");
+            }
+
+            string[] client = ["redis-cli", "--tls", "--cacert", $"{certs}/ca.crt", "-a", release.Secret("trefoil-auth", "password")];
+            foreach (var host in new[] { "trefoil-1.trefoil-headless.shop.svc.cluster.local", NetworkLab.AddressOf(5) })
+            {
+                await Eventually.Equals(
+                    $"{command[0]} at {host}", reply, () => pods.ClientAsync([.. client, "-c", "-h", host, .. command]),
+                    DeployedServer.Deadline);
+            }
+        }
+    }
+}
