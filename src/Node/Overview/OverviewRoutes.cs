@@ -59,7 +59,7 @@ internal sealed class OverviewRoutes(NodeContext node, Gatherer gatherer)
         var writer = exchange.Context.Response.BodyWriter;
         using var timer = new PeriodicTimer(Interval, node.Time);
         Dictionary<string, long> sent = []; // for each node, since their clocks differ
-        writer.Write("retry: 1000\n\n"u8);
+        await writer.WriteAsync("retry: 1000\n\n"u8.ToArray(), ended);
         while (!node.Status.IsStopping && gatherer.GetAsync() is { } gathering)
         {
             var all = await gathering.WaitAsync(ended);
