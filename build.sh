@@ -5,7 +5,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
-readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm iproute2 nftables systemd prometheus curl) # what the interop tests drive
+readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl) # what the interop tests drive
 readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose) # PROGRAM:PACKAGE, from conda-forge
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=20m               # a project that hangs is killed after this long and counts as failed
@@ -29,6 +29,7 @@ usage: ./build.sh COMMAND
 
 'check', 'interop', 'soak' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
 'interop' and 'soak' also need helm and docker-compose, which they install with micromamba if they are not on PATH.
+'pack' and 'dist' need npm, for the dashboard.
 Exit codes: 0 ok, 1 failed, 2 usage, or something is not installed.
 EOF
 }
@@ -59,6 +60,7 @@ missing_packages() {
             redis-tools) command -v redis-cli && command -v redis-benchmark ;;
             nodejs) command -v node ;;
             npm) command -v npm ;;
+            chromium) command -v chromium ;;
             iproute2) PATH=$PATH:/usr/sbin command -v ip ;;
             nftables) PATH=$PATH:/usr/sbin command -v nft ;;
             python3-redis) /usr/bin/python3 -c 'import redis.cluster' ;;
@@ -310,6 +312,7 @@ release() {
 }
 
 pack() {
+    build/ui.sh
     rm -rf artifacts/packages artifacts/release/publish
     release pack Trefoil.slnx --output artifacts/packages
     say "wrote artifacts/packages"
@@ -327,6 +330,7 @@ dist() {
             exit 2
         fi
     done
+    build/ui.sh
     version=$(dotnet msbuild src/Cli -getProperty:Version)
     for platform in "$@"; do
         name=trefoil-$version-$platform

@@ -56,5 +56,5 @@ CONFIG
             --module preserve --jsx preserve --typeRoots "$tools/node_modules/@types" "${typescript_source[@]}" || status=1
     fi
 fi
-if [[ -f ui/tsconfig.json ]]; then (cd ui && npm ci --silent --prefer-offline --include=dev && npm run --silent check) || status=1; fi
+if [[ -f ui/tsconfig.json ]]; then build/ui.sh && npm run --silent --prefix ui check || status=1; fi
 exit "$status"

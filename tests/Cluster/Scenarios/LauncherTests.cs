@@ -20,6 +20,7 @@ public sealed class LauncherTests : IDisposable
         """;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
+    private int _npmSeconds = 600;
 
     public LauncherTests()
     {
@@ -105,8 +106,56 @@ public sealed class LauncherTests : IDisposable
         Assert.Contains("dotnet-sdk-10.0", run.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task It_runs_without_npm_and_builds_the_dashboard_once_npm_is_there_and_when_it_changes()
+    {
+        AddDashboard();
+        Assert.Contains("npm is not installed", (await RunAsync()).Ok().Error, StringComparison.Ordinal);
+        Assert.Equal("", (await RunAsync()).Ok().Error);
+
+        AddProgram("npm", "mkdir -p node_modules");
+        AddProgram("node", "mkdir -p ../artifacts/ui; date +%N >../artifacts/ui/index.html");
+        Assert.Contains("building the dashboard", (await RunAsync()).Ok().Error, StringComparison.Ordinal);
+        Assert.Equal("", (await RunAsync()).Ok().Error);
+        Assert.Equal(2, Builds);
+
+        File.WriteAllText(Path.Combine(_directory, "ui", "src", "new.ts"), "");
+        Assert.Contains("building the dashboard", (await RunAsync()).Ok().Error, StringComparison.Ordinal);
+        Assert.Equal(3, Builds);
+    }
+
+    [Theory]
+    [InlineData("exit 1", 600, "npm could not install")]
+    [InlineData("exec sleep 600", 1, "npm did not install the dashboard's packages within 1 s")]
+    public async Task An_npm_that_fails_or_hangs_delays_one_run_only(string npm, int seconds, string complaint)
+    {
+        AddDashboard();
+        AddProgram("npm", npm);
+        _npmSeconds = seconds;
+
+        var first = (await RunAsync("demo")).Ok();
+
+        Assert.Equal("ran demo\n", first.Output);
+        Assert.Contains(complaint, first.Error, StringComparison.Ordinal);
+        Assert.Equal("", (await RunAsync()).Ok().Error);
+    }
+
+    private void AddDashboard()
+    {
+        Directory.CreateDirectory(Path.Combine(_directory, "ui", "src"));
+        Directory.CreateDirectory(Path.Combine(_directory, "build"));
+        File.Copy(Path.Combine(RepositoryRoot(), "build", "ui.sh"), Path.Combine(_directory, "build", "ui.sh"));
+    }
+
+    private void AddProgram(string name, string script)
+    {
+        File.WriteAllText(Path.Combine(_directory, "bin", name), $"#!/bin/sh\n{script}\n");
+        File.SetUnixFileMode(Path.Combine(_directory, "bin", name), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+    }
+
     private Task<ToolResult> RunAsync(params string[] arguments) =>
         Tool.RunAsync("/usr/bin/env", ["-i", $"PATH={Path.Combine(_directory, "bin")}:{CoreTools()}", $"FAKE_LOG={Log}",
+            $"TREFOIL_NPM_SECONDS={_npmSeconds}",
             "bash", Path.Combine(_directory, "trefoil"), .. arguments]);
 
     /// <summary>Directories of the system's tools, without the real dotnet: links to what the script uses.</summary>
@@ -116,7 +165,7 @@ public sealed class LauncherTests : IDisposable
         if (!Directory.Exists(tools))
         {
             Directory.CreateDirectory(tools);
-            foreach (var tool in (string[])["bash", "sh", "readlink", "dirname", "basename", "find", "mkdir", "touch", "date", "grep", "sed", "sort", "head", "tail", "rm", "ln", "mv", "flock", "chmod", "ps", "perl"])
+            foreach (var tool in (string[])["bash", "sh", "readlink", "dirname", "basename", "find", "mkdir", "touch", "date", "grep", "sed", "sort", "head", "tail", "rm", "ln", "mv", "flock", "chmod", "ps", "perl", "sleep"])
             {
                 var real = ((string[])["/usr/bin", "/bin"]).Select(d => Path.Combine(d, tool)).First(File.Exists);
                 File.CreateSymbolicLink(Path.Combine(tools, tool), real);
