@@ -2,6 +2,7 @@ using Trefoil.Assertions.Http;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Dashboard;
 using Trefoil.Node.Observability;
 using Trefoil.Node.Recovery;
 using Trefoil.Storage;
@@ -36,6 +37,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
         node.Probes.Watch((FileDisk)node.Disk);
         NodeMetrics.Register(api.Metrics, node);
         node.Stops.Push(new VitalSampler(node).DisposeAsync);
+        DashboardFiles.AddTo(node);
         try
         {
             var port = new ApiPort(api, await AssertionListener.StartAsync(

@@ -135,6 +135,11 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     {
         var (exchange, route, refusal, service) = context.Features.GetRequiredFeature<Routed>();
         exchange.Visitor = visitor;
+        if (route is null && OperationRoutes.LeadsToDashboard(exchange))
+        {
+            return;
+        }
+
         refusal ??= ClaimRights.OnTarget(exchange, route!);
         try
         {

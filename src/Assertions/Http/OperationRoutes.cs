@@ -17,6 +17,20 @@ internal sealed class OperationRoutes(AssertionApi api)
         return exchange.AnswerAsync(200, "application/json", OpenApi.Bytes);
     }
 
+    /// <summary>Redirects a browser from <c>/</c> and <c>/ui/</c>, relatively, since a proxy may add a path prefix.</summary>
+    public static bool LeadsToDashboard(Exchange exchange)
+    {
+        var (request, path) = (exchange.Context.Request, exchange.Target.Path);
+        var leads = HttpMethods.IsGet(request.Method)
+            && (path == "/ui/" || (path == "/" && request.Headers.Accept.ToString().Contains("text/html", StringComparison.Ordinal)));
+        if (leads)
+        {
+            exchange.Context.Response.Redirect(path == "/" ? "ui" : "../ui");
+        }
+
+        return leads;
+    }
+
     public Task ReadyAsync(Exchange exchange)
     {
         var reasons = api.NotReady();

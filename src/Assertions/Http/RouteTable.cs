@@ -50,6 +50,8 @@ internal static class RouteTable
             new("GET", "/readyz", Need.Open, About.Node, operation.ReadyAsync) { IsAlwaysOpen = true },
             new("GET", "/metrics", Need.Metrics, About.Node, operation.MetricsAsync) { IsAlwaysOpen = true },
             new("GET", "/openapi.json", Need.Login, About.Node, OperationRoutes.OpenApiAsync) { IsAlwaysOpen = true },
+            new("GET", "/ui", Need.Login, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },
+            new("GET", "/ui/{path}", Need.Login, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },
         ];
     }
 }

@@ -71,6 +71,8 @@ public sealed class ApiTests
         Assert.Contains("{\"keys\":[]", await node.SendAsync("GET", "/v1/keys", null), StringComparison.Ordinal);
         Assert.Contains("missing_parameter", await node.SendAsync("GET", "/v1/keys/value", null), StringComparison.Ordinal);
         Assert.Contains("\"openapi\": \"3.1.0\"", await node.SendAsync("GET", "/openapi.json", null), StringComparison.Ordinal);
+        Assert.Contains("<title>Trefoil</title>", await node.SendAsync("GET", "/ui", null), StringComparison.Ordinal);
+        Assert.Contains("unknown_route", await node.SendAsync("GET", "/ui/nothing.js", null), StringComparison.Ordinal);
         Assert.DoesNotContain(AssertionApi.Routes, route => !node.Asked.Exists(asked => asked.Method == route.Method
             && Regex.IsMatch(asked.Path, "^" + Regex.Escape(route.Pattern).Replace("\\{id}", "[^/]+", StringComparison.Ordinal).Replace("\\{path}", ".+", StringComparison.Ordinal) + "$")));
     }

@@ -39,7 +39,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         Assert.Equal(
             ["/healthz", "/readyz", "/ping", "/health"], routes.Where(route => route.Need == Need.Open).Select(route => route.Pattern));
         Assert.Equal(
-            ["/v1/keys", "/v1/keys/value", "/openapi.json", "/query", "/query", "/query", "/query"],
+            ["/v1/keys", "/v1/keys/value", "/openapi.json", "/ui", "/ui/{path}", "/query", "/query", "/query", "/query"],
             routes.Where(route => route.Need == Need.Login).Select(route => route.Pattern));
 
         // For each right, a user with all the others.
@@ -68,7 +68,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
                 var wrong = await AskAsync(Basic($"stranger{stranger++}", Password));
                 var few = await AskAsync(lacking.GetValueOrDefault(need, lacking[Need.Admin]));
                 Assert.Equal(
-                    $"{method} {root}{path}: 401 401 {(pattern == "/openapi.json" ? 200 : 403)}",
+                    $"{method} {root}{path}: 401 401 {(pattern is "/openapi.json" or "/ui" ? 200 : pattern == "/ui/{path}" ? 404 : 403)}",
                     $"{method} {root}{path}: {none.Status} {wrong.Status} {few.Status}");
                 Assert.StartsWith("Basic realm=", none.Headers["WWW-Authenticate"], StringComparison.Ordinal);
             }
