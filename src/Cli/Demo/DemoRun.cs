@@ -80,7 +80,18 @@ internal static class DemoRun
         }
 
         await PrintCommandsAsync(ports, output);
-        await ClusterWatch.FollowAsync(cluster, output, time, cancellation);
+        using var following = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var load = new DemoLoad(cluster, client, time, following.Token).RunAsync();
+        try
+        {
+            await ClusterWatch.FollowAsync(cluster, output, time, cancellation);
+        }
+        finally
+        {
+            await following.CancelAsync();
+            await load.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         return null;
 
         Task<CliFailure?> RetryAsync(Func<Task<CliFailure?>> load) => Patience.RetryAsync(load, time, cancellation);
@@ -99,6 +110,8 @@ internal static class DemoRun
     private static async Task PrintCommandsAsync(NodePorts ports, TextWriter output)
     {
         var port = ports.Resp;
+        await output.WriteLineAsync();
+        await output.WriteLineAsync($"dashboard: http://127.0.0.1:{ports.Api}/ui");
         await output.WriteLineAsync();
         await output.WriteLineAsync("try, in another terminal:");
         await output.WriteLineAsync($"  redis-cli -c -p {port} hgetall user:1");

@@ -139,6 +139,7 @@ internal static class LocalUp
             await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"node {node.Index}: {LocalCluster.RespOf(node)}, pid {node.RunningPid}"));
         }
 
+        await output.WriteLineAsync($"dashboard: http://{LocalCluster.Host}:{cluster.Nodes[0].Ports.Api}/ui");
         await output.WriteLineAsync(directory.Alone ? "ready: every node answers" : "ready: all slots are owned, every node shows the same topology");
         return null;
     }
