@@ -1,14 +1,17 @@
-import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
+import type { FunctionComponent } from "preact";
+import { useEffect, useErrorBoundary, useMemo, useRef } from "preact/hooks";
 import { ClaimsView } from "./claims/ClaimsView";
 import { ErrorNote, Empty } from "./components";
 import { KeysView } from "./keys/KeysView";
+import { useFeed, type Feed } from "./overview/feed";
+import { FeedBadge, StaleBanner } from "./overview/FeedStatus";
 import { OverviewView } from "./overview/OverviewView";
 import { href, useRoute } from "./router";
 import { SeriesView } from "./series/SeriesView";
 import "./shell.css";
 import { toggleTheme, useTheme } from "./theme";
 
-const views = [
+const views: { name: string; title: string; View: FunctionComponent<{ feed: Feed }> }[] = [
   { name: "overview", title: "Overview", View: OverviewView },
   { name: "keys", title: "Keys", View: KeysView },
   { name: "claims", title: "Claims", View: ClaimsView },
@@ -71,14 +74,17 @@ function Tools() {
 }
 
 /** A view that throws shows the error, and the other views go on working. */
-function Guarded({ view }: { view: (typeof views)[number] }) {
+function Guarded({ view, feed }: { view: (typeof views)[number]; feed: Feed }) {
   const [error, retry] = useErrorBoundary() as [unknown, () => void];
-  return error ? <ErrorNote error={error} retry={retry} /> : <view.View />;
+  // Only the overview is drawn again with each event of the feed.
+  const content = useMemo(() => <view.View feed={feed} />, [view.View === OverviewView && feed, error]);
+  return error ? <ErrorNote error={error} retry={retry} /> : content;
 }
 
 export function Shell() {
   const route = useRoute();
   const view = views.find(({ name }) => name === route.view);
+  const feed = useFeed();
   const main = useRef<HTMLElement>(null);
   useEffect(() => {
     document.title = `${view?.title ?? "Not found"} · Trefoil`;
@@ -94,12 +100,13 @@ export function Shell() {
               <a href={href(name)} aria-current={name === view?.name ? "page" : undefined}>{title}</a>
             ))}
           </nav>
-          <div class="tools row"><Tools /></div>
+          <div class="tools row"><FeedBadge feed={feed} /><Tools /></div>
         </div>
       </header>
       <main ref={main} tabIndex={-1} class="stack">
         <h1 class="unseen">{view?.title}</h1>
-        {view ? <Guarded key={view.name} view={view} /> : <Empty title="There is no such view" />}
+        <StaleBanner feed={feed} />
+        {view ? <Guarded key={view.name} view={view} feed={feed} /> : <Empty title="There is no such view" />}
       </main>
       <Help />
     </>

@@ -62,7 +62,7 @@ function optionsOf(props: () => Props, box: HTMLElement, onCursor: (index: numbe
       y: { range: yRange },
     },
     axes: [
-      { ...axis, grid: { show: false }, size: props().span ? 22 : 36, space: 80, values: timeLabels },
+      { ...axis, grid: { show: false }, size: props().span ? 22 : 36, space: 56, values: timeLabels },
       {
         ...axis,
         space: 30,

@@ -1,0 +1,82 @@
+// The events of /v1/overview/feed; src/Node/Overview/ClusterOverview.cs writes them.
+
+export type Model = "keys" | "assertions" | "timeseries";
+
+export const modelNames: Record<Model, string> = { keys: "Keys", assertions: "Claims", timeseries: "Time series" };
+
+export interface Overview {
+  time: number;
+  cluster: { name: string; id: string; mode: string; sharded: boolean; replication: string };
+  self: string;
+  safety: { level: "safe" | "degraded" | "unavailable"; summary: string; findings: Finding[] };
+  nodes: ClusterNode[];
+  models: Copies[];
+  migrations: Migration[];
+  events: ClusterEvent[];
+}
+
+export interface Finding {
+  severity: "error" | "warning" | "note";
+  code: string;
+  text: string;
+  advice?: string;
+}
+
+export interface ClusterNode {
+  id: string;
+  address: string;
+  api: string | null;
+  zone: string;
+  version: string | null;
+  state: "alive" | "suspect" | "dead" | "left";
+  reachable: boolean;
+  ready: boolean;
+  notReady: string[];
+  keyRole: "primary" | "replica" | "none";
+  raft: "leader" | "voter" | "learner" | "none";
+  /** Of its shard; first and last. */
+  slots: [number, number][];
+  assertionRanges: number;
+  timeseriesRanges: number;
+  uptimeSeconds: number | null;
+  keys: number | null;
+  claims: number | null;
+  samples: Sample[];
+}
+
+export interface Sample extends Record<Model, { perSecond: number; p99Seconds: number | null }> {
+  time: number;
+  lagSeconds: number;
+  memoryBytes: number;
+  cpu: number;
+  diskFreeBytes: number;
+}
+
+export interface Copies {
+  model: Model;
+  enabled: boolean;
+  ranges: number;
+  underReplicated: number;
+  unavailable: number;
+  unwritable: number;
+  copiesWanted: number;
+  fewestCopies: number;
+}
+
+export interface Migration {
+  model: Model;
+  from: string | null;
+  to: string;
+  what: string;
+  phase: string;
+  progress: number | null;
+}
+
+export interface ClusterEvent {
+  time: number;
+  severity: "info" | "warning" | "error";
+  node: string | null;
+  text: string;
+}
+
+export const isUp = (node: ClusterNode): boolean => node.state === "alive" && node.reachable;
