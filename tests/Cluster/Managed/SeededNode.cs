@@ -31,6 +31,8 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public int SwimPort => _ports[3];
 
+    public int Pid => _process!.Id;
+
     public bool IsRunning => _process is not null;
 
     public string Log => string.Join('\n', _log);
