@@ -13,7 +13,7 @@ export class ApiError extends Error {
 
 export interface Call {
   query?: Record<string, string | number | boolean | null | undefined>;
-  /** Sent as JSON, which makes the request a POST unless `method` says otherwise. */
+  /** Sent as JSON, or URLSearchParams as a form. The request is then a POST unless `method` says otherwise. */
   body?: unknown;
   method?: string;
   signal?: AbortSignal;
@@ -39,7 +39,9 @@ async function errorOf(response: Response): Promise<ApiError> {
 /** Throws an ApiError unless the status is 2xx. `path` has no leading slash. */
 export async function request(path: string, { query, body, method, signal }: Call = {}): Promise<Response> {
   const init: RequestInit = { method: method ?? (body === undefined ? "GET" : "POST"), signal, cache: "no-store" };
-  if (body !== undefined) {
+  if (body instanceof URLSearchParams) {
+    init.body = body;
+  } else if (body !== undefined) {
     init.body = JSON.stringify(body);
     init.headers = { "Content-Type": "application/json" };
   }

@@ -1,5 +1,53 @@
+import { useLayoutEffect, useState } from "preact/hooks";
 import { Card, Empty } from "../components";
+import { setParams, useRoute } from "../router";
+import { KeyList } from "./KeyList";
+import "./keys.css";
+import { ValuePane } from "./ValuePane";
 
 export function KeysView() {
-  return <Card><Empty title="Nothing to show" /></Card>;
+  const { params } = useRoute();
+  const match = params.get("match") ?? "";
+  const ref = params.get("ref");
+  const key = params.has("empty") ? "" : params.get("key");
+  const name = ref !== null ? { ref } : key !== null ? { key } : null;
+  const [draft, setDraft] = useState(match);
+  const [searches, setSearches] = useState(0);
+  useLayoutEffect(() => setDraft(match), [match]);
+  function search(event: Event): void {
+    event.preventDefault();
+    if (draft === match) setSearches(searches + 1);
+    else setParams({ match: draft });
+  }
+  return (
+    <>
+      <form class="row" role="search" onSubmit={search}>
+        <input
+          class="grow mono"
+          data-search
+          aria-label="Key pattern"
+          placeholder="A pattern, such as user:* or cart:[0-9]?"
+          spellcheck={false}
+          value={draft}
+          onInput={(event) => setDraft(event.currentTarget.value)}
+        />
+        <button class="primary">Search</button>
+        <button type="button" disabled={!draft} onClick={() => setParams({ key: draft, ref: null, empty: null })}>
+          Open as a key
+        </button>
+      </form>
+      <div class="keys">
+        <KeyList
+          key={`${searches} ${match}`}
+          match={match}
+          isOpen={(listed) => (listed.ref ? listed.ref === ref : listed.key === key)}
+        />
+        {name ? (
+          <ValuePane key={JSON.stringify([searches, name])} name={name} />
+        ) : (
+          <Card class="key-none"><Empty title="No key is open">Choose one to see its value.</Empty></Card>
+        )}
+      </div>
+    </>
+  );
 }
