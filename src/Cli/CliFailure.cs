@@ -5,6 +5,9 @@ namespace Trefoil.Cli;
 /// <param name="Message">Printed on stderr after <c>trefoil: </c>.</param>
 internal sealed record CliFailure(int ExitCode, string Message)
 {
+    /// <summary>The message is in the log already, and is not printed again.</summary>
+    public bool IsReported { get; init; }
+
     public static CliFailure Failed(string message) => new(ExitCodes.Failed, message);
 
     public static CliFailure Usage(string message) => new(ExitCodes.Usage, message);

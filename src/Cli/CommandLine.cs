@@ -84,9 +84,9 @@ internal static class CommandLine
                 failure = CliFailure.Failed("interrupted.");
             }
 
-            if (failure is null)
+            if (failure is null or { IsReported: true })
             {
-                return ExitCodes.Ok;
+                return failure?.ExitCode ?? ExitCodes.Ok;
             }
 
             await parsed.InvocationConfiguration.Error.WriteLineAsync("trefoil: " + failure.Message);

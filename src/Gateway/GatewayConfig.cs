@@ -1,5 +1,6 @@
 using System.Net;
 using Trefoil.Gateway.Http;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Security;
 
@@ -37,6 +38,8 @@ public sealed record GatewayConfig
 
     /// <summary>Bytes of one Redis client's commands, or of its unread replies, that may wait.</summary>
     internal long QueryBufferLimit { get; init; } = 1L << 30;
+
+    internal OtlpSettings Otlp { get; init; } = new();
 
     /// <summary>How long a stopping gateway is unready but still serves, so that load balancers can notice.</summary>
     internal TimeSpan ShutdownDelay { get; init; }

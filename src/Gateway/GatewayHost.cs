@@ -16,6 +16,7 @@ public sealed class GatewayHost : IAsyncDisposable
     private readonly KeyProxy _keys;
     private readonly TopologyFollower _topology;
     private HttpGateway? _http;
+    private OtlpExport? _export;
     private Func<Task> _linger = static () => Task.CompletedTask;
     private volatile bool _isStopping;
 
@@ -69,6 +70,8 @@ public sealed class GatewayHost : IAsyncDisposable
             };
             host._http = await HttpGateway.StartAsync(
                 http, () => host._topology.Seen, options, () => "", log, time, random);
+            host._export = OtlpExport.Start(
+                host._http.Metrics, config.Otlp, "trefoil-gateway", $"{Environment.MachineName}:{config.HttpPort}", log);
             host._linger = async () =>
             {
                 await Task.Delay(config.ShutdownDelay, time);
@@ -95,6 +98,7 @@ public sealed class GatewayHost : IAsyncDisposable
         GatewayLog.Stopping(_log);
         _isStopping = true;
         await _linger();
+        await (_export?.DisposeAsync() ?? ValueTask.CompletedTask);
         if (_http is not null)
         {
             await _http.DisposeAsync();

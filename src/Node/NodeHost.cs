@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Membership;
 using Trefoil.Node.Assertions;
@@ -156,6 +157,11 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         var node = started!;
+        if (OtlpExport.Start(node.Api.Metrics, config.Otlp, "trefoil", node.Cluster.Self.ToString(), log) is { } export)
+        {
+            stops.Push(export.DisposeAsync);
+        }
+
         node.Status.HandOver.Start(time);
         stops.Push(node.Status.HandOver.DisposeAsync);
         stops.Push(async () =>

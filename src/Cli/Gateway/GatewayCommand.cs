@@ -16,10 +16,8 @@ internal static class GatewayCommand
         var command = new Command("gateway", "Run a stateless gateway: one address for HTTP and for Redis clients without cluster support.");
         var flags = new ConfigFlags(command, ConfigKeys.OfGateway);
         command.Options.Add(stopWithStdin);
-        command.Does((parsed, cancellation) => flags.Load(parsed, out var failure) is { } config
-            ? ServeRun.UntilSignalAsync(
-                () => RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation), cancellation)
-            : Task.FromResult(failure));
+        command.Does((parsed, cancellation) => flags.RunAsync(
+            parsed, config => RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation), cancellation));
         return command;
     }
 
@@ -36,7 +34,7 @@ internal static class GatewayCommand
         }
 
         GatewayHost.ConfigureSockets();
-        using var logs = ServeRun.Logs(config.LogLevel);
+        using var logs = ServeRun.Logs(config);
         if (NodeSecurity.Load(config, logs, time, out var problem) is not { } security)
         {
             return CliFailure.Usage($"gateway: {problem}");
@@ -50,6 +48,7 @@ internal static class GatewayCommand
             RespPort = config.RespPort,
             HttpPort = config.GatewayPort,
             Http = config.HttpGateway with { Limits = config.Limits.Http },
+            Otlp = config.Otlp,
             Seeds = config.Seeds,
             Password = () => config.Password,
             MaxClients = config.MaxClients,

@@ -29,16 +29,20 @@ internal sealed class ConfigFlags
         _flags.ForEach(command.Options.Add);
     }
 
-    /// <summary>File, environment and flags together, or what is wrong with them.</summary>
-    public NodeConfig? Load(ParseResult parsed, out CliFailure? failure)
+    /// <summary>Runs a server with file, environment and flags together, or says what is wrong with them.</summary>
+    public async Task<CliFailure?> RunAsync(
+        ParseResult parsed, Func<NodeConfig, Task<CliFailure?>> run, CancellationToken cancellation)
     {
         var given = _keys.Zip(_flags)
             .Where(pair => parsed.GetResult(pair.Second) is not null)
             .Select(pair => KeyValuePair.Create(pair.First.Name, parsed.GetValue(pair.Second) ?? "true"))
             .ToList();
-        var config = ConfigLoader.LoadOver(_defaults, parsed.GetValue(_file), Environments(), given, out var problems, _keys);
-        failure = config is null ? CliFailure.Usage(string.Join("\ntrefoil: ", problems)) : null;
-        return config;
+        var config = ConfigLoader.LoadValid(_defaults, parsed.GetValue(_file), Environments(), given, out var problems, _keys);
+        var isJson = config.LogFormat == JsonLog.Format;
+        var failure = problems.Count > 0
+            ? CliFailure.Usage(string.Join(isJson ? "\n" : "\ntrefoil: ", problems))
+            : await ServeRun.UntilSignalAsync(() => run(config), cancellation);
+        return failure is not null && isJson ? JsonLog.Report(failure, parsed.InvocationConfiguration.Output) : failure;
     }
 
     /// <summary>A boolean flag without a value means true.</summary>

@@ -21,10 +21,8 @@ internal static class ServeCommand
         var stopWithStdin = new Option<bool>("--stop-with-stdin") { Description = "Stop when stdin closes.", Hidden = true };
         var flags = new ConfigFlags(command, ConfigKeys.All, defaults);
         command.Options.Add(stopWithStdin);
-        command.Does((parsed, cancellation) => flags.Load(parsed, out var failure) is { } config
-            ? ServeRun.UntilSignalAsync(
-                () => ServeRun.RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation), cancellation)
-            : Task.FromResult(failure));
+        command.Does((parsed, cancellation) => flags.RunAsync(
+            parsed, config => ServeRun.RunAsync(config, parsed.GetValue(stopWithStdin), time, cancellation), cancellation));
         return command;
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
 using Trefoil.Node;
 using Trefoil.Node.Configuration;
 
@@ -23,7 +24,7 @@ internal static class ServeRun
 
     public static async Task<CliFailure?> RunAsync(NodeConfig config, bool stopWithStdin, TimeProvider time, CancellationToken cancellation)
     {
-        using var logs = Logs(config.LogLevel);
+        using var logs = Logs(config);
         var systemd = new SystemdStatus(time);
         systemd.Starting();
         var (host, failure) = await NodeHost.StartAsync(config, logs, time, cancellation);
@@ -64,8 +65,8 @@ internal static class ServeRun
         await asked.Task;
     }
 
-    public static ILoggerFactory Logs(string level) => LoggerFactory.Create(logging => logging
-        .SetMinimumLevel(level switch
+    public static ILoggerFactory Logs(NodeConfig config) => LoggerFactory.Create(logging => logging
+        .SetMinimumLevel(config.LogLevel switch
         {
             "debug" => LogLevel.Debug,
             "warn" => LogLevel.Warning,
@@ -77,6 +78,9 @@ internal static class ServeRun
             console.SingleLine = true;
             console.UseUtcTimestamp = true;
             console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
-            console.ColorBehavior = Microsoft.Extensions.Logging.Console.LoggerColorBehavior.Disabled;
-        }));
+            console.ColorBehavior = LoggerColorBehavior.Disabled;
+        })
+        .AddConsoleFormatter<JsonLog, ConsoleFormatterOptions>()
+        .AddConsole(console => console.FormatterName =
+            config.LogFormat == JsonLog.Format ? JsonLog.FormatterName : ConsoleFormatterNames.Simple));
 }

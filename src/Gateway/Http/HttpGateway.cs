@@ -93,6 +93,8 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         }
     }
 
+    internal MetricRegistry Metrics => _metrics;
+
     bool IHttpApi.IsStopping => false;
 
     /// <inheritdoc/>

@@ -29,7 +29,7 @@ public static class ConfigKeys
     {
         ("Node", Node()), ("Addresses", Network()), ("Cluster", Cluster()), ("Timing", Timings()), ("HTTP", Http()),
         ("Gateway", Gateway()), ("Assertions", Assertions()), ("Time series", TimeSeries()), ("Hinted handoff", Hints()),
-        ("Key persistence", Persistence()), ("Security", SecuritySettings.Keys),
+        ("Key persistence", Persistence()), ("Security", SecuritySettings.Keys), ("OpenTelemetry", Otlp()),
     }
     .Concat(ConfigTable.Sections.Select(part => (part.Title, Keys: Array.ConvertAll(part.Parameters, TypedKey.Of))))
     .SelectMany(section => section.Keys, (section, key) => (section.Title, Key: key))
@@ -52,6 +52,7 @@ public static class ConfigKeys
         .. Sections["HTTP"],
         Find("public_metrics")!, Find("trusted_proxies")!,
         Find("cors_origins")!, Find("read_rate")!, Find("write_rate")!, Find("shutdown_delay_ms")!, Find("log_level")!,
+        Find("log_format")!, .. Sections["OpenTelemetry"],
     ];
 
     /// <summary>A node's key of this name, or null.</summary>
@@ -70,6 +71,8 @@ public static class ConfigKeys
             c => c.DataDir, (c, v) => c with { DataDir = v }),
         new Text("log_level", "Lowest severity that is logged.",
             c => c.LogLevel, (c, v) => c with { LogLevel = v }, "debug", "info", "warn", "error"),
+        new Text("log_format", "Format of the log on stdout: lines of text, or one JSON object per line.",
+            c => c.LogFormat, (c, v) => c with { LogFormat = v }, "text", "json"),
         new Number("shutdown_delay_ms", "Time to keep serving after SIGTERM while /readyz and /health return 503.",
             0, 15_000, c => c.ShutdownDelayMs, (c, v) => c with { ShutdownDelayMs = v }),
     ];
@@ -226,6 +229,22 @@ public static class ConfigKeys
     [
         new Flagged("appendonly", "Write key changes to the WAL before replying (false = a crash loses changes since the last snapshot).",
             c => c.AppendOnly, (c, v) => c with { AppendOnly = v }),
+    ];
+
+    private static ConfigKey[] Otlp() =>
+    [
+        new Text("otlp_endpoint", "URL of an OTLP/HTTP collector for metrics, such as http://collector:4318 (empty = off).",
+            c => c.Otlp.Endpoint, (c, v) => c with { Otlp = c.Otlp with { Endpoint = v } })
+        {
+            Check = OtlpSettings.EndpointProblem,
+        },
+        new Text("otlp_headers", "Headers sent to otlp_endpoint, as name=value,name=value. Never shown or logged.",
+            c => c.Otlp.Headers, (c, v) => c with { Otlp = c.Otlp with { Headers = v } })
+        {
+            Check = OtlpSettings.HeadersProblem,
+        },
+        new Number("otlp_interval_ms", "Time between exports to otlp_endpoint.", 100, 3_600_000,
+            c => c.Otlp.IntervalMs, (c, v) => c with { Otlp = c.Otlp with { IntervalMs = v } }),
     ];
 
     private static Number Port(string name, string use, Func<NodeConfig, int> get, Func<NodeConfig, int, NodeConfig> with) =>

@@ -27,6 +27,16 @@ public static class ConfigLoader
         IReadOnlyDictionary<string, string> environment,
         IReadOnlyList<KeyValuePair<string, string>> flags,
         out IReadOnlyList<string> problems,
+        IReadOnlyList<ConfigKey> keys) =>
+        LoadValid(config, path, environment, flags, out problems, keys) is var read && problems.Count == 0 ? read : null;
+
+    /// <summary>As <see cref="LoadOver"/>, but returns the valid settings even if others have problems.</summary>
+    internal static NodeConfig LoadValid(
+        NodeConfig config,
+        string? path,
+        IReadOnlyDictionary<string, string> environment,
+        IReadOnlyList<KeyValuePair<string, string>> flags,
+        out IReadOnlyList<string> problems,
         IReadOnlyList<ConfigKey> keys)
     {
         ArgumentNullException.ThrowIfNull(environment);
@@ -56,7 +66,7 @@ public static class ConfigLoader
         }
 
         problems = found;
-        return found.Count == 0 ? config : null;
+        return config;
     }
 
     private static NodeConfig ReadFile(NodeConfig config, string path, List<string> problems, IReadOnlyList<ConfigKey> keys)

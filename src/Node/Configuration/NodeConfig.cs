@@ -4,6 +4,7 @@ using System.Net;
 using Trefoil.Assertions.Http;
 using Trefoil.ControlPlane;
 using Trefoil.Gateway.Http;
+using Trefoil.Http;
 using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;
@@ -152,6 +153,10 @@ public sealed record NodeConfig
     }
 
     internal long QueryBufferBytes => ToNumber(this["client-query-buffer-limit"]);
+
+    internal string LogFormat { get; init; } = "text";
+
+    internal OtlpSettings Otlp { get; init; } = new();
 
     internal ResourceLimits Limits { get; init; } = new();
 
