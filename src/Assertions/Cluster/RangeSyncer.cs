@@ -51,7 +51,7 @@ public sealed class RangeSyncer : IAsyncDisposable
         (cluster.AnswersAlone, cluster.OthersThroughMs) = (false, 0);
         cluster.Missed = node => Hurry(node);
         cluster.Compare = CompareAllAsync;
-        _driver.Start(Update, Next);
+        _driver.Start(Update, _ => Next());
     }
 
     /// <summary>True if owners have every record here of ranges that this node does not own.</summary>
@@ -118,8 +118,9 @@ public sealed class RangeSyncer : IAsyncDisposable
         }
     }
 
-    private Func<Task>? Next(TimeSpan now) =>
-        _planned is { } map && _plan.Begin(now) is { } pair ? () => CompareAsync(map, pair) : null;
+    /// <summary>Reads the clock anew, so that a write missed earlier in this round counts as covered.</summary>
+    private Func<Task>? Next() =>
+        _planned is { } map && _plan.Begin(Now) is { } pair ? () => CompareAsync(map, pair) : null;
 
     /// <summary>Compares, and has it done again later whatever became of it.</summary>
     private async Task CompareAsync(ClusterMap map, SyncPair pair)

@@ -86,7 +86,8 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     /// <param name="now">When.</param>
     public void End(SyncPair pair, bool isComplete, TimeSpan now)
     {
-        if (!_entries.TryGetValue(pair, out var entry))
+        // A comparison may outlive its entry. The entry of a node that has returned since is still due.
+        if (!_entries.TryGetValue(pair, out var entry) || !entry.IsUnderWay)
         {
             return;
         }

@@ -39,6 +39,22 @@ public sealed class RangeTargetsTests
     }
 
     [Fact]
+    public void A_comparison_from_before_a_node_died_does_not_postpone_those_after_its_return()
+    {
+        _plan.Update(RangeTargets.Of(MapOf(_cluster, 1, dead: 3)), Seconds(0));
+        _plan.End(_plan.Begin(Seconds(0))!.Value, isComplete: true, Seconds(0));
+        var pair = _plan.Begin(Seconds(0))!.Value;
+        _plan.Update([], Seconds(1));
+        _plan.Update(RangeTargets.Of(MapOf(_cluster, 1, dead: 3)), Seconds(2));
+
+        _plan.End(pair, isComplete: true, Seconds(3));
+
+        Assert.Null(_plan.CompleteSince(Member(2)));
+        Assert.Equal([new SyncPair(1, Member(2))], Work(3));
+        Assert.Equal(Seconds(3), _plan.CompleteSince(Member(2)));
+    }
+
+    [Fact]
     public void What_is_wanted_during_a_comparison_begins_again_after_it()
     {
         _plan.Update(RangeTargets.Of(MapOf(_cluster, 1, dead: 2)), Seconds(0));
