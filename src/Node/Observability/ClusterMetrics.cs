@@ -59,7 +59,7 @@ internal static class ClusterMetrics
 
     private static void RegisterRaft(MetricRegistry metrics, NodeContext node)
     {
-        Raft("term", "Raft term; 0 on a node without the Raft log.", status => (long)status.Term);
+        Raft("term", "Highest Raft term that this node knows.", status => (long)status.Term);
         Raft("commit_index", "Highest Raft index known to be committed.", status => (long)status.Commit);
         Raft("is_leader", "1 on the Raft leader.", status => status.Role == "leader" ? 1 : 0);
         Raft(

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
@@ -29,6 +30,7 @@ public sealed class ClusterMetricsTests
         var shard = (await nodes.ShardsAsync(1))[0];
         await PauseAsync(shard[..2], shard[2]);
         await Task.WhenAll(nodes.All.Select(HealthyAsync));
+        await SampledAsync(nodes[0]);
 
         shard = (await nodes.ShardsAsync(1))[0];
         shard[2].Dispose();
@@ -64,6 +66,17 @@ public sealed class ClusterMetricsTests
         .. Models.SelectMany(model => (string[])
             [$"under_replicated_ranges{{model={model}}} 0", $"unavailable_ranges{{model={model}}} 0"]),
     ]);
+
+    /// <summary>The samples of the overview have seen the load on each model, and the lag.</summary>
+    private static Task<string> SampledAsync(SeededNode node) => Eventually.See(
+        "the samples", "load and lag", async () => (await NodeCalls.GetAsync($"{node.Api}/v1/overview?since=0")).Body, body =>
+        {
+            var samples = JsonElement.Parse(body).GetProperty("nodes").EnumerateArray()
+                .SelectMany(each => each.GetProperty("samples").EnumerateArray()).ToList();
+            return samples.Exists(sample => sample.GetProperty("lagSeconds").GetDouble() > 0)
+                && Models.All(model => samples.Select(sample => sample.GetProperty(model)).Any(load =>
+                    load.GetProperty("perSecond").GetDouble() > 0 && load.GetProperty("p99Seconds").GetDouble() > 0));
+        }, Deadline);
 
     /// <summary>Waits for the lag of each model. The largest counts, since any node may become the primary.</summary>
     private static async Task LagsAsync(List<SeededNode> nodes, SeededNode peer, string expected, Func<double, bool> isWanted)
