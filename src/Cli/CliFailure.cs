@@ -2,7 +2,7 @@ namespace Trefoil.Cli;
 
 /// <summary>Why a command could not do its work: what, where and what to do about it, in one sentence or a few lines.</summary>
 /// <param name="ExitCode">What the process exits with; see <see cref="ExitCodes"/>.</param>
-/// <param name="Message">Printed on stderr after <c>trefoil: </c>.</param>
+/// <param name="Message">Printed on stderr after <c>trefoil: </c>; empty if the verb has shown the error itself.</param>
 internal sealed record CliFailure(int ExitCode, string Message)
 {
     /// <summary>The message is in the log already, and is not printed again.</summary>

@@ -1,10 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Bench;
 using Trefoil.Cli.Cert;
 using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Completion;
 using Trefoil.Cli.Demo;
 using Trefoil.Cli.Gateway;
+using Trefoil.Cli.Keys;
 using Trefoil.Cli.Local;
 using Trefoil.Cli.Serve;
 using Trefoil.Cli.Simulate;
@@ -31,7 +34,21 @@ internal static class CommandLine
         IReadOnlyList<string> arguments, TextWriter output, TextWriter error, CancellationToken stop)
     {
         var root = Root();
-        var parsed = root.Parse(arguments, new ParserConfiguration { EnablePosixBundling = false });
+        if (arguments is [Suggestions.Verb, ..])
+        {
+            await output.WriteAsync(Suggestions.For(root, [.. arguments.Skip(1)]));
+            return ExitCodes.Ok;
+        }
+
+        var parser = new ParserConfiguration { EnablePosixBundling = false };
+        if (arguments is [KvCommand.Name, ..])
+        {
+            // @alice and /h are data here, not a file of arguments and a call for help.
+            parser.ResponseFileTokenReplacer = null;
+            Array.ForEach(["/h", "/?"], alias => root.Options.OfType<HelpOption>().Single().Aliases.Remove(alias));
+        }
+
+        var parsed = root.Parse(arguments, parser);
         if (parsed.Errors.Count > 0 && parsed.Action is not HelpAction)
         {
             await error.WriteLineAsync("trefoil: " + Complaint.About(parsed));
@@ -61,9 +78,12 @@ internal static class CommandLine
             ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess),
             CertCommand.Build(TimeProvider.System),
             UserCommand.Build(TimeProvider.System, Terminal.OfProcess),
+            KvCommand.Build(TimeProvider.System, Terminal.OfProcess),
             AssertCommand.Build(TimeProvider.System, Terminal.OfProcess),
             TsCommand.Build(TimeProvider.System, Terminal.OfProcess),
+            BenchCommand.Build(TimeProvider.System, Terminal.OfProcess),
             SimulateCommand.Build(),
+            CompletionCommand.Build(),
         };
         root.Options.OfType<VersionOption>().Single().Action = new PrintVersion();
         root.Options.OfType<HelpOption>().Single().Action = new HelpAction { MaxWidth = HelpWidth };
@@ -89,7 +109,11 @@ internal static class CommandLine
                 return failure?.ExitCode ?? ExitCodes.Ok;
             }
 
-            await parsed.InvocationConfiguration.Error.WriteLineAsync("trefoil: " + failure.Message);
+            if (failure.Message.Length > 0)
+            {
+                await parsed.InvocationConfiguration.Error.WriteLineAsync("trefoil: " + failure.Message);
+            }
+
             return failure.ExitCode;
         });
 

@@ -63,6 +63,7 @@ internal sealed partial class ExampleShell : IDisposable
                 'assert keygen'*) ;;
                 assert*) set -- "$@" --url http://127.0.0.1:{_ports["18180"]} ;;
                 'ts query'*) set -- "$@" --url http://127.0.0.1:{_ports["8086"]} ;;
+                kv* | bench*) set -- "$@" --node 127.0.0.1:{_ports["6379"]} ;;
                 cluster*--node* | user*--node* | cert*) ;;
                 *) echo "the test cannot map the ports of: trefoil $*" >&2; exit 2 ;;
             esac
