@@ -13,6 +13,9 @@ internal sealed class InfluxClient(int port) : IDisposable
     /// <summary>Where it listens.</summary>
     public int Port => port;
 
+    /// <summary>Sends this header with every further request.</summary>
+    public void AddHeader(string name, string value) => _http.DefaultRequestHeaders.Add(name, value);
+
     public void Dispose() => _http.Dispose();
 
     public async Task<bool> IsUpAsync()

@@ -47,6 +47,8 @@ public sealed class ReplicationTests
 
         Assert.Equal(503, status);
         Assert.StartsWith("""{"error":"QuorumNotReached {got: 1, needed: 2}: """, body, StringComparison.Ordinal);
+        cluster.Clients[0].AddHeader("X-Trefoil-Retry-On", "503");
+        Assert.Equal(504, (await cluster.Clients[0].WriteAsync("k", "load,writer=0 n=2i 2")).Status);
         Assert.Equal(204, (await cluster.Clients[0].WriteAsync("k", "load,writer=0 n=3i 3", "&consistency=one")).Status);
         Assert.Equal(3, (await cluster.Clients[0].RowsAsync("SELECT n FROM load", "k")).Count);
 
