@@ -5,7 +5,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
-readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl) # what the interop tests drive
+readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl nginx libnginx-mod-stream haproxy) # what the interop tests drive
 readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose) # PROGRAM:PACKAGE, from conda-forge
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=20m               # a project that hangs is killed after this long and counts as failed
@@ -70,8 +70,11 @@ missing_packages() {
             influxdb) command -v influxd ;;
             influxdb-client) command -v influx ;;
             librocksdb7.8) PATH=$PATH:/usr/sbin:/sbin ldconfig -p | grep -F librocksdb.so.7.8 ;;
+            prometheus) command -v promtool && command -v prometheus ;;
+            nginx | haproxy) PATH=$PATH:/usr/sbin command -v "$package" ;;
+            libnginx-mod-stream) grep -qs ngx_stream_module /etc/nginx/modules-enabled/*.conf ||
+                PATH=$PATH:/usr/sbin nginx -V 2>&1 | grep -E -- '--with-stream( |$)' ;;
             systemd) command -v systemd-analyze ;;
-            prometheus) command -v promtool ;;
             *) false ;; # Without a line here it counts as missing even when it was installed, which nobody overlooks.
         esac >/dev/null 2>&1 || printf '%s\n' "$package"
     done
