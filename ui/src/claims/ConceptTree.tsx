@@ -32,8 +32,8 @@ function Branch({ concept, parent, subject }: { concept: Concept; parent: string
 export function ConceptTree({ path, subject }: { path: string; subject: string }) {
   const paged = usePages((cursor, signal) => loadConcepts(path, cursor, signal));
   const concepts = paged.pages.flatMap((page) => page.children);
-  if (path === "" && paged.error instanceof ApiError && paged.error.status === 403) {
-    return (
+  if (paged.error instanceof ApiError && paged.error.status === 403) {
+    return path !== "" ? null : (
       <>
         <Empty title="You may not list all subjects">Type one that you have the right to read.</Empty>
         {subject && <ConceptTree key={subject} path={subject} subject={subject} />}

@@ -14,7 +14,7 @@ export async function dataViewsExplainRefusals(session) {
   await page.getByRole("link", { name: "Claims" }).click();
   await page.getByText("You may not list all subjects").waitFor();
   await search(page, "Subject", "other");
-  await page.getByRole("alert").getByText("lacks the right claims:read").first().waitFor();
+  await page.getByRole("alert").getByText("lacks the right claims:read").waitFor();
   await shots(session, page, "claims-forbidden");
 
   await page.getByRole("link", { name: "Time series" }).click();
