@@ -3,8 +3,8 @@ import { patient, search, shots } from "./explore.mjs";
 
 export async function dataViewsExplainRefusals(session) {
   session.allowError(/status of (403|503)/);
-  const guest = await session.user("guest", "+@read", "~guest:*", "claims:read:guest");
-  const page = await session.open("/ui#/keys", { ...guest, ...patient });
+  const visitor = await session.user("visitor", "+@read", "~visitor:*", "claims:read:visitor");
+  const page = await session.open("/ui#/keys", { ...visitor, ...patient });
   await page.getByText("No keys yet").waitFor();
   await page.getByLabel("Key pattern").fill("other");
   await page.getByRole("button", { name: "Open as a key" }).click();
