@@ -19,6 +19,7 @@ public sealed class ArchitectureTests
         ["Migration"] = ["Primitives", "Sharding"],
         ["Wire"] = ["Primitives"],
         ["Security"] = [],
+        ["Aspire.Hosting"] = [],
         ["Http"] = ["Security"],
         ["Rpc"] = ["Http", "Primitives", "Security", "Wire"],
         ["Storage"] = ["Primitives"],
@@ -58,7 +59,7 @@ public sealed class ArchitectureTests
     [Fact]
     public void Each_reference_is_used()
     {
-        var unused = Projects().SelectMany(project =>
+        var unused = Projects().Where(project => References(project).Length > 0).SelectMany(project =>
         {
             var used = AssemblyOf(Path.GetFileNameWithoutExtension(project)).GetReferencedAssemblies().Select(name => name.Name).ToHashSet();
             return References(project)
