@@ -29,8 +29,9 @@ spec:
         ca:
           secret: {name: {{ include "trefoil.tlsSecret" . }}, key: ca.crt}
       {{- end }}
-      # The job names of deploy/prometheus. A pod's name outlasts its address.
+      # The labels that the alerts in deploy/prometheus expect. A pod's name outlasts its address.
       relabelings:
+        - {targetLabel: cluster, replacement: "{{ .Release.Namespace }}/{{ include "trefoil.name" . }}"}
         - {targetLabel: job, replacement: trefoil}
         - sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component]
           regex: gateway
