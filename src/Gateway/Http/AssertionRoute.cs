@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
 using Trefoil.Primitives;
@@ -59,6 +60,9 @@ internal sealed class AssertionRoute(HttpLimits limits) : Route
     public override bool IsRead(HttpRequest request, RequestBody? body) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
 
     public override ValueTask<bool> IsRepeatableAsync(HttpRequest request, RequestBody? body) => ValueTask.FromResult(IsRead(request, body) || Repeatable.Contains(request.Path.Value));
+
+    public override bool IsTooOld(HttpRequest request, HttpResponseMessage answer) =>
+        answer.StatusCode == HttpStatusCode.NotFound && request.Path.Value is "/v1/overview" or "/v1/overview/feed";
 
     public override Task RefuseAsync(HttpContext context, Problem problem, string detail) => problem.AnswerAsync(context, detail);
 }

@@ -81,6 +81,14 @@ internal sealed class Forwarder(
             last = request.IsRead
                 ? await Calls.AskReadAsync(node, () => Untried(owners, tried), request, share)
                 : await Calls.AskAsync(node, request, share);
+            if (last.Answer is { } answer && route.IsTooOld(context.Request, answer)
+                && tried.Count < Math.Min(MostAttempts, nodes.All.Count))
+            {
+                tried[^1] = last.Node; // it may be the node of a hedged read
+                last.Dispose();
+                continue;
+            }
+
             if ((last.Answer is not null && !last.IsRefusal) || request.Gone.IsCancellationRequested || tried.Count == MostAttempts || body?.IsThere == false)
             {
                 break;

@@ -56,6 +56,24 @@ public sealed class HttpGatewayTests
     }
 
     [Fact]
+    public async Task The_overview_comes_from_a_node_whose_release_has_it()
+    {
+        await using var old = new ScriptedApi(_ => ScriptedApi.Answer("404 Not Found"));
+        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("200 OK"));
+        await using var gateway = await ServedGateway.StartAsync([old.Port, node.Port]);
+        await using var another = await ServedGateway.StartAsync([old.Port]);
+
+        for (var i = 0; i < 20; i++)
+        {
+            using var answer = await gateway.GetAsync("/v1/overview", ("X-Request-Timeout", "60"));
+            Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        }
+
+        using var refused = await another.GetAsync("/v1/overview");
+        Assert.Equal(HttpStatusCode.NotFound, refused.StatusCode);
+    }
+
+    [Fact]
     public async Task A_node_that_the_others_think_dead_is_asked_when_nobody_else_is_left()
     {
         await using var dead = new ScriptedApi(_ => ScriptedApi.Answer("200 OK", "dead"));
