@@ -107,8 +107,9 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         var ((member, report, _), details, topology) = (answer, answer.Details, now.Topology);
         var (id, at, primary) = (member.Id, member.Endpoints, member.IsPrimary ? member.Id : member.PrimaryId);
         var holdsKeys = topology.ShardOf(id) is { } shard ? topology.HoldsKeys(shard) : topology.SlotCountOf(primary) > 0;
-        IReadOnlyList<string> notReady = report is null ? ["it does not answer"]
-            : details?.NotReady ?? (IReadOnlyList<string>)(report.IsClusterOk ? [] : ["cluster_state is fail"]);
+        List<string> notReady = report is null ? ["it does not answer"]
+            : details is not null ? [.. details.NotReady]
+            : report.IsClusterOk ? [] : ["cluster_state is fail"];
         var raft = report?.Info.GetValueOrDefault("raft_role") is ("leader" or "learner") and var role ? role
             : view.Best.Voters.Contains(member.RespId) ? "voter" : "none";
         return new(

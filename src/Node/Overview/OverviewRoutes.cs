@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using Trefoil.Assertions.Http;
 
@@ -65,10 +64,7 @@ internal sealed class OverviewRoutes(NodeContext node, Gatherer gatherer)
             var all = await gathering.WaitAsync(ended);
             var news = all.WithSamples(row => row.Samples.Where(sample => sample.Time > sent.GetValueOrDefault(row.Id)));
             sent = all.Nodes.ToDictionary(row => row.Id, row => row.Samples is [.., var last] ? last.Time : 0);
-            writer.Write("data: "u8);
-            writer.Write(Json(news));
-            writer.Write("\n\n"u8);
-            await writer.FlushAsync(ended);
+            await writer.WriteAsync((byte[])[.. "data: "u8, .. Json(news), .. "\n\n"u8], ended);
             if (--left == 0)
             {
                 return;

@@ -28,7 +28,7 @@ internal static class Verdict
         var level = outages.Count > 0 ? Safety.Unavailable
             : faults.Count + risks.Count > 0 || models.Any(model => model.UnderReplicated > 0) ? Safety.Degraded
             : Safety.Safe;
-        string[] sentences = [.. faults, .. outages.Count > 0 ? outages : [Copies(models)], .. risks];
+        string[] sentences = [.. faults, .. outages.Count > 0 ? outages : [Copies(view, models)], .. risks];
         return new(level, string.Join(' ', sentences),
         [
             .. findings.Select(found => new SafetyFinding(
@@ -39,7 +39,7 @@ internal static class Verdict
     public static bool HasMajority(ClusterView view) => view.Best.Voters.Count is var all && (all == 0 || VotersUp(view) > all / 2);
 
     /// <summary><c>a, b and c</c>.</summary>
-    public static string List(IReadOnlyList<string> names) => names.Count switch
+    private static string List(List<string> names) => names.Count switch
     {
         1 => names[0],
         > MostNamed => $"{string.Join(", ", names.Take(MostNamed))} and {names.Count - MostNamed} more",
@@ -78,7 +78,7 @@ internal static class Verdict
             yield break;
         }
 
-        if (view.Topology?.IsUnopened() == true)
+        if (view.Topology is { Nodes.Count: 0 } || view.Topology?.IsUnopened() == true)
         {
             yield return "The cluster is forming and serves no data yet.";
             yield break;
@@ -98,12 +98,14 @@ internal static class Verdict
         foreach (var model in models.Where(model => model.Unavailable > 0))
         {
             var isFailingOver = model.Model == "keys" && model.FewestCopies > 0 && HasMajority(view);
-            yield return $"{Part(model, model.Unavailable)} are unavailable{(isFailingOver ? " until a failover completes" : "")}.";
+            var until = isFailingOver ? " until a failover completes" : "";
+            yield return Capital($"{Part(model, model.Unavailable)} are unavailable{until}.");
         }
 
-        foreach (var model in models.Where(model => model.Unavailable == 0 && model.Unwritable > 0))
+        if (models.Where(model => model.Unavailable == 0 && model.Unwritable > 0).ToList() is [_, ..] unwritable)
         {
-            yield return $"{Part(model, model.Unwritable)} have too few copies to take writes.";
+            var parts = List([.. unwritable.Select(model => Part(model, model.Unwritable))]);
+            yield return Capital($"{parts} have too few copies to take writes.");
         }
     }
 
@@ -126,7 +128,7 @@ internal static class Verdict
         }
     }
 
-    private static string Copies(IReadOnlyList<ModelCopies> models)
+    private static string Copies(ClusterView view, IReadOnlyList<ModelCopies> models)
     {
         if (models.Where(model => model.UnderReplicated > 0).MinBy(model => model.FewestCopies) is { } worst)
         {
@@ -137,13 +139,16 @@ internal static class Verdict
 
         var fewest = models.Min(model => model.FewestCopies);
         var least = models.Any(model => model.FewestCopies > fewest) ? "at least " : "";
-        return fewest > 1 ? $"All data has {least}{fewest} copies."
+        var damaged = view.Members.Any(member => member.Damage is not null) ? ", counting damaged ones" : "";
+        return fewest > 1 ? $"All data has {least}{fewest} copies{damaged}."
             : $"All data is available, but {(least.Length > 0 ? "some" : "it")} has only one copy.";
     }
+
+    private static string Capital(string text) => char.ToUpperInvariant(text[0]) + text[1..];
 
     private static List<string> Nouns(IEnumerable<ModelCopies> models) => [.. models.Select(model => model.Noun)];
 
     private static string Part(ModelCopies model, int ranges) => ranges == model.Ranges
-        ? char.ToUpperInvariant(model.Noun[0]) + model.Noun[1..]
-        : $"The {model.Noun} of {ranges} of {model.Ranges} {(model.Model == "keys" ? "shards" : "ranges")}";
+        ? model.Noun
+        : $"the {model.Noun} of {ranges} of {model.Ranges} {(model.Model == "keys" ? "shards" : "ranges")}";
 }
