@@ -12,6 +12,7 @@ using Trefoil.Cli.Local;
 using Trefoil.Cli.Serve;
 using Trefoil.Cli.Simulate;
 using Trefoil.Cli.TimeSeries;
+using Trefoil.Cli.Top;
 using Trefoil.Cli.Users;
 
 namespace Trefoil.Cli;
@@ -76,6 +77,7 @@ internal static class CommandLine
             DemoCommand.Build(TimeProvider.System),
             LocalCommand.Build(TimeProvider.System),
             ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess),
+            TopCommand.Build(TimeProvider.System, Terminal.OfProcess),
             CertCommand.Build(TimeProvider.System),
             UserCommand.Build(TimeProvider.System, Terminal.OfProcess),
             KvCommand.Build(TimeProvider.System, Terminal.OfProcess),

@@ -19,6 +19,7 @@ public sealed class CommandLineTests
     [InlineData("local down")]
     [InlineData("local kill")]
     [InlineData("local restart")]
+    [InlineData("top")]
     [InlineData("user")]
     [InlineData("user add")]
     [InlineData("cluster")]
