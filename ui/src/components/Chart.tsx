@@ -40,6 +40,13 @@ const timeLabels = [
   [1, "{mm}:{ss}.{fff}", null, null, null, null, null, null, 1],
 ];
 
+/** Where there are too many values to mark each, those that no line touches are still marked. */
+const lonePoints: uPlot.Series.Points.Filter = (plot, series, showsAll) => {
+  const values = Array.from(plot.data[series] ?? []);
+  const isLone = (at: number) => values[at] != null && values[at - 1] == null && values[at + 1] == null;
+  return showsAll ? null : [...values.keys()].filter(isLone);
+};
+
 function optionsOf(props: () => Props, box: HTMLElement, onCursor: (index: number | null) => void): uPlot.Options {
   const style = getComputedStyle(box);
   const token = (name: string) => style.getPropertyValue(name);
@@ -76,7 +83,7 @@ function optionsOf(props: () => Props, box: HTMLElement, onCursor: (index: numbe
         stroke: token(colourOf(index)),
         dash: dashOf(index).map((length) => length * devicePixelRatio),
         width: 1.5,
-        points: props().span ? { show: false } : { size: 5 },
+        points: { size: 4, fill: token(colourOf(index)), filter: lonePoints, ...(props().span && { show: false }) },
       })),
     ],
     hooks: { setCursor: [(plot) => onCursor(plot.cursor.idx ?? null)] },
