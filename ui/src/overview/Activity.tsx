@@ -7,7 +7,7 @@ export function Migrations({ migrations }: { migrations: Migration[] }) {
   return (
     <Card title="Migrations" flush>
       {migrations.length === 0 ? (
-        <Empty title="No data is moving">Slots and ranges show here while they are copied to another node.</Empty>
+        <Empty title="No data is moving">Copies of slots and ranges show here.</Empty>
       ) : (
         <ul class="list migrations" tabIndex={0} aria-label="Migrations">
           {migrations.map(({ model, from, to, what, phase, progress }) => (

@@ -53,11 +53,12 @@ function SlotRing({ shards }: { shards: Shard[] }) {
       {shards.map((shard, index) => {
         const [first, last] = shard.slots.reduce((a, b) => (b[1] - b[0] > a[1] - a[0] ? b : a), [0, 0]);
         const [x, y] = pointOf((first + last) / 2, 66);
+        const isNumbered = last - first > 600 && shard.size < allSlots;
         return (
           <g class={shard.isServed ? "" : "unserved"}>
             <title>{shard.name}: {plural(shard.size, "slot")}</title>
             <path d={shard.slots.map(arcOf).join("")} style={shard.isServed ? { stroke: shard.colour } : {}} />
-            {last - first > 600 && shard.isServed && <text class="number" x={x} y={y}>{index + 1}</text>}
+            {isNumbered && shard.isServed && <text class="number" x={x} y={y}>{index + 1}</text>}
           </g>
         );
       })}

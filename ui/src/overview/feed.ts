@@ -49,13 +49,16 @@ export function otherMembers({ nodes, self }: Overview): ClusterNode[] {
 
 export const sameViewOn = (node: ClusterNode): string => `${node.api}/ui${location.hash}`;
 
+async function ask(api: string | null): Promise<void> {
+  await fetch(`${api}/healthz`, { mode: "no-cors", cache: "no-store", signal: AbortSignal.timeout(2_000) });
+}
+
 /** Only to a member that answers: if it is the browser's own network that is down, the page must stay. */
-async function moveOn(overview: Overview): Promise<void> {
-  const ask = async (node: ClusterNode) => {
-    await fetch(`${node.api}/healthz`, { mode: "no-cors", cache: "no-store", signal: AbortSignal.timeout(2_000) });
-    return node;
-  };
-  const member = await Promise.any(otherMembers(overview).map(ask)).catch(() => null);
+async function moveOn(overview: Overview, error: ApiError): Promise<void> {
+  const others = otherMembers(overview);
+  if (others.length === 0) return;
+  const isGone = error.status === 0 ? await ask(location.origin).then(() => false, () => true) : error.status === 503;
+  const member = isGone && (await Promise.any(others.map((node) => ask(node.api).then(() => node))).catch(() => null));
   if (member) location.replace(sameViewOn(member));
 }
 
@@ -78,8 +81,7 @@ class Follower {
       if (failures > 0) this.update({ ...this.feed, error });
       if (isRefusal(error)) return;
       const { overview, receivedAt } = this.feed;
-      const isGone = error.status === 0 || error.status === 503;
-      if (overview && isGone && this.feed.error && Date.now() - receivedAt > staleMs) await moveOn(overview);
+      if (overview && this.feed.error && Date.now() - receivedAt > staleMs) await moveOn(overview, error);
       await new Promise((resolve) => setTimeout(resolve, Math.min(5, Math.max(0.2, failures / 2)) * retryMs));
     }
   }

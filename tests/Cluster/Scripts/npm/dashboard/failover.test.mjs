@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 
+const exact = { exact: true };
 const cardOf = (page, node) => page.getByRole("article", { name: node.address });
 
 export async function thePrimaryIsKilledWhilePagesAreOpen(session) {
@@ -14,7 +15,7 @@ export async function thePrimaryIsKilledWhilePagesAreOpen(session) {
   others.forEach((node) => session.allowOrigin(node.api));
   const pages = await Promise.all([primary.api, others[0].api, session.gateway].map(async (root) => {
     const page = await session.open("/ui#/overview?minutes=1", { root });
-    await cardOf(page, primary).getByText("Primary").waitFor();
+    await cardOf(page, primary).getByText("Alive", exact).waitFor();
     return page;
   }));
   const [onPrimary, onOther, onGateway] = pages;
@@ -28,8 +29,8 @@ export async function thePrimaryIsKilledWhilePagesAreOpen(session) {
   await onPrimary.waitForURL((url) => others.some((node) => url.href === `${node.api}/ui#/overview?minutes=1`));
 
   for (const page of pages) {
-    await cardOf(page, primary).getByText("Dead").waitFor();
-    await cardOf(page, others[0]).or(cardOf(page, others[1])).getByText("Primary").waitFor();
+    await cardOf(page, primary).getByText("Dead", exact).waitFor();
+    await cardOf(page, others[0]).or(cardOf(page, others[1])).getByText("Primary", exact).waitFor();
     await page.getByRole("heading", { name: "Your data is available, but less protected" }).waitFor();
     await page.getByRole("group", { name: "Keys" }).getByText("2 of 3").waitFor();
     await page.getByRole("alert").waitFor({ state: "hidden" });

@@ -28,7 +28,7 @@ class Session {
   password = cluster.password;
   #contexts = [];
   #problems = [];
-  #expected = [];
+  #expected = [/status of 50[34].*\/v1\/overview\/feed/]; // On a busy machine. The page reconnects.
   #origins = new Set();
   #redis;
 

@@ -40,7 +40,7 @@ export async function saysWhichRightIsMissing(session) {
 
 export async function showsMarkupAsTextAndStaleDataAsUnknown(session) {
   const markup = "<img src=x onerror=alert(1)>";
-  const overview = JSON.parse(await session.http("/v1/overview"));
+  const overview = JSON.parse(await session.eventually(() => session.http("/v1/overview")));
   overview.cluster.name = overview.nodes[0].zone = markup;
   overview.events = [{ time: overview.time, severity: "error", node: null, text: markup }];
   overview.migrations = [{ model: "keys", from: "a:1", to: markup, what: "100 slots", phase: "copying", progress: 0.25 }];

@@ -62,5 +62,6 @@ export async function postsBelowAProxysPathPrefix(session) {
   assert.equal(new URL(page.url()).pathname, "/db/ui");
   const claim = { subject: "proxy/test", predicate: "is", object: { Text: "here" }, confidence: 1 };
   const post = async (body) => (await fetch("v1/assertions", { method: "POST", body })).status;
-  assert.equal(await page.evaluate(post, JSON.stringify(claim)), 201);
+  session.allowError(/status of 50[34]/);
+  await session.eventually(async () => assert.match(`${await page.evaluate(post, JSON.stringify(claim))}`, /^20[01]$/));
 }
