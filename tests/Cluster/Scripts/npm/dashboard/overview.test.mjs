@@ -46,14 +46,15 @@ export async function showsMarkupAsTextAndStaleDataAsUnknown(session) {
   overview.migrations = [{ model: "keys", from: "a:1", to: markup, what: "100 slots", phase: "copying", progress: 0.25 }];
   overview.nodes.forEach((node) => (node.api = null));
 
-  // One event, and then silence.
+  let isSilent = false;
   const page = await session.open();
-  await page.route("**/v1/overview/feed", () => {});
-  await page.route("**/v1/overview/feed", (route) => route.fulfill({ body: `data: ${JSON.stringify(overview)}\n\n` }), { times: 1 });
+  await page.route("**/v1/overview/feed", (route) => isSilent || route.fulfill({ body: `data: ${JSON.stringify(overview)}\n\n` }));
   await page.reload();
   await page.getByText("copying · 25%").waitFor();
   assert.equal(await page.getByText(markup).count(), 4);
   assert.equal(await page.locator("main img").count(), 0);
+
+  isSilent = true;
   await page.getByRole("alert").getByText("The data is stale").waitFor();
   await page.getByRole("heading", { name: "The current state is unknown" }).waitFor();
 }
