@@ -13,13 +13,13 @@ internal sealed class Timings
 
     private readonly TimingBucket[] _buckets = new TimingBucket[BoundNanos.Length + 1];
 
-    /// <summary>From any thread.</summary>
-    public void Record(TimeSpan took)
+    /// <summary>Records a duration <paramref name="count"/> times. From any thread.</summary>
+    public void Record(TimeSpan took, int count = 1)
     {
         var nanos = took.Ticks * TimeSpan.NanosecondsPerTick;
         ref var bucket = ref BucketOf(nanos);
-        Interlocked.Add(ref bucket.Nanos, nanos);
-        Interlocked.Increment(ref bucket.Count);
+        Interlocked.Add(ref bucket.Nanos, nanos * count);
+        Interlocked.Add(ref bucket.Count, count);
     }
 
     /// <summary>For a histogram that only one thread writes.</summary>

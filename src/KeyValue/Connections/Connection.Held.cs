@@ -9,6 +9,8 @@ public sealed partial class Connection
     internal const int Deposed = -1;
 
     private (int Bytes, ulong Lsn) _held;
+    private (long Since, int Replies) _wait; // of the held batch
+    private int _laterReplies;
     private ulong _needed;
     private int _term;
 
@@ -25,6 +27,7 @@ public sealed partial class Connection
     {
         NeededLsn = Math.Max(NeededLsn, lsn);
         _needed = Math.Max(_needed, lsn);
+        _laterReplies++;
         if (term != 0 && (_term == 0 || term < _term))
         {
             _term = term;
@@ -60,15 +63,22 @@ public sealed partial class Connection
             _held.Lsn = Math.Min(_held.Lsn, _needed);
         }
 
+        if (_wait.Replies > 0 && _held.Lsn <= releasedLsn)
+        {
+            server.Statistics.Waits.Record(server.Time.GetElapsedTime(_wait.Since), _wait.Replies);
+            _wait = default;
+        }
+
         if (_needed <= releasedLsn)
         {
-            _held = default;
+            (_held, _laterReplies) = (default, 0);
             return Output.Length;
         }
 
         if (_held.Bytes == 0)
         {
             _held = (Output.Length, _needed);
+            (_wait, _laterReplies) = ((server.Time.GetTimestamp(), _laterReplies), 0);
         }
 
         return _held.Lsn <= releasedLsn ? _held.Bytes : 0;

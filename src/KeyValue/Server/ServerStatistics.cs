@@ -23,6 +23,9 @@ public sealed class ServerStatistics(TimeProvider time)
     /// <summary>Of commands on keys and channels, so without health checks and administration. Never reset.</summary>
     internal Timings Durations { get; } = new();
 
+    /// <summary>How long replies were held for the WAL and the replicas, if they were. Never reset.</summary>
+    internal Timings Waits { get; } = new();
+
     /// <summary>Whether it is recorded how long each call took (latency-tracking).</summary>
     internal bool TracksLatency { get; set; } = true;
 

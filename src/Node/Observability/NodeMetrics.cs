@@ -28,8 +28,11 @@ internal static class NodeMetrics
             "trefoil_query_duration_seconds", "Time to answer a client's query, on the node that received it.", ["model"],
             () => node.Probes.Leaderless.Select(model => new TimingSeries(model.Queries, model.Name)));
         metrics.Durations(
-            "trefoil_write_duration_seconds", "Time to answer a client's write, on the node that received it.", ["model"],
-            () => node.Probes.Leaderless.Select(model => new TimingSeries(model.Writes, model.Name)));
+            "trefoil_write_duration_seconds",
+            "Time to answer a client's write, on the node that received it. For keys, the wait of any reply for the WAL "
+            + "and the replicas.", ["model"],
+            () => node.Probes.Leaderless.Select(model => new TimingSeries(model.Writes, model.Name))
+                .Concat(node.Probes.Keys is { } keys ? [new(keys.Statistics.Waits, "keys")] : []));
         RegisterStorage(metrics, node);
         ProcessMetrics.Register(metrics, () => node.Security.Tls);
     }

@@ -46,13 +46,16 @@ internal sealed class VitalSampler : IAsyncDisposable
             .Select(each => each.Lag.TotalSeconds).DefaultIfEmpty().Max();
         return new(
             _node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-            LoadOf(seconds, probes.Keys is { } keys ? [keys.Statistics.Durations] : []),
+            probes.Keys?.Statistics is { } keys ? LoadOf(seconds, [keys.Durations], keys.Waits) : new(0, null),
             LoadOf(seconds, [probes.Assertions.Queries, probes.Assertions.Writes]),
             LoadOf(seconds, [probes.TimeSeries.Queries, probes.TimeSeries.Writes]),
             lag, Environment.WorkingSet, cores, NodeMetrics.DiskOf(_node)?.Free ?? 0);
     }
 
-    private ModelLoad LoadOf(double seconds, Timings[] histograms)
+    private ModelLoad LoadOf(double seconds, Timings[] requests, params Timings[] waits) =>
+        ModelLoad.Of(seconds, NewIn(requests), NewIn(waits));
+
+    private long[] NewIn(Timings[] histograms)
     {
         var counts = new long[Timings.BoundNanos.Length + 1];
         foreach (var histogram in histograms)
@@ -64,6 +67,6 @@ internal sealed class VitalSampler : IAsyncDisposable
             }
         }
 
-        return new(counts.Sum() / seconds, Timings.QuantileSeconds(counts, 0.99));
+        return counts;
     }
 }

@@ -1,7 +1,17 @@
+using Trefoil.Http;
+
 namespace Trefoil.Node.Observability;
 
 /// <summary>Clients' requests to one data model since the previous sample. The p99 is null if there were none.</summary>
-internal sealed record ModelLoad(double PerSecond, double? P99Seconds);
+internal sealed record ModelLoad(double PerSecond, double? P99Seconds)
+{
+    /// <summary>From bucket counts. A wait belongs to one of the requests, and is taken for that request's latency.</summary>
+    public static ModelLoad Of(double seconds, long[] requests, long[] waits)
+    {
+        var (count, both) = (requests.Sum(), requests.Zip(waits, (ran, waited) => ran + waited).ToArray());
+        return new(count / seconds, count == 0 ? null : Timings.QuantileSeconds(both, 1 - (0.01 * count / both.Sum())));
+    }
+}
 
 /// <summary>A node's load at one time, in Unix milliseconds. <c>Cpu</c> is in cores.</summary>
 internal sealed record VitalSample(

@@ -118,6 +118,12 @@ public sealed class ClusterMetricsTests
         Assert.All(all[1..], scrape => Assert.Equal(0, scrape["write_duration_seconds_count{model=assertions}"]));
         Assert.DoesNotContain("no-such", all[0].Text, StringComparison.OrdinalIgnoreCase);
         await Task.WhenAll(nodes.All.Select(peer => LagsAsync([.. nodes.All.Except([peer])], peer, "0", lag => lag == 0)));
+        await Eventually.See("the wait for replicas", "above 0", async () =>
+        {
+            await RespCall.RunAsync(node.Port, "-c", "SET", "k1", "v");
+            var scrapes = await Task.WhenAll(nodes.All.Select(each => OfAsync(each.Api)));
+            return scrapes.Sum(scrape => scrape["write_duration_seconds_sum{model=keys}"]);
+        }, seconds => seconds > 0, Deadline);
     }
 
     private async Task PauseAsync(List<SeededNode> others, SeededNode paused)

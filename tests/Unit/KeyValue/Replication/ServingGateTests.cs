@@ -46,6 +46,30 @@ public sealed class ServingGateTests
     }
 
     [Fact]
+    public void Each_held_reply_counts_with_its_wait()
+    {
+        var clock = new FakeClock();
+        using var primary = Copy.Open(new Trefoil.Storage.MemoryDisk(), clock);
+        var (server, client, start) = (primary.Server, primary.Session.Client, 0);
+        primary.Lead(new ClusterId(1, 1), 1);
+        primary.Session.Call("SET a 0");
+        server.CommitLog();
+        client.Sendable(server);
+        primary.Replica.Acked(primary.Replica.LastLsn);
+        var pipeline = "SET a 1\r\nSET b 2\r\n"u8.ToArray();
+        client.Loop.Run(pipeline, ref start, pipeline.Length);
+        server.CommitLog();
+        Assert.Equal(0, client.Sendable(server));
+
+        clock.Advance(TimeSpan.FromMilliseconds(20));
+        primary.Replica.Acked(primary.Replica.LastLsn);
+
+        Assert.Equal([10, 10], [client.Sendable(server), client.Sendable(server)]);
+        var bucket = Assert.Single(server.Statistics.Waits.Read(), bucket => bucket.Count > 0);
+        Assert.Equal((2, 40_000_000), (bucket.Count, bucket.Nanos));
+    }
+
+    [Fact]
     public void Whoever_waits_for_a_change_is_told_of_it()
     {
         var now = 100L;
