@@ -11,7 +11,7 @@ public sealed class StandardGrpcTests
     {
         const string Services = "grpc.health.v1.Health grpc.reflection.v1.ServerReflection "
             + "grpc.reflection.v1alpha.ServerReflection stemedb.sync.v1.SyncService "
-            + "trefoil.timeseries.v1.PointService trefoil.timeseries.v1.Questions";
+            + "trefoil.overview.v1.Overview trefoil.timeseries.v1.PointService trefoil.timeseries.v1.Questions";
         await using var cluster = await LocalCluster.WithAllModelsAsync(3, "--set", "timeseries=true");
         var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "grpc_standard_client.py");
         var expected = $"""

@@ -92,12 +92,14 @@ public sealed class SettingsTableTests : IDisposable
             Zone = "west",
             Password = "s3cret",
             Security = new() { AcceptedSecrets = "s3cret" },
+            Otlp = new() { Headers = "key=s3cret" },
         };
         await using var host = await _nodes.StartAsync(config);
 
         var all = (await SendAsync(config, "CONFIG GET *")).Items!.Select(item => item.Text!).ToList();
         var shown = all.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]);
-        Assert.Equal(["secret", "accepted-secrets"], ConfigKeys.All.Select(key => key.ParameterName).Except(shown.Keys));
+        Assert.Equal(
+            ["secret", "accepted-secrets", "otlp-headers"], ConfigKeys.All.Select(key => key.ParameterName).Except(shown.Keys));
         Assert.DoesNotContain(all, text => text.Contains("s3cret", StringComparison.Ordinal));
         Assert.Equal(
             ("west", $"{config.RpcPort}", "33554432", "no"),
