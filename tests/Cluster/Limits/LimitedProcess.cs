@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Globalization;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -28,6 +29,10 @@ internal sealed class LimitedProcess : IDisposable
     public string Log => string.Join('\n', _log);
 
     public int OpenDescriptors => Directory.GetFileSystemEntries($"/proc/{_process!.Id}/fd").Length;
+
+    /// <summary>Resident memory that the kernel cannot reclaim, which is what gets a container killed.</summary>
+    public long UnreclaimableKiB => File.ReadLines($"/proc/{_process!.Id}/status").Select(line => line.Split(':', 'k'))
+        .Where(line => line[0] is "RssAnon" or "RssShmem").Sum(line => long.Parse(line[1], CultureInfo.InvariantCulture));
 
     private int RpcPort { get; } = Ports.Take();
 

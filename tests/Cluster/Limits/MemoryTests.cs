@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.Cluster.Differential;
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
 using Xunit;
 
 namespace Trefoil.Cluster.Limits;
@@ -45,6 +47,23 @@ public sealed class MemoryTests
         await node.LogsAsync("were evicted during recovery");
         Assert.InRange(await CountAsync(node), 400, Keys / 2);
         Assert.Equal("OK", await node.CallAsync("SET", "a", "1"));
+    }
+
+    [Fact]
+    [Trait(Soak.Trait, "only")]
+    public async Task Twenty_million_points_pass_through_a_container_of_512_mib()
+    {
+        using var node = new LimitedProcess();
+        Assert.Null(await node.StartNodeAsync("export DOTNET_GCHeapHardLimit=0x18000000"));
+        await node.LogsAsync("ready:");
+        var (url, random) = ($"http://127.0.0.1:{node.PointPort}", new Trefoil.Primitives.Prng(1));
+        Assert.Equal(200, (await NodeCalls.PostAsync($"{url}/query?q=CREATE+DATABASE+d", "")).Status);
+        foreach (var batch in Enumerable.Range(0, 20_000_000).Chunk(5000))
+        {
+            var lines = batch.Select(n => $"cpu,host=h{n % 1000} a={random.Next()},b={random.Next()} {n / 1000}");
+            Assert.Equal(204, (await NodeCalls.PostAsync($"{url}/write?db=d&precision=s", string.Join('\n', lines))).Status);
+            Assert.InRange(node.UnreclaimableKiB, 1, 512 << 10);
+        }
     }
 
     private static List<string> Fill(LimitedProcess node)

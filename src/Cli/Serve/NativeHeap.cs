@@ -1,0 +1,38 @@
+using System.Runtime.InteropServices;
+
+namespace Trefoil.Cli.Serve;
+
+/// <summary>Keeps glibc's heap, where RocksDB lives, within the part of a memory limit that .NET leaves.</summary>
+/// <remarks>
+/// By default glibc has eight arenas per core of the host, and stops mapping large blocks separately once one has been
+/// freed. Freed memtables then stay resident in every arena, and a small container is killed.
+/// </remarks>
+internal static class NativeHeap
+{
+    private const int MmapThreshold = -3;
+    private const int ArenaMax = -8;
+
+    /// <summary>Changes the whole process. glibc's own variables take precedence.</summary>
+    public static void Confine()
+    {
+        if (!OperatingSystem.IsLinux() || IsSet("GLIBC_TUNABLES"))
+        {
+            return;
+        }
+
+        try
+        {
+            _ = IsSet("MALLOC_MMAP_THRESHOLD_") ? 0 : mallopt(MmapThreshold, 128 << 10);
+            _ = IsSet("MALLOC_ARENA_MAX") ? 0 : mallopt(ArenaMax, Math.Max(2, Environment.ProcessorCount));
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // Another C library.
+        }
+    }
+
+    private static bool IsSet(string variable) => Environment.GetEnvironmentVariable(variable) is not null;
+
+    [DllImport("libc")]
+    private static extern int mallopt(int parameter, int value);
+}
