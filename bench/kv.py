@@ -1,11 +1,11 @@
 """redis-server and Trefoil in turn under redis-benchmark: medians, ratios, raw numbers. bench/README.md says how to read it."""
-import argparse, json, os, platform, shutil, socket, statistics, subprocess, sys, tempfile, time
+import argparse, http.client, json, os, platform, shutil, socket, statistics, subprocess, sys, tempfile, threading, time
 
 CLIENTS, KEYS = 50, 1000000
 REQUESTS = {1: 100000, 16: 1000000, 64: 2000000}
 LOG_BARS = {"SET": {1: 1.0, 16: 1.0, 64: 1.0}}  # append-only, synced every second
 BARS = {"SET": {1: 1.0, 16: 1.3, 64: 1.5}, "GET": {1: 1.0, 16: 1.05, 64: 1.2}}
-TLS_BAR, AUTH_BAR = 0.9, 0.97
+TLS_BAR, OVERHEAD_BAR = 0.9, 0.97
 USER, PASSWORD = "bench", "bench-password"
 
 
@@ -21,9 +21,13 @@ def arguments():
     parser.add_argument("--tls", action="store_true", help="compare with Valkey, both over TLS")
     parser.add_argument("--valkey", default="valkey-server", help="the program that --tls compares with; it must be built with TLS")
     parser.add_argument("--auth", action="store_true", help="compare Trefoil as an ACL user with Trefoil without credentials")
+    parser.add_argument("--against", default="", metavar="PROGRAM",
+                        help="compare with another build of trefoil, and scrape this one's metrics every second")
     options = parser.parse_args()
-    if options.trefoil and (options.tls or options.auth):
-        parser.error("--trefoil cannot be combined with --tls or --auth")
+    if options.trefoil and (options.tls or options.auth or options.against):
+        parser.error("--trefoil cannot be combined with --tls, --auth or --against")
+    if options.against and (options.tls or options.auth):
+        parser.error("--against cannot be combined with --tls or --auth")
     if options.tls and not options.auth:
         options.valkey = os.path.abspath(shutil.which(options.valkey) or parser.error(f"{options.valkey} not found: pass --valkey PATH"))
     return options
@@ -110,16 +114,35 @@ def trefoil_command(options, port, folder, certs):
     return command + (["--certs-dir", certs] if certs else [])
 
 
+def other_command(options: argparse.Namespace, port: int, folder: str, certs: None) -> list[str]:
+    return [options.against, *trefoil_command(options, port, folder, certs)[1:]]
+
+
+def scrape(port: int) -> None:
+    """Until the server stops."""
+    link = http.client.HTTPConnection("127.0.0.1", port)
+    try:
+        while True:
+            link.request("GET", "/metrics")
+            link.getresponse().read()
+            time.sleep(1)
+    except OSError:
+        link.close()
+
+
 def start(options, folder, servers):
     """Appends the baseline, then the server under test."""
     certs = os.path.join(folder, "certs", "127.0.0.1") if options.tls else None
     if certs:
         subprocess.run(["./trefoil", "cert", "init", "127.0.0.1", "--dir", os.path.dirname(certs)], check=True, stdout=subprocess.DEVNULL)
     baseline = ("open", trefoil_command) if options.auth else ("valkey" if certs else "redis", reference_command)
+    baseline = ("other", other_command) if options.against else baseline
     for name, command in (baseline, ("trefoil", trefoil_command)):
         port = free_port()
         servers.append(Server(name, command(options, port, folder, certs), port, folder, ["--tls", "--cacert", f"{certs}/ca.crt"] if certs else []))
         servers[-1].prepare()
+    if options.against:
+        threading.Thread(target=scrape, args=[port + 1], daemon=True).start()
     if options.auth:  # key patterns and a category, so that every command is checked
         servers[1].must("acl", "setuser", USER, "on", ">" + PASSWORD, "~key:*", "~counter:*", "~myhash*", "+@all", "-@admin", "+config|get")
         servers[1].flags += ["--user", USER, "-a", PASSWORD]
@@ -177,7 +200,7 @@ def report(options, raw, baseline):
                 def median(server, field):
                     return statistics.median(entry[field] for entry in raw if (entry["server"], entry["test"], entry["pipeline"], entry["size"]) == (server, test, pipeline, size))
                 ratio = median("trefoil", "rps") / median(baseline, "rps")
-                bar = AUTH_BAR if options.auth else TLS_BAR if options.tls else {"off": BARS, "everysec": LOG_BARS}.get(options.log, {}).get(test, {}).get(pipeline)
+                bar = OVERHEAD_BAR if options.auth or options.against else TLS_BAR if options.tls else {"off": BARS, "everysec": LOG_BARS}.get(options.log, {}).get(test, {}).get(pipeline)
                 missed += bar is not None and ratio < bar
                 rows.append({"test": test, "size": size, "pipeline": pipeline, f"{baseline}_rps": median(baseline, "rps"), "trefoil_rps": median("trefoil", "rps"), "ratio": ratio, "bar": bar})
                 print(f"{test:5} {size:5} {pipeline:3} {median(baseline, 'rps'):10.0f} {median('trefoil', 'rps'):10.0f} {ratio:6.2f} {bar or '':>5} "
@@ -185,7 +208,7 @@ def report(options, raw, baseline):
     os.makedirs("bench/results", exist_ok=True)
     path = time.strftime("bench/results/kv-%Y%m%d-%H%M%S.json")
     with open(path, "w") as out:
-        shown = vars(options) | {"valkey": os.path.basename(options.valkey)}
+        shown = vars(options) | {"valkey": os.path.basename(options.valkey), "against": os.path.basename(options.against)}
         json.dump({"options": shown, "cores": os.cpu_count(), "medians": rows, "runs": raw}, out, indent=1)
     print(f"\n{missed} below their bar; raw numbers in {path}")
 
