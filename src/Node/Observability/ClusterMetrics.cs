@@ -1,6 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Overview;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -27,27 +28,24 @@ internal static class ClusterMetrics
             "trefoil_topology_version", "Version of this node's topology.", () => (long)node.Cluster.Topology.Version);
         metrics.Gauge(
             "trefoil_slots", "Slots of the cluster by state: ok, unavailable, unassigned or migrating.", ["state"],
-            () => Coverage().Slots());
+            () => Slots(node.Cluster.Topology, id => IsUp(node, id), node.Cluster.HasMajority));
         metrics.Gauge(
             "trefoil_slots_owned", "Slots of which this node is the primary.",
             () => node.Cluster.Topology.SlotCountOf(node.Cluster.Self));
         metrics.Gauge(
             "trefoil_migrations_active", "Atomic slot migrations that are running in the cluster.",
             () => node.Cluster.Topology.Migrations.Count(move => move.State == MigrationState.Running));
-        Ranges("trefoil_ranges", "Ranges in the cluster. For keys, a range is a shard with slots.", _ => true);
+        Ranges("trefoil_ranges", "Ranges in the cluster. For keys, a range is a shard with slots.", model => model.Ranges);
         Ranges(
             "trefoil_under_replicated_ranges", "Ranges with a complete copy on a live node, but fewer than they should have.",
-            range => range.Copies > 0 && range.Copies < range.Wanted);
+            model => model.UnderReplicated);
         Ranges(
             "trefoil_unavailable_ranges",
             "Ranges without a complete copy on a live node, and shards of keys without a primary that can take writes.",
-            range => !range.IsAvailable);
+            model => model.Model == "keys" ? model.Unwritable : model.Unavailable);
 
-        Coverage Coverage() =>
-            new(node.Cluster.Topology, id => IsUp(node, id), node.Cluster.HasMajority, node.Probes.StaticPeers?.Router);
-
-        void Ranges(string name, string help, Func<RangeCopies, bool> counts) => metrics.Gauge(
-            name, help, ["model"], () => Coverage().Models().Select(each => new Reading(each.Ranges.Count(counts), each.Model)));
+        void Ranges(string name, string help, Func<ModelCopies, int> count) => metrics.Gauge(
+            name, help, ["model"], () => CopiesOf(node).Select(model => new Reading(count(model), model.Model)));
     }
 
     /// <summary>The other members by RESP address. Of two at one address, the one that is up stands for it.</summary>
@@ -56,6 +54,27 @@ internal static class ClusterMetrics
         .OrderByDescending(member => IsUp(node, member.Id))
         .Select(member => (member.Id, Address: new HostPort(member.Endpoints.Host, member.Endpoints.RespPort).ToString()))
         .DistinctBy(peer => peer.Address);
+
+    /// <summary>Every slot is in one state. A migrating slot of an unavailable shard is unavailable.</summary>
+    public static Reading[] Slots(Topology topology, Func<NodeId, bool> isUp, bool hasMajority)
+    {
+        var available = ShardCopies.Of(topology, isUp, hasMajority).Where(shard => shard.Writes)
+            .Select(shard => shard.Primary).ToHashSet();
+        var served = available.Sum(topology.SlotCountOf);
+        var migrating = topology.Migrations.Where(move => move.State == MigrationState.Running)
+            .SelectMany(move => move.Ranges).SelectMany(range => Enumerable.Range(range.Start, range.Count))
+            .Union(topology.Marks.Select(mark => mark.Slot))
+            .Count(slot => topology.OwnerOf(slot) is { } owner && available.Contains(owner.Id));
+        return
+        [
+            new(served - migrating, "ok"), new(topology.AssignedSlots - served, "unavailable"),
+            new(HashSlot.Count - topology.AssignedSlots, "unassigned"), new(migrating, "migrating"),
+        ];
+    }
+
+    private static IReadOnlyList<ModelCopies> CopiesOf(NodeContext node) => node.StaticCluster is null
+        ? ModelCopies.Of(node.Cluster.Topology, id => IsUp(node, id), node.Cluster.HasMajority)
+        : ModelCopies.Of(node.Cluster.Topology, node.Probes.StaticPeers?.Router, !node.Api.IsOff, id => IsUp(node, id));
 
     private static void RegisterRaft(MetricRegistry metrics, NodeContext node)
     {

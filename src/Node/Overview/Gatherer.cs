@@ -18,7 +18,7 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
 
     private Task<ClusterOverview>? _latest;
     private long _began;
-    private bool _wasUnsettled;
+    private IReadOnlyList<Finding> _lastFindings = [];
     private bool _isClosed;
 
     /// <summary>The overview, with all samples; null once the node has stopped gathering.</summary>
@@ -82,9 +82,10 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
             : topology.Nodes);
         var view = ViewOf(now, answers);
 
-        // Nodes learn of a change one after the other, so a difference counts only when it is seen twice.
-        List<Finding> findings = [.. Check.Of(view).Where(found => _wasUnsettled || found.Code is not ("map-differs" or "topology-lags"))];
-        _wasUnsettled = Check.IsUnsettled(view);
+        // Nodes learn of a change one after the other, so only the same difference seen twice counts.
+        (var before, _lastFindings) = (_lastFindings, [.. Check.Of(view)]);
+        List<Finding> findings =
+            [.. _lastFindings.Where(found => found.Code is not ("map-differs" or "topology-lags") || before.Contains(found))];
         var isStatic = node.StaticCluster is not null;
         var models = isStatic ? ModelCopies.Of(topology, _staticPoints, !node.Api.IsOff, view.IsUp)
             : ModelCopies.Of(topology, view.IsUp, Verdict.HasMajority(view));

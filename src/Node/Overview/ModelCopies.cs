@@ -59,23 +59,34 @@ internal sealed record ModelCopies(
 
     private static ModelCopies OfKeys(Topology topology, Func<NodeId, bool> isUp, bool hasMajority)
     {
-        var staying = Math.Clamp(topology.Nodes.Count(node => !topology.IsDraining(node.Id)), 1, PlacementSettings.Copies);
-        var shards = topology.Nodes.Where(node => topology.SlotCountOf(node.Id) > 0).Select(primary =>
-        {
-            if (topology.ShardOf(primary.Id) is not { } shard)
-            {
-                return (Copies: isUp(primary.Id) ? 1 : 0, Wanted: 1, Serves: isUp(primary.Id), Writes: isUp(primary.Id));
-            }
-
-            var copies = shard.ReplicaSet.Count(isUp);
-            var serves = hasMajority && isUp(primary.Id) && !shard.IsElecting;
-            var needed = Math.Max(topology.MinCopies(shard), ShardRecord.Required(shard.Mode, shard.ReplicaSet.Count));
-            var wanted = topology.IsManaged() ? staying : topology.MembersOf(shard).Count();
-            return (Copies: copies, Wanted: wanted, Serves: serves, Writes: serves && copies >= needed);
-        }).ToList();
+        var shards = ShardCopies.Of(topology, isUp, hasMajority);
         var worst = shards.OrderBy(shard => shard.Copies).ThenByDescending(shard => shard.Wanted).FirstOrDefault();
         return new(
             "keys", true, shards.Count, shards.Count(shard => shard.Copies > 0 && shard.Copies < shard.Wanted),
             shards.Count(shard => !shard.Serves), shards.Count(shard => !shard.Writes), worst.Wanted, worst.Copies);
+    }
+}
+
+/// <summary>A shard of keys that has slots: its copies on live nodes, and whether it serves and takes writes.</summary>
+internal readonly record struct ShardCopies(NodeId Primary, int Copies, int Wanted, bool Serves, bool Writes)
+{
+    public static List<ShardCopies> Of(Topology topology, Func<NodeId, bool> isUp, bool hasMajority)
+    {
+        var staying = Math.Clamp(topology.Nodes.Count(node => !topology.IsDraining(node.Id)), 1, PlacementSettings.Copies);
+        return [.. topology.Nodes.Select(node => node.Id).Where(id => topology.SlotCountOf(id) > 0).Select(OfPrimary)];
+
+        ShardCopies OfPrimary(NodeId primary)
+        {
+            if (topology.ShardOf(primary) is not { } shard)
+            {
+                return new(primary, isUp(primary) ? 1 : 0, 1, isUp(primary), isUp(primary));
+            }
+
+            var copies = shard.ReplicaSet.Count(isUp);
+            var serves = hasMajority && isUp(primary) && !shard.IsElecting;
+            var needed = Math.Max(topology.MinCopies(shard), ShardRecord.Required(shard.Mode, shard.ReplicaSet.Count));
+            var wanted = topology.IsManaged() ? staying : topology.MembersOf(shard).Count();
+            return new(primary, copies, wanted, serves, serves && copies >= needed);
+        }
     }
 }

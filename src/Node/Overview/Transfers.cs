@@ -13,7 +13,7 @@ internal static class Transfers
 
     private static IEnumerable<Transfer> Slots(ClusterView view) => view.RunningMigrations.Select(row => new Transfer(
         "keys", view.NameOf(row.Source), view.NameOf(row.Target), Say.Slots(row.SlotCount),
-        row.Phase.Length > 0 ? row.Phase : row.State,
+        (row.Phase.Length > 0 ? row.Phase : row.State).Replace('-', ' '),
         row.IsExport ? Math.Min(1, (double)row.SlotsCopied / Math.Max(1, row.SlotCount)) : null));
 
     private static IEnumerable<Transfer> Replicas(ClusterView view, Topology topology) =>

@@ -62,7 +62,7 @@ public sealed partial class DeploymentSettingsTests
 
         File.Delete(path);
         Assert.Empty(problems);
-        Assert.Equal(11000, config!.ShutdownDelayMs);
+        Assert.Equal(7000, config!.ShutdownDelayMs);
     }
 
     [Fact]

@@ -42,7 +42,9 @@ internal static class RedundancyChecks
             yield return new Finding(
                 Severity.Warning, "no-replica", $"{Say.Some(alone.Count, "primary has", "primaries have")} no replica: {string.Join(", ", alone.Select(primary => primary.Address))}.",
                 "If it dies, its slots are down until it returns. "
-                + (view.IsManaged ? StartAnother : "`trefoil cluster add host:port --replica-of NODE` adds one."));
+                + (view.IsManaged ? StartAnother
+                    : view.Best.Voters.Count == 0 ? "A static cluster does not replicate keys."
+                    : "`trefoil cluster add host:port --replica-of NODE` adds one."));
         }
 
         foreach (var replica in view.Members.Where(member => !member.IsPrimary && !member.Line.IsDead && !view.Counts(member) && !view.IsSpare(member)))

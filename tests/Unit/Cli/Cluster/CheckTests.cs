@@ -90,6 +90,12 @@ public sealed class CheckTests
         Finds("no-replica", Severity.Warning, "1 primary has no replica: 10.0.0.1:6379.", Of([Line(1, "master", null, "0-16383")]));
 
     [Fact]
+    public void A_static_cluster_is_not_advised_to_add_a_replica() => Assert.EndsWith(
+        "A static cluster does not replicate keys.",
+        Check.Of(Of([Line(1, "master", null, "0-16383")], (_, report) => report.With("raft_voters", "")))
+            .Single(finding => finding.Code == "no-replica").Remedy);
+
+    [Fact]
     public void A_replica_that_cannot_take_over_is_a_warning() =>
         Finds("replica-behind", Severity.Warning, "10.0.0.4:6379 has not caught up with 10.0.0.1:6379: it cannot take over yet.",
             Whole((n, report) => n == 1 ? report.With("replica_set", Id(1)) : report));

@@ -1,3 +1,4 @@
+using Trefoil.Node.Observability;
 using Trefoil.Node.Overview;
 using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
@@ -13,6 +14,17 @@ public sealed class VerdictTests
 
     [Fact]
     public void Three_copies_are_safe() => Assert.Equal("safe: All data has 3 copies.", _three.Judge());
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Without_a_majority_the_metrics_show_no_slot_as_served(bool managed)
+    {
+        var topology = new Scene(3, managed).Topology;
+
+        Assert.Equal([16384, 0, 0, 0], ClusterMetrics.Slots(topology, _ => true, true).Select(state => state.Value));
+        Assert.Equal([0, 16384, 0, 0], ClusterMetrics.Slots(topology, _ => true, false).Select(state => state.Value));
+    }
 
     [Fact]
     public void A_single_node_is_not_called_safe() => Assert.Equal(
