@@ -66,9 +66,12 @@ internal sealed class QueryThreads
             // Whoever waits for the end goes on elsewhere: the thread is the next one's.
             var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             Post(
-                _ => method().ContinueWith(ended.SetFromTask, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default),
+                _ => CallAsync().ContinueWith(ended.SetFromTask, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default),
                 null);
             return ended.Task;
+
+            // What a synchronous method throws goes into the task: on this thread it would end the process.
+            async Task CallAsync() => await method();
         }
 
         private void Run()

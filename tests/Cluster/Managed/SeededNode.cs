@@ -72,6 +72,7 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     {
         await TerminateAsync();
         await _process!.WaitForExitAsync().WaitAsync(SeededNodes.Deadline);
+        Assert.True(_process.ExitCode == 0, $"{port} stopped with exit code {_process.ExitCode}: {Log}");
         Dispose();
     }
 

@@ -35,6 +35,16 @@ public sealed class QueryThreadsTests
         })));
     }
 
+    /// <summary>A peer's part of a query is computed synchronously, and throws when the query is cancelled.</summary>
+    [Fact]
+    public async Task A_method_that_throws_before_it_returns_a_task_does_not_end_the_process()
+    {
+        var threads = new QueryThreads();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => threads.RunAsync(() => throw new OperationCanceledException()));
+        await Assert.ThrowsAsync<InvalidDataException>(() => threads.RunAsync(() => throw new InvalidDataException()));
+    }
+
     [Fact]
     public async Task What_a_method_throws_is_thrown_to_who_waits_and_its_thread_stays()
     {
