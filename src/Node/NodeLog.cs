@@ -79,6 +79,9 @@ internal static partial class NodeLog
     [LoggerMessage(42, LogLevel.Error, "assertions: internal error in request {RequestId}")]
     public static partial void RequestFaulted(ILogger log, string requestId, Exception fault);
 
+    [LoggerMessage(60, LogLevel.Error, "monitoring: internal error in the timeline or the load samples; data is not affected")]
+    public static partial void MonitoringFaulted(ILogger log, Exception fault);
+
     [LoggerMessage(43, LogLevel.Error, "rpc: internal error in a call from another node")]
     public static partial void CallFaulted(ILogger log, Exception fault);
 

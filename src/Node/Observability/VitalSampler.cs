@@ -28,10 +28,17 @@ internal sealed class VitalSampler : IAsyncDisposable
     {
         while (await _timer.WaitForNextTickAsync())
         {
-            // After a pause of the process, two ticks may come at once.
-            if (_node.Time.GetElapsedTime(_sampledAt) >= Vitals.Interval / 4)
+            try
             {
-                _node.Vitals.Add(Sample());
+                // After a pause of the process, two ticks may come at once.
+                if (_node.Time.GetElapsedTime(_sampledAt) >= Vitals.Interval / 4)
+                {
+                    _node.Vitals.Add(Sample());
+                }
+            }
+            catch (Exception fault) when (fault is not OutOfMemoryException)
+            {
+                NodeLog.MonitoringFaulted(_node.Log, fault);
             }
         }
     }

@@ -18,7 +18,7 @@ internal sealed class ClusterWatcher : IAsyncDisposable
     {
         _node = node;
         _timeline = new(Now());
-        _timer = node.Time.CreateTimer(_ => Look(), null, TimeSpan.Zero, Interval);
+        _timer = node.Time.CreateTimer(_ => Tick(), null, TimeSpan.Zero, Interval);
         node.Cluster.TopologyChanged += Wake;
     }
 
@@ -37,6 +37,19 @@ internal sealed class ClusterWatcher : IAsyncDisposable
     {
         _node.Cluster.TopologyChanged -= Wake;
         return _timer.DisposeAsync();
+    }
+
+    /// <summary>An exception on the timer's thread would end the process, and on every node at once.</summary>
+    private void Tick()
+    {
+        try
+        {
+            Look();
+        }
+        catch (Exception fault) when (fault is not OutOfMemoryException)
+        {
+            NodeLog.MonitoringFaulted(_node.Log, fault);
+        }
     }
 
     /// <summary>Runs on the control and SWIM threads, so the work is left to the thread pool.</summary>
