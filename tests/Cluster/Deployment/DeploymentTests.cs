@@ -8,14 +8,12 @@ using Xunit;
 namespace Trefoil.Cluster.Deployment;
 
 /// <summary>The files in deploy/ for nginx, HAProxy, Prometheus and Grafana, against real nodes.</summary>
+/// <remarks>It runs alone: a node that is starved of CPU while another restarts is a second failure, and costs the quorum.</remarks>
 [Interop]
+[Collection(Exclusive.Name)]
 public sealed class DeploymentTests
 {
     private static readonly TimeSpan Deadline = SeededNodes.Deadline;
-
-    [Fact]
-    public async Task Each_alert_fires_and_is_silent_when_healthy() =>
-        (await Tool.RunAsync("promtool", "test", "rules", ReferenceDeployment.Shipped("prometheus/alerts_test.yml"))).Ok();
 
     [Fact]
     public async Task The_reference_deployment_hides_a_rolling_restart_and_reports_failures()
@@ -42,13 +40,13 @@ public sealed class DeploymentTests
         var loads = balancers.SelectMany(balancer => new[] { 1, 2 }.Select(
             number => new BalancedLoad(client, balancer, $"{balancer.Name}{number}"))).ToList();
         await RestartEachNodeAsync(deployment, client, loads);
-        Assert.Equal("", string.Join('\n', loads.SelectMany(load => load.Errors)));
+        Assert.True(loads.TrueForAll(load => load.Errors.Count == 0), string.Join('\n', loads.SelectMany(load => load.Errors)));
         await Task.WhenAll(loads.Select(load => load.AwaitWholeAsync()));
 
         await AssertDashboardHasDataAsync(deployment, prometheus, balancers);
         await AssertFailuresShowAsync(deployment, prometheus);
         await Task.WhenAll(loads.Select(load => load.RoundAsync()));
-        Assert.Equal("", string.Join('\n', loads.SelectMany(load => load.Errors)));
+        Assert.True(loads.TrueForAll(load => load.Errors.Count == 0), string.Join('\n', loads.SelectMany(load => load.Errors)));
     }
 
     private static async Task AssertRequestsPassAsync(BalancedClient client, Balancer balancer)

@@ -8,7 +8,6 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] Long =
     [
-        typeof(Deployment.DeploymentTests),
         typeof(Dashboard.BrowserTests),
         typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests), typeof(Managed.MachineLossTests),
         typeof(Failover.Network.PartitionTests), typeof(Scenarios.MovingSlotsTests), typeof(Failover.HarnessTests),
