@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Trefoil.Assertions.Http;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Observability;
@@ -34,6 +35,8 @@ internal sealed record NodeContext(
     public Probes Probes { get; } = new();
 
     public Vitals Vitals { get; } = new();
+
+    public BackupCalls Backup { get; } = new();
 
     public required NodeSecurity Security { get; init; }
 

@@ -242,6 +242,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         OverviewRoutes.Start(node);
+        node.Backup.Serve(node);
         if ((failure = await NodeGateway.StartAsync(node)) is null && node.Control is { } control
             && node.Config.HasOtherSeeds)
         {

@@ -44,6 +44,8 @@ internal static class RouteTable
             new("POST", "/v1/admin/merge", Need.Admin, About.Node, clusters.MergeAsync, "left", "right"),
             new("POST", "/v1/admin/retract", Need.AdminClaims, About.Content, write.RetractForAllAsync),
             new("POST", "/v1/admin/redact", Need.AdminClaims, About.Content, write.RedactAsync),
+            new("POST", "/v1/backup/{path}", Need.Admin, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },
+            new("POST", "/v1/restore/{path}", Need.Admin, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },
             new("GET", "/v1/overview", Need.Metrics, About.Node, operation.ByNodeAsync, "since") { IsAlwaysOpen = true },
             new("GET", "/v1/overview/feed", Need.Metrics, About.Node, operation.ByNodeAsync, "limit") { IsAlwaysOpen = true },
             new("GET", "/healthz", Need.Open, About.Node, OperationRoutes.HealthAsync) { IsAlwaysOpen = true },

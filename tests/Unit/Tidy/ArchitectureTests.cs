@@ -32,7 +32,8 @@ public sealed class ArchitectureTests
         ["Node"] = ["Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Gateway"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries", "Wire"],
         ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
-        ["Cli"] = ["Assertions", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
+        ["Backup"] = ["Assertions", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries"],
+        ["Cli"] = ["Assertions", "Backup", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 
     private static readonly string[] Cores =

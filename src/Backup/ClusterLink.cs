@@ -1,0 +1,150 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using Trefoil.Backup.Models;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Backup;
+
+/// <summary>Reaches the members of a cluster through their API ports.</summary>
+/// <param name="seed">The API port of one member.</param>
+/// <param name="connect">Makes a client for a URL, with the user's credentials and TLS settings.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, TimeProvider time)
+    : IClusterLink, IDisposable
+{
+    private const string TopologyPath = "/v1/backup/cluster/topology";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LookPatience = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<HostPort, HttpClient> _clients = [];
+    private readonly Lock _gate = new();
+    private Topology? _known;
+    private NodeId _silent;
+
+    /// <summary>How long <see cref="RetryAsync"/> goes on: longer than a failover or the restart of a node.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(60);
+
+    public async Task<Topology> TopologyAsync(CancellationToken cancellation)
+    {
+        HostPort[] members = _known is null ? [seed]
+            : [.. _known.Nodes.OrderBy(node => node.Id == _silent).Select(AddressOf).Append(seed).Distinct()];
+        BackupFailure? first = null;
+
+        // Any one member may be cut off with an old topology, so two are asked.
+        var answers = 0;
+        foreach (var member in members.TakeWhile(_ => answers < 2))
+        {
+            try
+            {
+                await LearnAsync(member, cancellation);
+                answers++;
+            }
+            catch (BackupFailure failure) when (failure.IsTransient)
+            {
+                first ??= failure;
+                _silent = _known?.Nodes.FirstOrDefault(node => AddressOf(node) == member)?.Id ?? _silent;
+            }
+        }
+
+        return answers > 0 ? _known! : throw first!;
+    }
+
+    public Task<byte[]> CallAsync(NodeRecord node, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) =>
+        PostAsync(AddressOf(node), path, body, cancellation);
+
+    public async Task<T> RetryAsync<T>(Func<Topology, Task<T>> step, CancellationToken cancellation)
+    {
+        long? failedFirst = null;
+        while (true)
+        {
+            try
+            {
+                return await step(failedFirst is null && _known is { } known ? known : await TopologyAsync(cancellation));
+            }
+            catch (BackupFailure failure) when (
+                failure.IsTransient && time.GetElapsedTime(failedFirst ??= time.GetTimestamp()) < Patience)
+            {
+                await Task.Delay(Pause, time, cancellation);
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var client in _clients.Values)
+        {
+            client.Dispose();
+        }
+    }
+
+    private static HostPort AddressOf(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.ApiPort);
+
+    private static string DetailOf(byte[] problem)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(problem);
+            return json.RootElement.GetProperty("detail").GetString() ?? "";
+        }
+        catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            return "it is not the api_port of a node";
+        }
+    }
+
+    private async Task LearnAsync(HostPort member, CancellationToken cancellation)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        patience.CancelAfter(_known is null ? Patience : LookPatience);
+        byte[] bytes;
+        try
+        {
+            bytes = await PostAsync(member, TopologyPath, default, patience.Token);
+        }
+        catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
+        {
+            throw new BackupFailure($"{member} does not answer.", error) { IsTransient = true };
+        }
+
+        if (!Topology.TryDecode(bytes, out var topology))
+        {
+            throw new BackupFailure($"{member} sent a topology that this program cannot read. Use the node's version of trefoil.");
+        }
+
+        lock (_gate)
+        {
+            if (_known is not null && topology.ClusterId != _known.ClusterId)
+            {
+                throw new BackupFailure($"{member} now belongs to another cluster.") { IsTransient = true };
+            }
+
+            _known = _known is null || topology.Version >= _known.Version ? topology : _known;
+        }
+    }
+
+    private async Task<byte[]> PostAsync(HostPort member, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation)
+    {
+        var client = _clients.GetOrAdd(member, address => connect(new UriBuilder("http", address.Host, address.Port).Uri));
+        try
+        {
+            using var content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new("application/octet-stream") } };
+            using var response = await client.PostAsync(new Uri(path, UriKind.Relative), content, cancellation);
+            var answer = await response.Content.ReadAsByteArrayAsync(cancellation);
+            return response.IsSuccessStatusCode ? answer
+                : throw new BackupFailure($"{member} refused {path} with {(int)response.StatusCode}: {DetailOf(answer)}")
+                {
+                    Status = (int)response.StatusCode,
+                    IsTransient = response.StatusCode is HttpStatusCode.Conflict or HttpStatusCode.MisdirectedRequest
+                        or HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout,
+                };
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException
+            || (error is OperationCanceledException && !cancellation.IsCancellationRequested))
+        {
+            throw new BackupFailure($"{member} does not answer: {error.GetBaseException().Message}", error) { IsTransient = true };
+        }
+    }
+}

@@ -1,0 +1,25 @@
+namespace Trefoil.Backup.Models;
+
+/// <summary>Takes one model's data as named parts, several at once if wanted.</summary>
+internal interface ISnapshotWriter
+{
+    /// <summary>Begins a part. A restore sees the parts in the ordinal order of their names.</summary>
+    IPartWriter Begin(string name);
+
+    /// <summary>For the progress display: about how many items the model has.</summary>
+    void Expect(long items);
+}
+
+/// <summary>A sequence of records. If it is disposed before it is complete it is dropped, and can be begun again.</summary>
+/// <remarks>
+/// Records are grouped into chunks by their content, and a chunk that the repository has is not stored again. So
+/// unchanged data must give the same records in the same order, from any node, and positions belong in the note.
+/// </remarks>
+internal interface IPartWriter : IAsyncDisposable
+{
+    /// <summary>Copies a record that holds so many items. Waits for the rate limit and for uploads.</summary>
+    ValueTask AddAsync(ReadOnlyMemory<byte> record, long items, CancellationToken cancellation);
+
+    /// <summary>Ends the part. The note, a few KiB at most, goes into the manifest.</summary>
+    Task CompleteAsync(ReadOnlyMemory<byte> note, CancellationToken cancellation);
+}

@@ -1,0 +1,23 @@
+namespace Trefoil.Backup.Stores;
+
+/// <summary>A directory or an S3 prefix that holds whole objects under names such as <c>a/b</c>. Thread-safe.</summary>
+/// <remarks>Every failure is a <see cref="BackupFailure"/> that names the object, and is transient for an outage.</remarks>
+internal interface IObjectStore : IDisposable
+{
+    /// <summary>The path or URL, for messages.</summary>
+    string Location { get; }
+
+    /// <summary>Stores an object durably, whole or not at all. False if the name exists, which is left as it is.</summary>
+    Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation);
+
+    /// <summary>Null if there is no such object.</summary>
+    Task<byte[]?> ReadAsync(string name, CancellationToken cancellation);
+
+    /// <summary>All objects below a folder such as <c>a/</c>, in any order.</summary>
+    IAsyncEnumerable<StoredObject> ListAsync(string folder, CancellationToken cancellation);
+
+    /// <summary>Succeeds also if there is no such object.</summary>
+    Task DeleteAsync(string name, CancellationToken cancellation);
+}
+
+internal readonly record struct StoredObject(string Name, long Bytes, DateTimeOffset Modified);
