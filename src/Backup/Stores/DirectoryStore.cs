@@ -149,7 +149,7 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
 
     /// <summary><c>Exists</c> reads each entry's attributes, and leaves out one that has just been deleted.</summary>
     private FileSystemInfo[] EntriesOf(string folder) => UnlessMissing(() => new DirectoryInfo(folder).EnumerateFileSystemInfos()
-        .Where(entry => entry.Name is not (['.', ..] or "lost+found") && entry.Exists).ToArray()) ?? [];
+        .Where(entry => ObjectStores.IsName(entry.Name) && entry.Name != "lost+found" && entry.Exists).ToArray()) ?? [];
 
     private T? UnlessMissing<T>(Func<T> step)
         where T : class

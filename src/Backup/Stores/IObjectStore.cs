@@ -8,6 +8,7 @@ internal interface IObjectStore : IDisposable
     string Location { get; }
 
     /// <summary>Stores an object durably, whole or not at all. False if the name exists, which is left as it is.</summary>
+    /// <remarks>After a transient failure the object may exist all the same, so that the next call returns false.</remarks>
     Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation);
 
     /// <summary>Null if there is no such object.</summary>
