@@ -17,6 +17,7 @@ usage: ./build.sh COMMAND
   check                 formatting, linters, the build with every analyzer as an error, architecture and tidy tests
   test [PROJECT]...     the tests that need only the SDK (PROJECT: Unit, Cluster); ends with 'N passed, N failed, N skipped'
   interop [PROJECT]...  the tests that need outside programs, public test data or network namespaces; ends the same way
+  tools                 installs now what 'check' and 'interop' would install
   format                puts the formatting right
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
   fuzz [SECONDS]        every parser for so long (10), guided by coverage, under a memory cap of 1 GiB
@@ -80,8 +81,9 @@ missing_packages() {
     done
 }
 
-need_packages() {
-    local missing
+need_packages() (
+    # 'tools' may be installing them.
+    if command -v flock >/dev/null; then mkdir -p artifacts && exec 9>artifacts/packages.lock && flock 9; fi
     mapfile -t missing < <(missing_packages "$@")
     if ((${#missing[@]} == 0)); then return; fi
     if ((EUID != 0)) || ! command -v apt-get >/dev/null; then
@@ -90,13 +92,13 @@ need_packages() {
         exit 2
     fi
     say "installing the Debian packages: ${missing[*]}"
-    install_packages "${missing[@]}"
+    install_packages "${missing[@]}" 9>&-
     mapfile -t missing < <(missing_packages "$@")
     if ((${#missing[@]} > 0)); then
         say "could not install: ${missing[*]}"
         exit 2
     fi
-}
+)
 
 # Debian 12 has no Helm and only the retired Compose 1. Those that are not on PATH are installed below artifacts/.
 need_deploy_tools() {
@@ -139,11 +141,7 @@ build() {
 
 check() {
     need_sdk
-    say "linters ..."
     local linters formatting
-    mapfile -t linters < <(build/lint.sh packages)
-    need_packages "${linters[@]}"
-    build/lint.sh
     say "formatting and build ..."
     # The build enforces style and analyzers, and a tidy test the order of usings: only white space is left, which needs no compiler.
     dotnet format whitespace . --folder --exclude artifacts --verify-no-changes --verbosity quiet &
@@ -153,6 +151,10 @@ check() {
         say "not formatted: './build.sh format' puts it right."
         return 1
     }
+    say "linters ..."
+    mapfile -t linters < <(build/lint.sh packages)
+    need_packages "${linters[@]}"
+    build/lint.sh
     say "architecture and tidy tests ..."
     artifacts/bin/Unit/debug/Trefoil.Unit -noLogo -noColor -class '*.Tidy.*'
     say "check passed."
@@ -377,6 +379,7 @@ if (($# > 0)); then shift; fi
 case $command in
     check) check ;;
     test | interop) tier=$command && run_test_projects "$@" ;;
+    tools) mapfile -t linters < <(build/lint.sh packages) && need_packages "${linters[@]}" "${interop_packages[@]}" && need_deploy_tools ;;
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && simulate "$@" ;;
     fuzz) need_sdk && fuzz "$@" ;;
