@@ -16,7 +16,7 @@ public sealed class SharedClaimsTests
     public async Task Any_node_takes_and_answers_everything_and_one_of_three_may_be_killed()
     {
         await using var cluster = await ClaimCluster.UpAsync(3, "--set", "assertion_shards=2");
-        foreach (var owners in (int[])[3, 2])
+        foreach (var owners in Soak.IsOn ? [3, 2] : (int[])[3])
         {
             await cluster.KeepOnAsync(owners);
             await EveryNodeAnswersAsync(cluster, owners);

@@ -117,7 +117,7 @@ public sealed class DeploymentTests
         var running = Task.WhenAll(loads.Select(load => load.RunAsync(stop.Token)));
         try
         {
-            foreach (var node in deployment.Nodes.All)
+            foreach (var node in deployment.Nodes.All.Take(Soak.Times(1, 3)))
             {
                 await node.StopAsync();
                 node.Start();

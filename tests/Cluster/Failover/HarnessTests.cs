@@ -11,6 +11,7 @@ namespace Trefoil.Cluster.Failover;
 public sealed class HarnessTests
 {
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Writes_that_redis_acknowledged_and_lost_are_counted_and_named()
     {
         await using var cluster = await RedisCluster.UpAsync();
@@ -45,6 +46,7 @@ public sealed class HarnessTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Without_a_fault_nothing_is_lost_wrong_or_late()
     {
         await using var cluster = await RedisCluster.UpAsync();

@@ -74,6 +74,7 @@ public sealed class KillTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_mode_changed_while_clients_write_holds_from_then_on()
     {
         await using var cluster = await TrefoilCluster.UpAsync("asynchronous");

@@ -10,7 +10,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     [
         typeof(Dashboard.BrowserTests),
         typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests), typeof(Managed.MachineLossTests),
-        typeof(Failover.Network.PartitionTests), typeof(Scenarios.MovingSlotsTests), typeof(Failover.HarnessTests),
+        typeof(Failover.Network.PartitionTests),
         typeof(Scenarios.CrashTests), typeof(TimeSeries.GatheredQuestionTests), typeof(TimeSeries.MovedShardsTests),
         typeof(Failover.ManualFailoverTests), typeof(Migration.MigrationCrashTests), typeof(Managed.NuGetClientTests),
         typeof(Managed.ManageTests), typeof(Managed.StartTests), typeof(Scenarios.StockClientsWhileSlotsMoveTests),

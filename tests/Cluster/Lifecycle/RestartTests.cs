@@ -12,6 +12,7 @@ public sealed class RestartTests
     private static readonly string[] KeysOnly = ["--assertions", "false", "--timeseries", "false"];
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Nodes_return_at_new_addresses_first_one_and_then_all()
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3);

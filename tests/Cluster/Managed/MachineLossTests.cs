@@ -14,6 +14,7 @@ public sealed class MachineLossTests(ITestOutputHelper output)
     public Task Losing_the_primary_and_its_disk_loses_nothing() => LoseAsync(0);
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public Task Losing_a_replica_and_its_disk_loses_nothing() => LoseAsync(1);
 
     [Fact]

@@ -58,6 +58,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_reshard_outlives_the_primary_it_takes_from_and_a_failover_is_asked_for()
     {
         await using var cluster = await LocalCluster.UpAsync(4, "--alone");

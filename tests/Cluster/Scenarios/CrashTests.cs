@@ -58,6 +58,7 @@ public sealed class CrashTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_voter_killed_for_good_is_replaced_and_the_next_loss_stops_nothing()
     {
         await using var cluster = await LocalCluster.UpAsync(5);

@@ -16,7 +16,7 @@ public sealed class MovingSlotsTests
 
     /// <summary>A test run gives the fourth node a sixteenth of a full share of 20 000 keys, soak a whole one of 200 000: redis-cli moves slots one by one.</summary>
     [Fact]
-    [Trait(Soak.Trait, "yes")]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_cluster_grows_and_shrinks_under_load_and_keeps_every_key()
     {
         await using var cluster = await CreatedOverThreeAsync();

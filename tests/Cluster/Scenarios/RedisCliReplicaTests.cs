@@ -48,7 +48,7 @@ public sealed class RedisCliReplicaTests
     }
 
     [Fact]
-    [Trait(Soak.Trait, "yes")]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task An_emptied_primary_leaves_and_its_replica_follows_another()
     {
         await using var cluster = await LocalCluster.UpAsync(6, ["--replicas", "1", .. LocalCluster.Steady]);
@@ -152,6 +152,7 @@ public sealed class RedisCliReplicaTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Without_a_majority_nobody_takes_over()
     {
         await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1", "--set", "replication_mode=quorum");

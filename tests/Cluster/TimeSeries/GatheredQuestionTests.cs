@@ -8,12 +8,16 @@ namespace Trefoil.Cluster.TimeSeries;
 /// <summary>Three processes that share the points answer as one that has them all, whichever is asked.</summary>
 public sealed class GatheredQuestionTests(PointNode whole) : IClassFixture<PointNode>
 {
+    [Fact]
+    [Trait(Soak.Trait, "yes")]
+    public Task The_default_strategy_answers_as_one_node() =>
+        Random_questions_are_answered_as_one_node_answers_them_also_when_a_node_is_dead("\"BySeries\"");
+
     [Theory]
-    [InlineData("\"BySeries\"")]
     [InlineData("\"ByMeasurement\"")]
     [InlineData("{ ByTime = { duration_nanos = 600000000000 } }")]
     [InlineData("{ Composite = { time_duration_nanos = 600000000000 } }")]
-    [Trait(Soak.Trait, "yes")]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Random_questions_are_answered_as_one_node_answers_them_also_when_a_node_is_dead(string strategy)
     {
         using var cluster = await PointCluster.StartAsync(3, copies: 2, "Synchronous", strategy);

@@ -10,6 +10,7 @@ namespace Trefoil.Cluster.Failover.Network;
 public sealed class NetworkLabTests
 {
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Cuts_are_between_the_hosts_and_the_ways_that_were_named_and_heal()
     {
         await using var lab = await NetworkLab.CreateAsync(4);
