@@ -59,7 +59,7 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
 
         if (denial is null)
         {
-            if (rule is { Need: Need.Admin, Writes: true })
+            if (rule is { Need: Need.Admin, Writes: true, IsBulk: false })
             {
                 visitor.AuditAdmin();
             }

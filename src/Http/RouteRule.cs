@@ -43,5 +43,8 @@ internal readonly record struct RouteRule(string Pattern, Need Need, bool Writes
 
     public string Database { get; init; } = "";
 
-    public Load Load => Need is Need.Open or Need.Metrics ? Load.None : Writes ? Load.Write : Load.Read;
+    /// <summary>One task takes very many requests: the rate limits do not count them, and the handler audits them.</summary>
+    public bool IsBulk { get; init; }
+
+    public Load Load => IsBulk || Need is Need.Open or Need.Metrics ? Load.None : Writes ? Load.Write : Load.Read;
 }

@@ -128,7 +128,8 @@ public sealed class AssertionApi : IDisposable, IHttpApi
         }
 
         context.Features.Set(new Routed(exchange, route, refusal, service));
-        return route is null ? RouteRule.Unknown : new(route.Pattern, route.Need, Writes: route.Method != "GET");
+        return route is null ? RouteRule.Unknown
+            : new(route.Pattern, route.Need, Writes: route.Method != "GET") { IsBulk = route.IsBulk };
     }
 
     async Task IHttpApi.HandleAsync(HttpContext context, Visitor visitor)

@@ -35,6 +35,9 @@ internal sealed record Route(
     /// <summary>True without recovery: what tells how the server is.</summary>
     public bool IsAlwaysOpen { get; init; }
 
+    /// <inheritdoc cref="RouteRule.IsBulk"/>
+    public bool IsBulk { get; init; }
+
     public Endpoint Endpoint { get; } = new(null, null, Pattern);
 
     /// <summary>Whether the path is one of this route's, and what stands for its variable.</summary>

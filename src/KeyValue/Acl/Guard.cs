@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Trefoil.KeyValue.Commands;
@@ -54,6 +55,19 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
     public bool IsToken(ReadOnlySpan<byte> secret) =>
         access.Users.OwnerOfToken(Convert.ToHexStringLower(SHA256.HashData(secret))) is { IsEnabled: true };
 
+    /// <summary>Whether an anonymous client of another port, who sent this password, may reach the keys.</summary>
+    public bool AdmitsByPortPassword(ReadOnlySpan<byte> secret, IPAddress? from)
+    {
+        var isThrottled = _throttle.IsThrottled(from, User.DefaultName);
+        if (PortPassword.Length == 0 || (!isThrottled && IsPortPassword(secret)))
+        {
+            return true;
+        }
+
+        RefusePortLogin(from, isThrottled);
+        return false;
+    }
+
     /// <summary>True, with the error written, if the client may not run the command in the context.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec) =>
         !(context.Client.Granted is var (users, granted) && users == access.Users
@@ -67,9 +81,7 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
         var client = context.Client;
         var isForPort = name == User.DefaultName && PortPassword.Length > 0;
         var isThrottled = isForPort && _throttle.IsThrottled(client.Ip, name);
-        if (isForPort && !isThrottled && access.Users.Default.IsEnabled
-            && CryptographicOperations.FixedTimeEquals(
-                SHA256.HashData(Encoding.UTF8.GetBytes(PortPassword)), SHA256.HashData(secret)))
+        if (isForPort && !isThrottled && IsPortPassword(secret))
         {
             client.LogIn(null, gavePortPassword: true);
             answer(null);
@@ -97,11 +109,7 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
             if (isForPort && login.Caller is { IsProven: false })
             {
                 login = new(null, isThrottled);
-                access.Audit.Refused(name, client.Ip, "login", isThrottled ? "too many failed logins" : "wrong credentials");
-                if (!isThrottled)
-                {
-                    _throttle.Failed(client.Ip, name);
-                }
+                RefusePortLogin(client.Ip, isThrottled);
             }
 
             if (login.Caller is not null)
@@ -213,5 +221,18 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
         bool MayListen(SubscriptionKind kind, ReadOnlySpan<byte> command) =>
             !client.IsSubscribed || server.PubSub.NamesOf(client, kind) is not { Length: > 0 } names
             || (MayRun(command) && names.All(name => permissions.MayUseChannel(name, kind == SubscriptionKind.Pattern)));
+    }
+
+    private bool IsPortPassword(ReadOnlySpan<byte> secret) => access.Users.Default.IsEnabled
+        && CryptographicOperations.FixedTimeEquals(
+            SHA256.HashData(Encoding.UTF8.GetBytes(PortPassword)), SHA256.HashData(secret));
+
+    private void RefusePortLogin(IPAddress? from, bool isThrottled)
+    {
+        access.Audit.Refused(User.DefaultName, from, "login", isThrottled ? "too many failed logins" : "wrong credentials");
+        if (!isThrottled)
+        {
+            _throttle.Failed(from, User.DefaultName);
+        }
     }
 }

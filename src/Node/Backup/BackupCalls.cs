@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Model;
+using Trefoil.Http;
 
 namespace Trefoil.Node.Backup;
 
@@ -25,22 +28,40 @@ internal sealed class BackupCalls
 {
     public const int MaxRequestBytes = 32 << 20;
 
+    private const int MaxAudited = 1000;
+
+    private readonly ConcurrentDictionary<(long Minute, string? User, IPAddress? From, string Call), bool> _audited = [];
+
     /// <summary>By path, such as <c>keys/export</c>. A model adds its calls once it has recovered.</summary>
     public ConcurrentDictionary<string, BackupCall> Reads { get; } = [];
 
     /// <inheritdoc cref="Reads"/>
     public ConcurrentDictionary<string, BackupCall> Writes { get; } = [];
 
+    public BackupMetrics Metrics { get; } = new();
+
     /// <summary>Serves the routes. The data models must have started.</summary>
     public void Serve(NodeContext node)
     {
-        Reads["cluster/topology"] = (_, _) => Task.FromResult<ReadOnlyMemory<byte>>(node.Cluster.Topology.Encode());
-        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(exchange, Reads);
-        node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(exchange, Writes);
+        new SettingsCalls(node).Register();
+        Reads["cluster/report"] = Metrics.ReportAsync;
+        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, exchange, Reads);
+        node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(node, exchange, Writes);
     }
 
-    private static async Task AnswerAsync(Exchange exchange, ConcurrentDictionary<string, BackupCall> calls)
+    /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>
+    private static bool IsAdmitted(NodeContext node, Exchange exchange) =>
+        exchange.Visitor.Caller is { IsProven: true } || node.Probes.Keys!.Guard.AdmitsByPortPassword(
+            Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret, exchange.Visitor.Address);
+
+    private async Task AnswerAsync(NodeContext node, Exchange exchange, ConcurrentDictionary<string, BackupCall> calls)
     {
+        if (!IsAdmitted(node, exchange))
+        {
+            await exchange.RefuseAsync(ProblemCodes.Unauthenticated, "send the node's requirepass");
+            return;
+        }
+
         if (!calls.TryGetValue(exchange.Variable, out var call))
         {
             await exchange.RefuseAsync(
@@ -48,7 +69,8 @@ internal sealed class BackupCalls
             return;
         }
 
-        if (await exchange.BodyAsync(MaxRequestBytes, Trefoil.Assertions.Model.InvalidCodes.BodyTooLarge) is not { } request)
+        Audit(exchange, node.Time.GetUtcNow().ToUnixTimeSeconds() / 60);
+        if (await exchange.BodyAsync(MaxRequestBytes, InvalidCodes.BodyTooLarge) is not { } request)
         {
             return;
         }
@@ -62,6 +84,21 @@ internal sealed class BackupCalls
         catch (BackupRefusal refusal)
         {
             await exchange.RefuseAsync(refusal.Code, refusal.Message);
+        }
+    }
+
+    /// <summary>The archiver calls every second, so each client's calls of a kind are logged once a minute.</summary>
+    private void Audit(Exchange exchange, long minute)
+    {
+        var visitor = exchange.Visitor;
+        if (_audited.Count > MaxAudited)
+        {
+            _audited.Clear();
+        }
+
+        if (_audited.TryAdd((minute, visitor.Caller?.Name, visitor.Address, visitor.Rule.Pattern + exchange.Variable), true))
+        {
+            visitor.AuditAdmin(exchange.Variable);
         }
     }
 }

@@ -1,4 +1,5 @@
 using Trefoil.Http;
+using Trefoil.Node.Backup;
 using Trefoil.Node.Recovery;
 
 namespace Trefoil.Node.Observability;
@@ -23,6 +24,7 @@ internal static class NodeMetrics
         metrics.Gauge(
             "trefoil_hint_bytes", "Bytes of hints that this node keeps for unreachable nodes.", ["model"],
             () => node.Probes.Leaderless.Select(model => new Reading(model.HintBytes(), model.Name)));
+        BackupMetrics.Register(metrics, node);
         KeyMetrics.Register(metrics, () => node.Probes.Keys);
         metrics.Durations(
             "trefoil_query_duration_seconds", "Time to answer a client's query, on the node that received it.", ["model"],

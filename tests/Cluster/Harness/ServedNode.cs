@@ -60,13 +60,16 @@ internal sealed class ServedNode : IDisposable
     }
 
     /// <summary>One that joins the cluster of another.</summary>
-    public static ServedNode Joining(int seed, params string[] options)
+    public static ServedNode Joining(int seed, params string[] options) => Alone(["--seeds", $"127.0.0.1:{seed}", .. options]);
+
+    /// <summary>One with a control plane, which founds its own cluster unless the options name seeds.</summary>
+    public static ServedNode Alone(params string[] options)
     {
         var directory = System.IO.Directory.CreateTempSubdirectory("trefoil-test-").FullName;
         var port = Ports.Take();
         return new ServedNode(directory, port,
         [
-            "serve", "--seeds", $"127.0.0.1:{seed}", "--data-dir", Path.Combine(directory, "data"), "--swim-profile", "local", "--resp-port", $"{port}",
+            "serve", "--data-dir", Path.Combine(directory, "data"), "--swim-profile", "local", "--resp-port", $"{port}",
             "--rpc-port", $"{Ports.Take()}", "--swim-port", $"{Ports.Take()}", .. options,
         ]);
     }

@@ -1,8 +1,9 @@
 using Trefoil.Node.Overview.Picture;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Overview.Checking;
 
-/// <summary>Findings about claims, points and damaged stores. Pure.</summary>
+/// <summary>Findings about claims, points, damaged stores and restores. Pure.</summary>
 internal static class ModelChecks
 {
     public static IEnumerable<Finding> Of(ClusterView view)
@@ -10,6 +11,13 @@ internal static class ModelChecks
         foreach (var member in view.Members.Where(member => member.Damage is not null))
         {
             yield return new Finding(Severity.Error, "store-damaged", $"{member.Address}: {member.Damage}");
+        }
+
+        if (view.Topology?.SettingOf(PortableSettings.RestoreKey) is not null)
+        {
+            yield return new Finding(
+                Severity.Warning, "restore-unfinished", "A restore was begun and has not ended, so data may be missing.",
+                "If it is no longer running, repeat the same `trefoil backup restore` command.");
         }
 
         var isAllUp = view.Members.All(member => member.Report is not null);

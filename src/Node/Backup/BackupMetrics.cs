@@ -1,0 +1,50 @@
+using Trefoil.Http;
+using Trefoil.Primitives;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>What <c>trefoil backup</c> last told this node, in Unix milliseconds. A restart forgets it.</summary>
+internal sealed class BackupMetrics
+{
+    private readonly Lock _gate = new();
+    private long _backupMs;
+    private long _archivedMs;
+    private long _gapMs;
+
+    private long? Gap => _archivedMs == 0 && _gapMs == 0 ? null : _gapMs > _backupMs ? 1 : 0;
+
+    public static void Register(MetricRegistry metrics, NodeContext node)
+    {
+        metrics.Gauge(
+            "trefoil_backup_last_timestamp_seconds", "When the newest complete backup began. Absent until one is reported.",
+            () => node.Backup.Metrics._backupMs is > 0 and var ms ? ms / 1000 : null);
+        metrics.Gauge(
+            "trefoil_archive_lag_seconds", "Age of the newest restorable time. Absent until the archiver reports.",
+            () => node.Backup.Metrics._archivedMs is > 0 and var ms
+                ? Math.Max(0, node.Time.GetUtcNow().ToUnixTimeMilliseconds() - ms) / 1000
+                : null);
+        metrics.Gauge(
+            "trefoil_archive_gap", "1 if the archive has a gap that no later backup covers.", () => node.Backup.Metrics.Gap);
+    }
+
+    /// <summary>The request is the byte 1 and three times: of the backup, the archive and its newest gap.</summary>
+    public Task<ReadOnlyMemory<byte>> ReportAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        var reader = new ByteReader(request.Span);
+        var (format, backup, archived, gap) = (reader.Byte(), (long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64());
+        if (format != 1 || !reader.Ended)
+        {
+            throw BackupRefusal.Malformed("the report is malformed");
+        }
+
+        lock (_gate)
+        {
+            // A backup that was taken meanwhile is newer than the archiver's own.
+            _backupMs = Math.Max(_backupMs, backup);
+            _archivedMs = archived > 0 ? archived : _archivedMs;
+            _gapMs = gap > 0 ? gap : _gapMs;
+        }
+
+        return Task.FromResult<ReadOnlyMemory<byte>>(default);
+    }
+}

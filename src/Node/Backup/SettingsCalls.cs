@@ -1,0 +1,90 @@
+using System.Text;
+using Trefoil.Assertions.Http;
+using Trefoil.KeyValue.Commands.Server;
+using Trefoil.Security;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>Gives a backup the topology, and restores users, cluster settings and the restore mark.</summary>
+internal sealed class SettingsCalls(NodeContext node)
+{
+    /// <summary>The restore mark of a static cluster, which stores no settings.</summary>
+    private string _mark = "";
+
+    public void Register()
+    {
+        node.Backup.Reads["cluster/topology"] = (_, _) => Answer(node.Cluster.Topology.Encode());
+        node.Backup.Reads["cluster/mark"] = (_, _) =>
+            Answer(Encoding.UTF8.GetBytes(node.Cluster.Topology.SettingOf(PortableSettings.RestoreKey) ?? _mark));
+        node.Backup.Writes["cluster/settings"] = RestoreAsync;
+    }
+
+    private static Task<ReadOnlyMemory<byte>> Answer(byte[] bytes) => Task.FromResult<ReadOnlyMemory<byte>>(bytes);
+
+    /// <summary>The default user may close the cluster, so it comes after the others, and the mark goes last.</summary>
+    private static int OrderOf(Setting setting) =>
+        setting.Key == PortableSettings.RestoreKey ? 2 : setting.Key == UserSettings.Prefix + User.DefaultName ? 1 : 0;
+
+    private async Task<ReadOnlyMemory<byte>> RestoreAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        if (PortableSettings.Decode(request.Span) is not { } settings
+            || !settings.All(setting => PortableSettings.Contains(setting) || setting.Key == PortableSettings.RestoreKey))
+        {
+            throw BackupRefusal.Malformed("the settings are malformed, or from a newer version");
+        }
+
+        foreach (var setting in settings.OrderBy(OrderOf))
+        {
+            var (key, value) = setting;
+            if (node.Control is null)
+            {
+                // Its files hold its users and settings.
+                _mark = key == PortableSettings.RestoreKey ? value : _mark;
+            }
+            else if (UserSettings.IsUser(setting))
+            {
+                await RestoreUserAsync(key[UserSettings.Prefix.Length..], value, cancellation);
+            }
+            else if ((node.Cluster.Topology.SettingOf(key) ?? "") != value
+                && !PortableSettings.Weakens(node.Cluster.Topology, setting))
+            {
+                await SetAsync(key, value, cancellation);
+            }
+        }
+
+        return node.Control is null && settings.Any(UserSettings.IsUser)
+            ? throw BackupRefusal.Malformed(
+                "all data is restored, but not the backup's users: a static cluster takes them from users_file")
+            : default;
+    }
+
+    private async Task RestoreUserAsync(string name, string rules, CancellationToken cancellation)
+    {
+        if (await node.Security.Access.EditAsync(name, _ => new(name), rules.Split(' '), cancellation) is { } problem)
+        {
+            var isTransient = !node.Cluster.AcceptsWrites || !node.Cluster.HasMajority;
+            throw new BackupRefusal(
+                isTransient ? ProblemCodes.NotAgreed : ProblemCodes.MalformedRequest,
+                $"user '{name}' cannot be restored: {problem}");
+        }
+    }
+
+    private async Task SetAsync(string key, string value, CancellationToken cancellation)
+    {
+        var problem = node.Probes.Keys is { } server
+            ? ConfigTable.All.FirstOrDefault(parameter => parameter.ClusterKey == key)?.Check(server, value)
+            : null;
+        if (problem is not null)
+        {
+            throw BackupRefusal.Malformed($"the setting {key} cannot be restored: {problem}");
+        }
+
+        var result = await node.Cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, key, value), cancellation);
+        if (result is not CommandResult.Done)
+        {
+            var reason = (result as CommandResult.Refused)?.Error ?? "no majority confirmed it in time";
+            throw new BackupRefusal(ProblemCodes.NotAgreed, $"the setting {key} was not stored: {reason}");
+        }
+    }
+}
