@@ -1,0 +1,176 @@
+using Trefoil.Backup.Stores;
+
+namespace Trefoil.Backup.Repository;
+
+/// <summary>Reads and writes the checked objects of a store, and waits out its outages. Thread-safe.</summary>
+/// <param name="store">Stays the caller's to dispose.</param>
+/// <param name="time">The clock.</param>
+/// <param name="say">Gets a sentence for each event that the user should know of, one at a time.</param>
+internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Action<string>? say = null)
+{
+    /// <summary>How many objects are read or deleted at once.</summary>
+    public const int Parallelism = 8;
+
+    /// <summary>A store that has never answered is more likely a wrong address than an outage.</summary>
+    private static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private volatile bool _hasAnswered;
+    private int _isDown;
+
+    /// <summary>How long one step is repeated while the store is unreachable.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>For steps that must not be repeated.</summary>
+    public IObjectStore Store => store;
+
+    public TimeProvider Time => time;
+
+    public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public string Where(string name) => $"{store.Location.TrimEnd('/')}/{name}";
+
+    public void Say(string message)
+    {
+        lock (_gate)
+        {
+            say?.Invoke(message);
+        }
+    }
+
+    public Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        RetryAsync(() => store.CreateAsync(name, content, cancellation), cancellation);
+
+    /// <summary>False if the name has other content. An attempt whose answer was lost may have stored this one.</summary>
+    public async Task<bool> ClaimAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        await CreateAsync(name, content, cancellation)
+        || (await RetryAsync(() => store.ReadAsync(name, cancellation), cancellation) is { } found
+            && content.Span.SequenceEqual(found));
+
+    public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation) =>
+        await RetryAsync(() => store.ReadAsync(name, cancellation), cancellation) ?? throw Faults.Missing(Where(name));
+
+    public Task<List<StoredObject>> ListAsync(string folder, CancellationToken cancellation) =>
+        RetryAsync(() => store.ListAsync(folder, cancellation).ToListAsync(cancellation).AsTask(), cancellation);
+
+    public Task DeleteAsync(string name, CancellationToken cancellation) => RetryAsync(
+        async () =>
+        {
+            await store.DeleteAsync(name, cancellation);
+            return true;
+        },
+        cancellation);
+
+    /// <summary>Oldest first.</summary>
+    public async Task<List<string>> BackupIdsAsync(CancellationToken cancellation) =>
+    [
+        .. (await ListAsync(Layout.Backups, cancellation))
+            .Select(stored => Layout.IdOf(stored.Name)).OfType<string>().Order(StringComparer.Ordinal),
+    ];
+
+    /// <summary>As <see cref="BackupIdsAsync"/>, but refuses a repository without backups or without this one.</summary>
+    public async Task<List<string>> RequireBackupsAsync(string? id, CancellationToken cancellation)
+    {
+        var ids = await BackupIdsAsync(cancellation);
+        return ids.Count == 0 ? throw new BackupFailure($"{store.Location} has no complete backup. Check the path.")
+            : id is null ? ids
+            : ids.Contains(id) ? [id]
+            : throw new BackupFailure($"{store.Location} has no backup {id}. 'trefoil backup list' shows those that it has.");
+    }
+
+    public async Task<HashSet<string>> ChunkHashesAsync(CancellationToken cancellation) =>
+        [.. (await ListAsync(Layout.Chunks, cancellation)).Select(stored => Layout.HashOf(stored.Name)).OfType<string>()];
+
+    public async Task<Manifest> ReadManifestAsync(string id, CancellationToken cancellation)
+    {
+        var name = Layout.Manifest(id);
+        var manifest = Manifest.Decode(await ReadAsync(name, cancellation), Where(name));
+        return manifest.Id == id ? manifest : throw Faults.Damaged(Where(name), "it is the manifest of another backup");
+    }
+
+    /// <summary>The backups that can be read, oldest first. The others go to <paramref name="unreadable"/>.</summary>
+    public async Task<List<BackupSummary>> ReadBackupsAsync(
+        IEnumerable<string> ids, Action<string, BackupFailure> unreadable, Action<Manifest>? each, CancellationToken cancellation)
+    {
+        List<BackupSummary> backups = [];
+        foreach (var id in ids)
+        {
+            try
+            {
+                var manifest = await ReadManifestAsync(id, cancellation);
+                each?.Invoke(manifest);
+                backups.Add(manifest.Summary());
+            }
+            catch (BackupFailure failure) when (!Faults.IsOutage(failure))
+            {
+                unreadable(id, failure);
+            }
+        }
+
+        return [.. backups.OrderBy(backup => backup.BeginMs)];
+    }
+
+    /// <summary>The cluster's newest backup that can be read.</summary>
+    public async Task<BackupSummary?> NewestBackupAsync(string cluster, CancellationToken cancellation)
+    {
+        foreach (var id in Enumerable.Reverse(await BackupIdsAsync(cancellation)))
+        {
+            if (await ReadBackupsAsync([id], (_, _) => { }, null, cancellation) is [var backup] && backup.ClusterId == cluster)
+            {
+                return backup;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The chunk's run of <see cref="Records"/>.</summary>
+    public byte[] OpenChunk(string hash, byte[] stored)
+    {
+        var where = Where(Layout.Chunk(hash));
+        var content = Envelope.Open(stored, where);
+        return Envelope.HashOf(content) == hash ? content : throw Faults.Damaged(where, "it holds another chunk");
+    }
+
+    public Segment OpenSegment(string cluster, long sequence, byte[] stored)
+    {
+        var where = Where(Layout.Segment(cluster, sequence));
+        var segment = Segment.Decode(stored, where);
+        return segment.Header.ClusterId == cluster && segment.Header.Sequence == sequence ? segment
+            : throw Faults.Damaged(where, "it holds another segment");
+    }
+
+    private async Task<T> RetryAsync<T>(Func<Task<T>> step, CancellationToken cancellation)
+    {
+        var began = time.GetTimestamp();
+        for (var pauseMs = 100; ; pauseMs = Math.Min(2 * pauseMs, 2000))
+        {
+            try
+            {
+                var result = await step();
+                _hasAnswered = true;
+                if (Interlocked.Exchange(ref _isDown, 0) == 1)
+                {
+                    Say($"{store.Location} answers again.");
+                }
+
+                return result;
+            }
+            catch (BackupFailure failure) when (failure.IsTransient)
+            {
+                // Not transient any more, or a model would take it for a node's failure and start again.
+                if (time.GetElapsedTime(began) >= (_hasAnswered ? Patience : FirstPatience))
+                {
+                    throw new BackupFailure(failure.Message, failure);
+                }
+
+                if (_hasAnswered && Interlocked.Exchange(ref _isDown, 1) == 0)
+                {
+                    Say($"Waiting for the repository. {failure.Message}");
+                }
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), time, cancellation);
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using System.Runtime.CompilerServices;
+
+namespace Trefoil.Backup.Repository;
+
+/// <summary>The segments of one cluster. Each cluster has its own, so that histories are never mixed.</summary>
+internal sealed class ClusterArchive(BackupRepository repository, string cluster)
+{
+    /// <summary>
+    /// A restore reads so many segments from before its backup. They may hold writes that were in a log, but not yet
+    /// acknowledged, when the backup began.
+    /// </summary>
+    public const int LeadSegments = 30;
+
+    /// <summary>How many damaged segments in a row are passed in the search for a header.</summary>
+    private const int MaxSkipped = 100;
+
+    /// <summary>The clusters that have an archive.</summary>
+    public static async Task<List<string>> ClustersAsync(BackupRepository repository, CancellationToken cancellation) =>
+    [
+        .. (await repository.ListAsync(Layout.Index, cancellation))
+            .Select(stored => Layout.MarkerOf(stored.Name)?.Cluster).OfType<string>().Distinct(),
+    ];
+
+    public static long FirstNeeded(long newest) => Math.Max(1, newest - LeadSegments);
+
+    /// <summary>The newest segment's number, or 0. It takes two short listings, unless the markers are lost.</summary>
+    public async Task<long> NewestAsync(CancellationToken cancellation)
+    {
+        var markers = await repository.ListAsync($"{Layout.Index}{cluster}/", cancellation);
+        var block = markers.Max(stored => Layout.MarkerOf(stored.Name)?.Number);
+        var newest = block is null ? 0 : await NewestInAsync(Layout.Block(cluster, block.Value), cancellation);
+        return newest == 0 || (newest + 1) % Layout.BlockSegments == 0
+            ? await NewestInAsync($"{Layout.Archive}{cluster}/", cancellation)
+            : newest;
+    }
+
+    /// <summary>The newest intact header at or before a segment, and its checksum. Damage on the way is noted.</summary>
+    public async Task<(SegmentHeader? Header, string? Checksum)> HeaderAsync(
+        long sequence, List<string> problems, CancellationToken cancellation)
+    {
+        for (var at = sequence; at > Math.Max(0, sequence - MaxSkipped); at--)
+        {
+            try
+            {
+                var stored = await repository.ReadAsync(Layout.Segment(cluster, at), cancellation);
+                return (repository.OpenSegment(cluster, at, stored).Header, Envelope.ChecksumOf(stored));
+            }
+            catch (BackupFailure failure) when (Faults.IsDamage(failure))
+            {
+                problems.Add(failure.Message);
+            }
+        }
+
+        return default;
+    }
+
+    /// <summary>The newest header and the gaps that end after a time. It reads one segment for each gap.</summary>
+    public async Task<ArchiveHistory> HistoryAsync(long sinceMs, CancellationToken cancellation)
+    {
+        List<string> problems = [];
+        List<(string, TrackGap)> gaps = [];
+        var newest = await NewestAsync(cancellation);
+        var (head, _) = await HeaderAsync(newest, problems, cancellation);
+        foreach (var track in head?.Tracks ?? [])
+        {
+            for (var (gap, before) = (track.Gap, long.MaxValue); gap is not null && gap.Sequence < before;)
+            {
+                gaps.Add((track.Model, gap));
+                before = gap.Sequence;
+                gap = gap.ToMs <= sinceMs || gap.FromMs == 0 ? null
+                    : (await HeaderAsync(before - 1, problems, cancellation)).Header?.TrackOf(track.Model)?.Gap;
+            }
+        }
+
+        return new(newest, head, gaps, [.. problems.Distinct()]);
+    }
+
+    /// <summary>Reads and checks segments in order, and that each continues the one before. It leaves out the damaged.</summary>
+    public async IAsyncEnumerable<(Segment Segment, int Bytes)> ScanAsync(
+        IEnumerable<long> sequences, Action<BackupFailure> damaged, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        (long Sequence, string? Checksum) last = default;
+        var reads = ReadAhead.Over(
+            sequences, BackupRepository.Parallelism,
+            (sequence, stop) => repository.ReadAsync(Layout.Segment(cluster, sequence), stop), cancellation);
+        await foreach (var (sequence, read) in reads)
+        {
+            Segment segment;
+            byte[] stored;
+            try
+            {
+                stored = await read;
+                segment = repository.OpenSegment(cluster, sequence, stored);
+            }
+            catch (BackupFailure failure) when (!Faults.IsOutage(failure))
+            {
+                damaged(failure);
+                continue;
+            }
+
+            if (last.Sequence == sequence - 1 && last.Checksum is not null && segment.Header.Previous is { } previous
+                && previous != last.Checksum)
+            {
+                damaged(Faults.Damaged(repository.Where(Layout.Segment(cluster, sequence)), "it does not continue the segment before it"));
+            }
+
+            last = (sequence, Envelope.ChecksumOf(stored));
+            yield return (segment, stored.Length);
+        }
+    }
+
+    private async Task<long> NewestInAsync(string folder, CancellationToken cancellation) =>
+        (await repository.ListAsync(folder, cancellation)).Max(stored => Layout.SegmentOf(stored.Name)?.Number) ?? 0;
+}
