@@ -1,0 +1,72 @@
+using Trefoil.Backup.Repository;
+
+namespace Trefoil.Backup.Runs;
+
+/// <summary>The objects that one restore needs, all of which were read and found intact.</summary>
+/// <param name="Manifest">The backup.</param>
+/// <param name="UntilMs">Null for the backup alone.</param>
+/// <param name="Changes">For each model that is restored, the segments that hold changes of it.</param>
+/// <param name="Segments">How many segments were checked.</param>
+internal sealed record RestorePlan(Manifest Manifest, long? UntilMs, IReadOnlyDictionary<string, List<long>> Changes, long Segments)
+{
+    public static BackupFailure Lacks(BackupSummary backup, string model) =>
+        new($"The backup {backup.Id} has no {model}: that model was off when it was taken.");
+
+    public static async Task<RestorePlan> CheckAsync(
+        BackupRepository repository, Manifest manifest, RestoreMark mark, Action<RunProgress>? progress, CancellationToken cancellation)
+    {
+        var verifier = new Verifier(repository, now => progress?.Invoke(new(RunPhase.Check, "", now.Objects, now.ExpectedObjects, now.Bytes)));
+        var models = manifest.Models.Where(model => (mark.Model ?? model.Name) == model.Name).ToList();
+        var changes = models.ToDictionary(model => model.Name, _ => new List<long>());
+        var chunks = models.SelectMany(model => model.Chunks()).Distinct().ToList();
+        if (mark.UntilMs is not null)
+        {
+            await ScanAsync(repository, verifier, manifest.Summary(), mark, changes, cancellation);
+        }
+
+        verifier.Expected = verifier.Segments + chunks.Count;
+        await verifier.CheckChunksAsync(chunks, _ => "", cancellation);
+        return verifier.Problems.Count == 0 ? new(manifest, mark.UntilMs, changes, verifier.Segments)
+            : throw new BackupFailure($"The backup {manifest.Id} cannot be restored. {Faults.Join(verifier.Problems)}");
+    }
+
+    /// <summary>Reads the archive until every model has passed the time, and notes where its changes are.</summary>
+    private static async Task ScanAsync(
+        BackupRepository repository, Verifier verifier, BackupSummary backup, RestoreMark mark,
+        Dictionary<string, List<long>> changes, CancellationToken cancellation)
+    {
+        var history = await new ClusterArchive(repository, backup.ClusterId).HistoryAsync(backup.BeginMs, cancellation);
+        var open = changes.Keys.ToDictionary(model => model, model => history.FirstSegment(backup, model));
+        var sequences = Enumerable.InfiniteSequence(open.Values.Min(), 1).TakeWhile(sequence => sequence <= history.Newest);
+        await foreach (var segment in verifier.CheckSegmentsAsync(backup.ClusterId, sequences, cancellation))
+        {
+            foreach (var track in segment.Header.Tracks)
+            {
+                var hasChanges = !segment.ChangesOf(track.Model).IsEmpty;
+                var isNeeded = open.TryGetValue(track.Model, out var first) ? segment.Header.Sequence >= first
+                    : mark.Model is null && !backup.Has(track.Model) && track.IsOn && track.Gap?.ToMs < mark.UntilMs;
+                if (isNeeded && track.Gap is { } gap && !gap.IsCoveredBy(backup) && gap.FromMs < mark.UntilMs)
+                {
+                    throw RestoreChoice.Crossing(backup, track.Model, gap);
+                }
+
+                if (isNeeded && hasChanges)
+                {
+                    changes.GetValueOrDefault(track.Model)?.Add(segment.Header.Sequence);
+                }
+
+                if (isNeeded && track.ThroughMs >= mark.UntilMs)
+                {
+                    open.Remove(track.Model);
+                }
+            }
+
+            if (open.Count == 0)
+            {
+                return;
+            }
+        }
+
+        verifier.Problems.Add($"The archive of {open.Keys.First()} does not reach {UnixTime.Text(mark.UntilMs!.Value)}.");
+    }
+}

@@ -1,0 +1,171 @@
+using Trefoil.Backup.Models;
+using Trefoil.Backup.Repository;
+
+namespace Trefoil.Backup.Runs;
+
+/// <summary>Restores a backup, and the archive up to a time, into an empty cluster.</summary>
+internal sealed class RestoreRun(BackupRepository repository, BackupCluster cluster, RestoreOptions options)
+{
+    /// <summary>What expires within this time, and a second for each MiB, may expire before it is compared.</summary>
+    private const long HorizonMs = 3_600_000;
+
+    private bool _isPartial;
+
+    public static async Task<RestoreResult> RunAsync(
+        BackupRepository repository, BackupCluster cluster, RestoreOptions options, CancellationToken cancellation)
+    {
+        var models = cluster.Models.Select(model => model.Name).Where(name => name != BackupCluster.Settings).ToList();
+        if (options.Model is { } only && !models.Contains(only))
+        {
+            throw new BackupFailure($"There is no model '{only}'. Use one of {string.Join(", ", models)}.");
+        }
+
+        var began = repository.Time.GetTimestamp();
+        await repository.RequireBackupsAsync(options.BackupId, cancellation);
+        var mark = await cluster.State.ReadRestoreMarkAsync(cancellation) is { } text ? RestoreMark.Parse(text) : null;
+        if (mark?.IsResumedBy(options) == false)
+        {
+            throw new BackupFailure(
+                $"The cluster is partly restored by another restore. Resume that one with {mark.Flags}, or restore into a new cluster.");
+        }
+
+        return await new RestoreRun(repository, cluster, options) { _isPartial = mark is not null }.GuardAsync(mark, began, cancellation);
+    }
+
+    /// <summary>Makes every failure say what state the cluster is in.</summary>
+    private async Task<RestoreResult> GuardAsync(RestoreMark? mark, long began, CancellationToken cancellation)
+    {
+        try
+        {
+            return await RestoreAsync(mark, began, cancellation);
+        }
+        catch (Exception error) when (_isPartial)
+        {
+            var what = cancellation.IsCancellationRequested ? "The restore was interrupted." : error.Message.TrimEnd('.') + ".";
+            throw new BackupFailure($"{what} The cluster is partly restored; the same command resumes the restore.", error)
+            {
+                Status = (error as BackupFailure)?.Status ?? 0,
+            };
+        }
+        catch (BackupFailure failure)
+        {
+            throw new BackupFailure($"{failure.Message.TrimEnd('.')}. Nothing was written.", failure) { Status = failure.Status };
+        }
+    }
+
+    private async Task<RestoreResult> RestoreAsync(RestoreMark? resumed, long began, CancellationToken cancellation)
+    {
+        await using var lease = await Lease.TryTakeAsync(repository, "restore", cancellation);
+        var target = (await cluster.Link.TopologyAsync(cancellation)).ClusterId.ToString();
+        var mark = resumed ?? await new RestoreChoice(repository, options, cancellation).ChooseAsync(target);
+        var manifest = await repository.ReadManifestAsync(mark.BackupId, cancellation);
+        var backup = manifest.Summary();
+        if (backup.ClusterId != mark.ClusterId)
+        {
+            throw new BackupFailure($"The restore began with a backup {backup.Id} of another cluster. Use that repository.");
+        }
+
+        var models = await TargetsAsync(backup, cancellation);
+        var plan = await RestorePlan.CheckAsync(repository, manifest, mark, options.Progress, cancellation);
+        if (plan.Changes.FirstOrDefault(entry => entry.Value.Count > 0 && !models.Exists(model => model.Name == entry.Key)).Key is { } off)
+        {
+            throw Off(off);
+        }
+
+        using var scratch = new ScratchDirectory(options.Scratch);
+        if (resumed is null)
+        {
+            // The check may have taken long, and a client may have written meanwhile.
+            await RefuseDataAsync(models, cancellation);
+            await cluster.State.WriteRestoreMarkAsync(mark.Encode(), cancellation);
+            _isPartial = true;
+        }
+
+        repository.Say($"{(resumed is null ? "Restoring" : "Resuming the restore of")} the backup {backup.Id}"
+            + (mark.UntilMs is { } until ? $" up to {UnixTime.Text(until)}." : "."));
+        List<RestoredModel> restored = [];
+        foreach (var model in models.Where(model => model.Name != BackupCluster.Settings))
+        {
+            restored.Add(await RestoreModelAsync(model, plan, scratch, cancellation));
+        }
+
+        // The settings can end the login, so they come last, and their restore clears the mark.
+        var settings = models.Find(model => model.Name == BackupCluster.Settings);
+        await (settings is null ? cluster.State.WriteRestoreMarkAsync(null, cancellation)
+            : RestoreModelAsync(settings, plan, scratch, cancellation));
+        return new(backup, mark.UntilMs, restored, settings is not null, resumed is not null, plan.Segments, repository.Time.GetElapsedTime(began));
+    }
+
+    private static BackupFailure Off(string model) =>
+        new($"The model {model} is off in the target. Turn it on, or restore the others one by one with --model.");
+
+    private static async Task RefuseDataAsync(List<IModelBackup> models, CancellationToken cancellation)
+    {
+        foreach (var model in models)
+        {
+            if (await model.HasDataAsync(cancellation))
+            {
+                throw new BackupFailure($"The target is not empty: it has data of the model {model.Name}. Restore into a new cluster.");
+            }
+        }
+    }
+
+    /// <summary>The models to write. One that is off in the target is left out if the backup has nothing of it.</summary>
+    private async Task<List<IModelBackup>> TargetsAsync(BackupSummary backup, CancellationToken cancellation)
+    {
+        if (options.Model is { } only && !backup.Has(only))
+        {
+            throw RestorePlan.Lacks(backup, only);
+        }
+
+        List<IModelBackup> models = [];
+        foreach (var stored in backup.Models.Where(model => (options.Model ?? model.Name) == model.Name))
+        {
+            var model = cluster.Models.FirstOrDefault(model => model.Name == stored.Name)
+                ?? throw new BackupFailure($"The backup has the model {stored.Name}, which this release does not know. Use a newer trefoil.");
+            if (await model.IsOnAsync(cancellation))
+            {
+                models.Add(model);
+            }
+            else if (stored.Items > 0 || options.Model is not null)
+            {
+                throw Off(model.Name);
+            }
+            else
+            {
+                repository.Say($"The model {model.Name} is off in the target and has no items in the backup, so it is left out.");
+            }
+        }
+
+        await RefuseDataAsync(_isPartial ? [] : models, cancellation);
+        return models;
+    }
+
+    private async Task<RestoredModel> RestoreModelAsync(
+        IModelBackup model, RestorePlan plan, ScratchDirectory scratch, CancellationToken cancellation)
+    {
+        var began = repository.Time.GetTimestamp();
+        var stored = plan.Manifest.Models.First(stored => stored.Name == model.Name);
+        var meter = new ProgressMeter(RunPhase.Restore, model.Name, options.Progress);
+        meter.Expect(stored.Parts.Sum(part => part.Items));
+        var source = new RestoreSource(repository, plan, stored, meter)
+        {
+            HorizonMs = repository.NowMs + HorizonMs + (1000 * ((stored.Parts.Sum(part => part.Bytes) >> 20) + plan.Changes[model.Name].Count)),
+            Scratch = scratch.Empty(),
+        };
+        var expected = await model.RestoreAsync(source, cancellation);
+        if (model.Name != BackupCluster.Settings)
+        {
+            options.Progress?.Invoke(new(RunPhase.Compare, model.Name, 0, expected.Items, 0));
+            var found = await model.DigestAsync(source.HorizonMs, cancellation);
+            if (found != expected)
+            {
+                throw new BackupFailure(
+                    $"The digests of {model.Name} differ: the backup has {expected.Items} items with hash {expected.Hash:x32}, the cluster "
+                    + $"{found.Items} with hash {found.Hash:x32}. If a client wrote to the cluster meanwhile, restore into a new one.");
+            }
+        }
+
+        return new(model.Name, meter.Items, expected, repository.Time.GetElapsedTime(began));
+    }
+}

@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using Trefoil.Backup.Models;
+using Trefoil.Backup.Repository;
+using Trefoil.Primitives;
+
+namespace Trefoil.Backup.Runs;
+
+/// <summary>Cuts the parts of one model into chunks.</summary>
+/// <remarks>
+/// A record's own hash decides whether a chunk ends after it, with a chance in proportion to its length. So a change
+/// moves only the boundaries next to it, and the other chunks are found in the repository.
+/// </remarks>
+internal sealed class SnapshotWriter(ChunkUploads uploads, RateLimit limit, ProgressMeter meter) : ISnapshotWriter
+{
+    private const int MaxTailBytes = 256;
+    private const int MinChunkBytes = 256 << 10;
+    private const int MeanChunkBytes = 1 << 20;
+    private const int MaxChunkBytes = 4 << 20;
+
+    private readonly ConcurrentDictionary<string, ManifestPart> _parts = [];
+
+    public IReadOnlyList<ManifestPart> Parts => [.. _parts.Values.OrderBy(part => part.Name, StringComparer.Ordinal)];
+
+    public IPartWriter Begin(string name) => new Part(name, _parts, uploads, limit, meter);
+
+    public void Expect(long items) => meter.Expect(items);
+
+    private static bool EndsChunk(ReadOnlySpan<byte> record) =>
+        ((Crc32C.Of(record) * 0x9E3779B97F4A7C15UL) >> 32) % (MeanChunkBytes - MinChunkBytes) <= (ulong)record.Length;
+
+    private sealed class Part(
+        string name, ConcurrentDictionary<string, ManifestPart> parts, ChunkUploads uploads, RateLimit limit, ProgressMeter meter)
+        : IPartWriter
+    {
+        private readonly List<string> _chunks = [];
+        private ByteWriter _open = new();
+        private long _items;
+        private long _bytes;
+        private bool _isEnded;
+
+        public async ValueTask AddAsync(ReadOnlyMemory<byte> record, long items, CancellationToken cancellation)
+        {
+            _open.Bytes(record.Span);
+            (_items, _bytes) = (_items + items, _bytes + record.Length);
+            meter.Add(items, record.Length);
+            if (_open.Length >= MaxChunkBytes || (_open.Length >= MinChunkBytes && EndsChunk(record.Span)))
+            {
+                await CutAsync(cancellation);
+            }
+
+            await limit.WaitAsync(record.Length, cancellation);
+        }
+
+        public async Task CompleteAsync(ReadOnlyMemory<byte> note, CancellationToken cancellation)
+        {
+            if (_open.Length > MaxTailBytes)
+            {
+                await CutAsync(cancellation);
+            }
+
+            parts[name] = new(name, _items, _bytes, note.ToArray(), _chunks, _open.ToArray());
+            _isEnded = true;
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            if (!_isEnded)
+            {
+                _isEnded = true;
+                meter.Add(-_items, -_bytes);
+            }
+
+            return ValueTask.CompletedTask;
+        }
+
+        private async Task CutAsync(CancellationToken cancellation)
+        {
+            _chunks.Add(await uploads.AddAsync(_open.WrittenMemory, cancellation));
+            _open = new();
+        }
+    }
+}
