@@ -112,6 +112,6 @@ internal sealed class RecordLookup(IOrderedReader pairs)
         return IdEntry.TryRead(_entry.Written, out entry) ? true : throw Damaged(new RecordKey(id, RecordKind.Assertion));
     }
 
-    private static OrderedStoreFailure Damaged(RecordKey key) =>
+    public static OrderedStoreFailure Damaged(RecordKey key) =>
         new($"The record {key.Kind} of {key.Id} is corrupt: suspect the disk, and restore this node from a replica.", isCorruption: true);
 }

@@ -6,6 +6,7 @@ using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Store;
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Hints;
@@ -112,6 +113,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         probe.LagOf = peer => _hints.LagOf(peer, _cluster.Backlog);
         port.Api.Open(_service, _cluster);
         ServePeers(node.Calls, source, time, random.Fork(), stops);
+        new ClaimReads(_service, _ordered, () => _hints.Pending).AddTo(node.Backup);
+        new ClaimRestore(_service, _cluster, clock.Observe).AddTo(node.Backup);
         NodeLog.AssertionsReady(
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
             (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);

@@ -46,6 +46,9 @@ internal sealed class HintKeeper : IAsyncDisposable
     /// <summary>Bytes that are kept for all members.</summary>
     public long Bytes => _pending.Values.Sum(queue => queue.Bytes);
 
+    /// <summary>The members that hints are kept for, each with the Unix time of its oldest.</summary>
+    public IReadOnlyList<(NodeId Target, long OldestMs)> Pending => [.. _pending.Select(queue => (queue.Key, queue.Value.OldestMs))];
+
     /// <summary>The age of a member's oldest hint or unacknowledged write. It does not wait for the disk.</summary>
     public TimeSpan LagOf(NodeId target, PeerBacklog sent) => TimeSpan.FromMilliseconds(Math.Max(
         sent.LagOf(target).TotalMilliseconds, _pending.TryGetValue(target, out var queue) ? NowMs - queue.OldestMs : 0));

@@ -1,0 +1,91 @@
+using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Store;
+using Trefoil.Primitives;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Assertions.Export;
+
+/// <summary>Reads one page of a node's arrivals for the archive.</summary>
+/// <remarks>
+/// A position is an arrival's number and the key of its record. The key tells whether this is still the same store:
+/// one that replaced a damaged store counts from 1 again, and is read from its beginning.
+/// </remarks>
+/// <param name="snapshot">The store.</param>
+/// <param name="nowMs">The wall clock, read after the snapshot was taken.</param>
+internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
+{
+    private readonly RecordLookup _lookup = new(snapshot);
+    private readonly ByteWriter _key = new();
+
+    /// <summary>The position of the newest arrival.</summary>
+    public static byte[] Head(OrderedSnapshot snapshot)
+    {
+        using var arrivals = snapshot.Scan([StoreKeys.Arrivals], [StoreKeys.Arrivals + 1], reverse: true);
+        return arrivals.MoveNext() ? [.. arrivals.Key, .. arrivals.Value] : [];
+    }
+
+    public ReadOnlyMemory<byte> Read(ScanRequest request)
+    {
+        var (page, next) = (new ScanPage.Writer(request.Bytes), new ByteWriter());
+        var after = NumberOf(request.After.Span);
+        next.Raw(after == 0 ? [] : request.After.Span);
+        using var arrivals = snapshot.Scan(StoreKeys.Arrival(_key, after + 1), [StoreKeys.Arrivals + 1]);
+        while (arrivals.MoveNext())
+        {
+            if (page.IsFull)
+            {
+                return page.End(next.Written, hasMore: true);
+            }
+
+            var reader = new ByteReader(arrivals.Value);
+            Add(page, RecordKey.Read(ref reader));
+            next.Clear();
+            next.Raw(arrivals.Key);
+            next.Raw(arrivals.Value);
+        }
+
+        return page.End(next.Written, hasMore: false);
+    }
+
+    /// <summary>0 unless the position is one of this store.</summary>
+    private ulong NumberOf(ReadOnlySpan<byte> position)
+    {
+        var reader = new ByteReader(position);
+        var place = reader.Raw(1 + sizeof(ulong));
+        var key = RecordKey.Read(ref reader);
+        if (!reader.Ended)
+        {
+            return 0;
+        }
+
+        // A record that has changed since has left its place for a later one.
+        var number = StoreKeys.ArrivalOf(place);
+        var last = key.Kind == RecordKind.Assertion ? _lookup.Claim(key.Id).Arrival : _lookup.Act(key).Arrival;
+        return last == number || (last > number && !snapshot.Contains(place)) ? number : 0;
+    }
+
+    private void Add(ScanPage.Writer page, RecordKey key)
+    {
+        var claim = _lookup.Claim(key.Id).Claim;
+        var record = (key.Kind == RecordKind.Assertion ? claim : _lookup.Act(key).Act) ?? throw RecordLookup.Damaged(key);
+        if (record is not (Record.Redaction or Record.Claim { Body.IsEmpty: true }))
+        {
+            // A signature has no time, and goes with its claim.
+            var at = TimeRules.TimeOf(record) ?? claim?.Ingested ?? default;
+            page.Add([], new ClaimEntry(record, ClaimEntry.SubjectOf(claim), AcceptedMs(at)));
+        }
+        else if (_lookup.Act(new RecordKey(key.Id, RecordKind.Redaction)).Act is Record.Redaction redaction)
+        {
+            // A claim without its body reads as redacted, so it must not be restored without its redaction.
+            page.Add([], new ClaimEntry(redaction, default, AcceptedMs(redaction.At)));
+            if (claim is not null)
+            {
+                page.Add([], new ClaimEntry(claim, default, AcceptedMs(redaction.At)));
+            }
+        }
+    }
+
+    /// <summary>A record's time is ahead of the wall clock after a restart, or if its signer's clock was.</summary>
+    private long AcceptedMs(HybridTime at) => Math.Min(at.PhysicalMs, nowMs);
+}

@@ -1,0 +1,130 @@
+using Trefoil.Assertions.Export;
+using Trefoil.Assertions.Records;
+using Trefoil.Backup.Models;
+using Trefoil.Primitives;
+using Trefoil.Replication.Merkle;
+
+namespace Trefoil.Backup.Claims;
+
+/// <summary>Follows the arrivals of every node. One call at a time.</summary>
+/// <remarks>
+/// The stores themselves are the backlog, so there is never a gap. A cursor is stored as the byte 1 and then, for each
+/// node, its id and its position (<see cref="ArrivalScan"/>) behind a varint length. A node that it does not name is
+/// read from its beginning.
+/// </remarks>
+internal sealed class ClaimChanges(IClusterLink link, TimeProvider time, int pageBytes)
+{
+    private const byte Version = 1;
+    private const int MaxRemembered = 1 << 18;
+
+    private readonly ByteWriter _record = new();
+
+    // The records that were returned lately, which the other owners will bring again.
+    private HashSet<UInt128> _recent = [];
+    private HashSet<UInt128> _older = [];
+    private byte[] _returned = [];
+
+    public async Task<ChangeBatch> ReadAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation)
+    {
+        var continues = cursor.Span.SequenceEqual(_returned);
+        _returned = [];
+        if (cursor.IsEmpty)
+        {
+            return await link.RetryAsync(_ => StartAsync(cancellation), cancellation);
+        }
+
+        var positions = Decode(cursor);
+        var census = await ClaimCensus.TakeAsync(link, time, cancellation);
+        var pages = await PagesAsync(census, positions, cancellation);
+
+        // A backup taken while a node is silent lacks what only that node has, and needs it from the later archive.
+        if (!continues || !census.IsWhole)
+        {
+            (_recent, _older) = ([], []);
+        }
+
+        List<ReadOnlyMemory<byte>> records = [.. pages.SelectMany(page => page.Rows).Select(row => row.Entry).Where(IsNew)];
+        var (hasMore, shortage) = (pages.Exists(page => page.HasMore), census.Shortage);
+        if (shortage is not null && records.Count == 0 && !hasMore)
+        {
+            throw shortage;
+        }
+
+        if (!hasMore || _recent.Count > MaxRemembered)
+        {
+            (_recent, _older) = ([], _recent);
+        }
+
+        // The stores were read after the census, so they have the hints that it no longer saw.
+        _returned = Encode(positions.Where(each => census.Topology.Find(each.Key) is not null));
+        return new ChangeBatch(records, _returned, hasMore || shortage is not null ? 0 : Math.Max(0, census.ThroughMs), hasMore);
+    }
+
+    private static byte[] Encode(IEnumerable<KeyValuePair<NodeId, ReadOnlyMemory<byte>>> positions)
+    {
+        var writer = new ByteWriter();
+        writer.Byte(Version);
+        foreach (var (node, position) in positions)
+        {
+            writer.Node(node);
+            writer.Bytes(position.Span);
+        }
+
+        return writer.ToArray();
+    }
+
+    private static SortedDictionary<NodeId, ReadOnlyMemory<byte>> Decode(ReadOnlyMemory<byte> cursor)
+    {
+        var positions = new SortedDictionary<NodeId, ReadOnlyMemory<byte>>();
+        var reader = new ByteReader(cursor.Span);
+        var version = reader.Byte();
+        while (!reader.Failed && reader.Remaining > 0)
+        {
+            positions[reader.Node()] = ClaimMessages.Slice(cursor, ref reader, ClaimMessages.MaxPositionBytes);
+        }
+
+        return version == Version && reader.Ended ? positions : throw new BackupFailure(
+            "The archive's position in the assertions has an unknown format. Use the version of trefoil that wrote it.");
+    }
+
+    private async Task<ChangeBatch> StartAsync(CancellationToken cancellation)
+    {
+        var census = await ClaimCensus.TakeAsync(link, time, cancellation);
+        var heads = census.Answering.Select(each => KeyValuePair.Create(each.Node.Id, each.Status.Head));
+        return census.Shortage is { } shortage ? throw shortage
+            : new ChangeBatch([], Encode(heads), Math.Max(0, census.ThroughMs), HasMore: false);
+    }
+
+    /// <summary>Reads a page from each node that answers, and moves its position.</summary>
+    private async Task<List<ScanPage>> PagesAsync(
+        ClaimCensus census, SortedDictionary<NodeId, ReadOnlyMemory<byte>> positions, CancellationToken cancellation)
+    {
+        var bytes = Math.Min(pageBytes, (4 << 20) / Math.Max(1, census.Answering.Count));
+        var asked = census.Answering.ConvertAll(each => (each.Node, census.ReadAsync(
+            each.Node, new(each.Node.Id, ScanKind.Arrivals, positions.GetValueOrDefault(each.Node.Id), bytes), cancellation)));
+        var pages = new List<ScanPage>();
+        foreach (var (node, page) in asked)
+        {
+            try
+            {
+                pages.Add(await page);
+                positions[node.Id] = pages[^1].Next;
+            }
+            catch (BackupFailure failure) when (failure.IsTransient)
+            {
+                census.Lose(node, failure);
+            }
+        }
+
+        return pages;
+    }
+
+    private bool IsNew(ReadOnlyMemory<byte> entry)
+    {
+        _record.Clear();
+        RecordCodec.Write(_record, ClaimBackup.Decode(entry).Record);
+        var digest = SetDigest.Of(_record.Written);
+        var key = new UInt128(digest.A, digest.B);
+        return !_older.Contains(key) && _recent.Add(key);
+    }
+}

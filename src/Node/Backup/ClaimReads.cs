@@ -1,0 +1,52 @@
+using Trefoil.Assertions.Export;
+using Trefoil.Assertions.Http;
+using Trefoil.Primitives;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>Answers the calls that read this node's assertions for a backup. It keeps nothing between calls.</summary>
+/// <param name="service">The node's assertions.</param>
+/// <param name="store">The store behind them.</param>
+/// <param name="hints">For whom the node keeps hints, and since when.</param>
+internal sealed class ClaimReads(
+    AssertionService service, IOrderedStore store, Func<IReadOnlyList<(NodeId, long)>> hints)
+{
+    public void AddTo(BackupCalls calls)
+    {
+        calls.Reads[ClaimMessages.Status] = (request, _) => Task.FromResult(Status(request));
+        calls.Reads[ClaimMessages.Read] = (request, _) => Task.FromResult(Read(request));
+    }
+
+    private ReadOnlyMemory<byte> Status(ReadOnlyMemory<byte> message)
+    {
+        var reader = ClaimMessages.Open(message);
+        var node = reader.Node();
+        CheckIsMeant(reader.Ended ? node : throw BackupRefusal.Malformed("the body is not a status request"));
+        var (nowMs, kept) = (service.NowMs, hints());
+        using var snapshot = store.Snapshot();
+        return new ClaimStatus(nowMs, service.Counts, ArrivalScan.Head(snapshot), kept).Encode();
+    }
+
+    private ReadOnlyMemory<byte> Read(ReadOnlyMemory<byte> message)
+    {
+        var request = ScanRequest.TryRead(message) ?? throw BackupRefusal.Malformed("the body is not a read request");
+        CheckIsMeant(request.Node);
+        using var snapshot = store.Snapshot();
+        if (request.Kind == ScanKind.Arrivals)
+        {
+            return new ArrivalScan(snapshot, service.NowMs).Read(request);
+        }
+
+        using var scan = new StoreScan(snapshot, request);
+        return scan.Read();
+    }
+
+    private void CheckIsMeant(NodeId node)
+    {
+        if (node != service.Self)
+        {
+            throw BackupRefusal.NotOwner($"this is node {service.Self}, not {node}");
+        }
+    }
+}
