@@ -3,6 +3,7 @@ using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.Node.Backup;
 using Trefoil.Node.Browsing;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
@@ -66,6 +67,8 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
                 log, HeapLimit.Given >> 20, settings.MaxMemory >> 20, settings.Limits.MaxBulk >> 20);
         }
 
+        var backup = new KeyCalls(server, node.Backup, config.DataDir);
+        stops.Push(NodeHost.Stop(backup.Dispose));
         if (node.Control is { } control)
         {
             StartShard(server, control);

@@ -261,6 +261,10 @@ internal sealed partial class KeyLog
         return nextLsn > last || (_backlog?.Visit(ref nextLsn, last, maxBytes, visit) ?? false);
     }
 
+    /// <summary>As the other, up to a record that is with the kernel.</summary>
+    public bool Visit(ref ulong nextLsn, ulong lastLsn, int maxBytes, RecordVisitor visit) =>
+        _backlog?.Visit(ref nextLsn, lastLsn, maxBytes, visit) ?? false;
+
     /// <summary>A snapshot for a replica begins: it will cover the LSN returned, and the records behind that are kept for it.</summary>
     public (ulong Lsn, EpochHistory History) TransferBegins(ulong transfer)
     {
@@ -293,6 +297,7 @@ internal sealed partial class KeyLog
             ConsistentLsn = consistentLsn;
             Volatile.Write(ref _history, history);
             _backlog?.Restart(coveredLsn + 1);
+            Timeline?.Restart(coveredLsn);
             SavedLsn = _trimTo = coveredLsn;
             (Size, _syncTo, _begun) = (0, 0, default);
             Release();

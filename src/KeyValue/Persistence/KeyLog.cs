@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
 using Trefoil.Replication;
 using Trefoil.Storage;
@@ -75,6 +76,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 
     /// <summary>Told, on the log's thread, that <see cref="ReleasedLsn"/> may have grown or that a commit is possible again.</summary>
     public Action Released { get; set; } = () => { };
+
+    /// <summary>Told when records are written; null if nobody needs their times.</summary>
+    public LogTimeline? Timeline { get; set; }
 
     /// <summary>Completes when <see cref="ReleasedLsn"/> may have changed.</summary>
     public Task NextRelease
@@ -307,7 +311,13 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 
     private void Release()
     {
-        Volatile.Write(ref _handed, wal?.WrittenLsn ?? LastLsn);
+        var handed = wal?.WrittenLsn ?? LastLsn;
+        if (handed != _handed)
+        {
+            Timeline?.Written(handed);
+        }
+
+        Volatile.Write(ref _handed, handed);
         Volatile.Write(ref _released, Math.Min(_acked, wal is not null && Policy == SyncPolicy.Always ? wal.DurableLsn : _handed));
     }
 

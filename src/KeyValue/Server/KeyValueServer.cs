@@ -318,6 +318,7 @@ public sealed class KeyValueServer : IDisposable
                 FullMap = view.Topology;
             }
 
+            Store.Log?.Timeline?.Viewed(view.Topology, view.Self, Store.LastLsn);
             Store.Hidden = view.Hidden;
             HoldsCopy = view.IsReplica || (HoldsCopy && view.Topology.SlotCountOf(view.Self) == 0);
             return _view = view;

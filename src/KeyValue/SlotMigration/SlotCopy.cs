@@ -32,6 +32,15 @@ internal sealed class SlotCopy : IDisposable
     private readonly RdbWriter _value = new();
     private readonly List<object> _entries = [];
 
+    /// <summary>Every collection comes element by element, whatever its size: the form that backups store.</summary>
+    public bool IsPlain { get; init; }
+
+    /// <summary>Keys, and the elements of unordered collections, are sorted: equal data gives equal bytes.</summary>
+    public bool IsSorted { get; init; }
+
+    /// <summary>Called with the target after each record, so that it can be emptied.</summary>
+    public Action<ByteWriter>? Closed { get; init; }
+
     /// <summary>Why a slot cannot be copied, or null; may be asked without its lock.</summary>
     public static string? Problem(SlotTable table) => table.Bytes <= MaxSlotBytes ? null
         : $"ERR Slot {table.Slot} takes {table.Bytes} bytes, more than the {MaxSlotBytes} that can be copied at one moment: move its keys with MIGRATE";
@@ -57,6 +66,11 @@ internal sealed class SlotCopy : IDisposable
     public void Write(SlotTable table, ByteWriter target)
     {
         table.Collect(0, int.MaxValue, _entries);
+        if (IsSorted)
+        {
+            _entries.Sort(static (left, right) => KeyedValue.KeyOf(left).SequenceCompareTo(KeyedValue.KeyOf(right)));
+        }
+
         foreach (var entry in _entries)
         {
             Write(table.Slot, new KeyEntry(entry), target);
@@ -76,7 +90,8 @@ internal sealed class SlotCopy : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _value.Dispose();
 
-    private void Write(int slot, KeyEntry entry, ByteWriter target)
+    /// <summary>Appends one key; its last record stays open until <see cref="Close"/>.</summary>
+    public void Write(int slot, KeyEntry entry, ByteWriter target)
     {
         if (entry.IsString && entry.IsInteger)
         {
@@ -92,7 +107,7 @@ internal sealed class SlotCopy : IDisposable
             _record.Number(entry.ExpireAtMs);
             _record.Bytes(text);
         }
-        else if (entry.As<KeyedValue>()!.Bytes <= RecordBytes)
+        else if (!IsPlain && entry.As<KeyedValue>()!.Bytes <= RecordBytes)
         {
             WriteWhole(slot, entry, target);
         }
@@ -120,6 +135,29 @@ internal sealed class SlotCopy : IDisposable
     {
         switch (entry.Type)
         {
+            case EntryType.Hash when IsSorted && !entry.Hash!.IsPacked:
+                var fields = new List<HashField>(entry.Hash.Count);
+                entry.Hash.Scan(0, int.MaxValue, fields);
+                fields.Sort(static (left, right) => left.Field.AsSpan().SequenceCompareTo(right.Field));
+                foreach (var field in fields)
+                {
+                    Piece(slot, EffectKind.SetField, entry, field.Field.Length + field.Value.Length, target);
+                    _record.Bytes(field.Field);
+                    _record.Bytes(field.Value);
+                }
+
+                break;
+            case EntryType.Set when IsSorted && !entry.Set!.IsIntegers:
+                var members = new List<byte[]>(entry.Set.Count);
+                entry.Set.Scan(0, int.MaxValue, members);
+                members.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+                foreach (var member in members)
+                {
+                    Piece(slot, EffectKind.AddMember, entry, member.Length, target);
+                    _record.Bytes(member);
+                }
+
+                break;
             case EntryType.Hash:
                 foreach (var field in entry.Hash!)
                 {
@@ -178,13 +216,15 @@ internal sealed class SlotCopy : IDisposable
         }
     }
 
-    private void Close(ByteWriter target)
+    /// <summary>Appends the open record, if there is one.</summary>
+    public void Close(ByteWriter target)
     {
         if (!_record.IsEmpty)
         {
             target.UInt32((uint)_record.Length);
             target.Raw(_record.Written);
             _record.Clear();
+            Closed?.Invoke(target);
         }
     }
 }

@@ -1,0 +1,54 @@
+using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Server;
+using Trefoil.Primitives;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>Adds the calls of <see cref="KeyCallNames"/>. To be made before anything writes to the log.</summary>
+internal sealed class KeyCalls : IDisposable
+{
+    private readonly KeyFiles _files;
+    private readonly KeyFeed _feed;
+
+    public KeyCalls(KeyValueServer server, BackupCalls calls, string directory)
+    {
+        _files = new KeyFiles(directory, server.Time);
+        _feed = new KeyFeed(server);
+        var (export, restore) = (new KeyExport(server, _files), new KeyRestore(server, _files));
+        calls.Reads[KeyCallNames.Count] = (request, _) => Task.FromResult(export.Count(request.Span));
+        calls.Reads[KeyCallNames.Export] = export.CopyAsync;
+        calls.Reads[KeyCallNames.Held] = (request, _) => Task.FromResult(export.ReadHeld(request.Span));
+        calls.Reads[KeyCallNames.Changes] = _feed.ReadAsync;
+        calls.Writes[KeyCallNames.Import] = restore.ImportAsync;
+        calls.Writes[KeyCallNames.Stage] = (request, _) => Task.FromResult(restore.Stage(request));
+    }
+
+    /// <summary>A reader of a request, past its version.</summary>
+    public static ByteReader Open(ReadOnlySpan<byte> request)
+    {
+        var reader = new ByteReader(request);
+        Require(reader.Byte() == KeyCallNames.Version);
+        return reader;
+    }
+
+    public static void Require(bool isWellFormed)
+    {
+        if (!isWellFormed)
+        {
+            throw BackupRefusal.Malformed("the request is malformed, or from another version of trefoil");
+        }
+    }
+
+    public static ByteWriter Answer(int capacity = 256)
+    {
+        var answer = new ByteWriter(capacity);
+        answer.Byte(KeyCallNames.Version);
+        return answer;
+    }
+
+    public void Dispose()
+    {
+        _feed.Dispose();
+        _files.Dispose();
+    }
+}

@@ -1,0 +1,176 @@
+using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.SlotMigration;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>Copies slots for a backup, each at one moment under its lock.</summary>
+internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
+{
+    private const int AnswerBytes = 2 << 20;
+
+    /// <summary>A larger slot is not sorted, which would hold its clients up, and goes to a file.</summary>
+    private const long LargeSlotBytes = 8 << 20;
+
+    public ReadOnlyMemory<byte> Count(ReadOnlySpan<byte> request)
+    {
+        var reader = KeyCalls.Open(request);
+        var shard = reader.Node();
+        KeyCalls.Require(reader.Ended);
+        _ = new KeyTerm(server, shard);
+        var (view, answer) = (server.View, KeyCalls.Answer());
+        answer.Varint((ulong)Enumerable.Range(0, HashSlot.Count).Where(view.Serves).Sum(slot => (long)server.Store.CountIn(slot)));
+        return answer.WrittenMemory;
+    }
+
+    public async Task<ReadOnlyMemory<byte>> CopyAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        var (shard, version, slots, mustOwn) = Parse(request.Span);
+        var term = new KeyTerm(server, shard, version);
+        var view = server.View;
+        using var copy = new Copy(slots.Start, RoleIn(view, slots.Start), mustOwn, server.Store.LastLsn);
+        try
+        {
+            for (var slot = slots.Start; slot <= slots.End && TryAdd(copy, slot, view);)
+            {
+                slot++;
+            }
+
+            if (copy.Positions.Count == 0)
+            {
+                throw BackupRefusal.NotOwner($"slot {slots.Start} is not this node's, or is changing its owner");
+            }
+
+            var epoch = term.EpochAt(copy.Position).Epoch;
+            await term.AwaitHeldAsync(copy.Position, cancellation);
+            var answer = KeyCalls.Answer(copy.Frames.Length + 4096);
+            new SlotSection(shard, epoch, view.Topology.Version, copy.Role, slots.Start, copy.Positions).Write(answer);
+            answer.Varint((ulong)copy.Importers.Length);
+            Array.ForEach(copy.Importers, answer.Node);
+            answer.Varint(copy.File);
+            answer.Varint((ulong)copy.FileBytes);
+            answer.Raw(copy.Frames.Written);
+            return answer.WrittenMemory;
+        }
+        catch
+        {
+            files.Drop(copy.File);
+            throw;
+        }
+    }
+
+    public ReadOnlyMemory<byte> ReadHeld(ReadOnlySpan<byte> request)
+    {
+        var reader = KeyCalls.Open(request);
+        var (id, offset) = (reader.Varint(), (long)reader.Varint());
+        KeyCalls.Require(reader.Ended && offset >= 0);
+        var left = files.LengthOf(id) - offset;
+        KeyCalls.Require(left > 0);
+        var answer = new byte[1 + Math.Min(left, AnswerBytes)];
+        answer[0] = KeyCallNames.Version;
+        files.Read(id, offset, answer.AsMemory(1));
+        if (left <= AnswerBytes)
+        {
+            files.Drop(id);
+        }
+
+        return answer;
+    }
+
+    private static (NodeId Shard, ulong Version, SlotRange Slots, bool MustOwn) Parse(ReadOnlySpan<byte> request)
+    {
+        var reader = KeyCalls.Open(request);
+        var (shard, version, first, last) = (reader.Node(), reader.Varint(), reader.Varint(), reader.Varint());
+        var mustOwn = reader.Bool();
+        KeyCalls.Require(reader.Ended && first <= last && last < HashSlot.Count);
+        return (shard, version, new SlotRange((int)first, (int)last), mustOwn);
+    }
+
+    private static SlotRole RoleIn(ClusterView view, int slot) =>
+        view.Owns(slot) ? SlotRole.Owner : view.Serves(slot) ? SlotRole.Importer : SlotRole.None;
+
+    private static NodeId[] ImportersOf(ClusterView view, int slot) => !view.HasMarks || !view.Owns(slot) ? [] :
+        [.. view.Topology.Nodes.Where(node => view.Topology.Marks.Find(slot, node.Id)?.Kind == SlotMarkKind.Importing)
+            .Select(KeyCallNames.ShardOf)];
+
+    /// <summary>False if the answer ends before this slot.</summary>
+    private bool TryAdd(Copy copy, int slot, ClusterView first)
+    {
+        var table = server.Store.ExistingTable(slot);
+        lock (table ?? (object)copy.Positions)
+        {
+            var view = server.View;
+            var (importers, isLarge) = (ImportersOf(view, slot), table?.Bytes > LargeSlotBytes);
+
+            // A slot that is frozen may have another owner already, who has acknowledged writes.
+            if (RoleIn(view, slot) != copy.Role || RoleIn(first, slot) != copy.Role || !copy.HasRoom
+                || (copy.MustOwn && (copy.Role != SlotRole.Owner || table?.IsBarred == true))
+                || (slot != copy.First && (isLarge || importers.Length > 0)))
+            {
+                return false;
+            }
+
+            copy.Importers = importers;
+            copy.Position = Math.Max(copy.Position, table?.LastLsn ?? 0);
+            copy.Positions.Add(copy.Position);
+            if (table is not null && (copy.Role != SlotRole.None || server.Store.IsHidden(slot)))
+            {
+                Write(copy, table, isLarge);
+            }
+
+            return true;
+        }
+    }
+
+    private void Write(Copy copy, SlotTable table, bool isLarge)
+    {
+        if (!isLarge)
+        {
+            copy.Sorted.Write(table, copy.Frames);
+            return;
+        }
+
+        copy.File = files.Create();
+        using var large = new SlotCopy { IsPlain = true, Closed = Spill };
+        large.Write(table, copy.Frames);
+
+        void Spill(ByteWriter frames)
+        {
+            files.Write(copy.File, copy.FileBytes, frames.WrittenMemory);
+            copy.FileBytes += frames.Length;
+            frames.Clear();
+        }
+    }
+
+    /// <summary>An answer in the making.</summary>
+    private sealed class Copy(int first, SlotRole role, bool mustOwn, ulong position) : IDisposable
+    {
+        public int First => first;
+
+        public SlotRole Role => role;
+
+        public bool MustOwn => mustOwn;
+
+        public ulong Position { get; set; } = position;
+
+        public List<ulong> Positions { get; } = [];
+
+        public NodeId[] Importers { get; set; } = [];
+
+        public SlotCopy Sorted { get; } = new() { IsPlain = true, IsSorted = true };
+
+        public ByteWriter Frames { get; } = new();
+
+        public ulong File { get; set; }
+
+        public long FileBytes { get; set; }
+
+        public bool HasRoom => Frames.Length < AnswerBytes && File == 0 && Importers.Length == 0;
+
+        public void Dispose() => Sorted.Dispose();
+    }
+}

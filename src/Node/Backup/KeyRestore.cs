@@ -1,0 +1,166 @@
+using Trefoil.Assertions.Model;
+using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
+using Trefoil.Primitives;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>Writes the records of a backup through the log, and answers once the replicas have them.</summary>
+/// <remarks>A refusal with 421 means that nothing was stored.</remarks>
+internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
+{
+    /// <summary>A key and a value, or a field and its value, of 512 MiB each.</summary>
+    private const long MaxStagedBytes = 1600L << 20;
+
+    /// <summary>More than the store needs for a key or an element besides its bytes.</summary>
+    private const int BytesPerEffect = 256;
+
+    public async Task<ReadOnlyMemory<byte>> ImportAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        var records = Parse(request);
+        var term = new KeyTerm(server);
+        var stored = 0;
+        while (stored < records.Count && TryStore(records[stored], term))
+        {
+            stored++;
+        }
+
+        if (stored == 0)
+        {
+            throw BackupRefusal.NotOwner($"slot {records[0].Slot} is not this node's, or is being moved");
+        }
+
+        await term.AwaitHeldAsync(server.Store.LastLsn, cancellation);
+        var answer = KeyCalls.Answer();
+        answer.Varint((ulong)stored);
+        return answer.WrittenMemory;
+    }
+
+    public ReadOnlyMemory<byte> Stage(ReadOnlyMemory<byte> request)
+    {
+        var reader = KeyCalls.Open(request.Span);
+        var (id, offset) = (reader.Varint(), (long)reader.Varint());
+        KeyCalls.Require(!reader.Failed && offset == (id == 0 ? 0 : files.LengthOf(id))
+            && offset + reader.Remaining <= MaxStagedBytes);
+        id = id == 0 ? files.Create() : id;
+        files.Write(id, offset, request[^reader.Remaining..]);
+        var answer = KeyCalls.Answer();
+        answer.Varint(id);
+        return answer.WrittenMemory;
+    }
+
+    /// <summary>Checks all that can be checked without the store.</summary>
+    private static Checked Check(ReadOnlyMemory<byte> record)
+    {
+        var reader = new CopyReader(record.Span);
+        var collections = new Dictionary<byte[], EntryType>(ByteComparer.Instance);
+        var types = collections.GetAlternateLookup<ReadOnlySpan<byte>>();
+        var (effects, hasStrings) = (0, false);
+        for (ReadOnlySpan<byte> key = default; reader.Next(); effects++)
+        {
+            if (reader.Kind == EffectKind.ClearSlot)
+            {
+                continue;
+            }
+
+            KeyCalls.Require((!key.IsEmpty && key == reader.Key) || HashSlot.Of(reader.Key) == reader.Slot);
+            key = reader.Key;
+            hasStrings |= reader.Type == EntryType.String;
+            KeyCalls.Require(reader.Type is EntryType.String or EntryType.None
+                || types.TryAdd(key, reader.Type) || types[key] == reader.Type);
+        }
+
+        KeyCalls.Require(!reader.Failed && effects > 0);
+        for (var again = new CopyReader(record.Span); hasStrings && collections.Count > 0 && again.Next();)
+        {
+            KeyCalls.Require(again.Type != EntryType.String || !types.ContainsKey(again.Key));
+        }
+
+        var growth = effects == 1 && reader.Kind == EffectKind.ClearSlot ? 0 : record.Length + ((long)effects * BytesPerEffect);
+        return new Checked(record, reader.Slot, collections, growth);
+    }
+
+    private List<Checked> Parse(ReadOnlyMemory<byte> request)
+    {
+        var reader = KeyCalls.Open(request.Span);
+        var staged = reader.Varint();
+        KeyCalls.Require(!reader.Failed && (staged == 0 || reader.Ended));
+        var frames = staged == 0 ? request[^reader.Remaining..] : TakeStaged(staged);
+        var records = new List<Checked>();
+        while (!frames.IsEmpty || records.Count == 0)
+        {
+            var frame = new ByteReader(frames.Span);
+            var length = frame.UInt32();
+            KeyCalls.Require(!frame.Failed && length <= frame.Remaining);
+            records.Add(Check(frames.Slice(sizeof(uint), (int)length)));
+            frames = frames[(sizeof(uint) + (int)length)..];
+        }
+
+        return records;
+    }
+
+    private byte[] TakeStaged(ulong id)
+    {
+        try
+        {
+            var length = files.LengthOf(id);
+            KeyCalls.Require(length <= MaxStagedBytes);
+            RequireRoom(length);
+            var frames = new byte[length];
+            files.Read(id, 0, frames);
+            return frames;
+        }
+        finally
+        {
+            files.Drop(id);
+        }
+    }
+
+    private bool TryStore(Checked record, KeyTerm term)
+    {
+        RequireRoom(record.Growth);
+        var table = server.Store.Table(record.Slot);
+        lock (table)
+        {
+            var view = server.View;
+            if (!term.Lasts || !view.Owns(record.Slot) || view.MarkOf(record.Slot) is not null || table.IsBarred)
+            {
+                return false;
+            }
+
+            RequireTypes(record, table);
+            table.Import(record.Bytes.Span);
+            table.RemoveExpired(server.NowMs, int.MaxValue);
+            return true;
+        }
+    }
+
+    private static void RequireTypes(Checked record, SlotTable table)
+    {
+        foreach (var (key, type) in record.Collections)
+        {
+            if (table.Look(key, long.MinValue) is { Exists: true } entry && entry.Type != type)
+            {
+                throw BackupRefusal.Malformed(
+                    $"a key of slot {record.Slot} has another type: stop the clients that write, and restore again");
+            }
+        }
+    }
+
+    /// <summary>Refuses before the limit is reached, since beyond it keys that were restored may be evicted.</summary>
+    private void RequireRoom(long bytes)
+    {
+        if (bytes > 0 && server.Settings.MaxMemory is > 0 and var limit && server.Memory.Used + bytes > limit)
+        {
+            throw new BackupRefusal(
+                InvalidCodes.BodyTooLarge,
+                $"the keys do not fit in maxmemory ({limit} bytes): raise it or add shards, and restore again");
+        }
+    }
+
+    private sealed record Checked(
+        ReadOnlyMemory<byte> Bytes, int Slot, Dictionary<byte[], EntryType> Collections, long Growth);
+}

@@ -1,0 +1,81 @@
+using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Server;
+using Trefoil.Primitives;
+using Trefoil.Replication;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>One call's proof that this node is the primary from its start to its answer.</summary>
+internal sealed class KeyTerm
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(1);
+
+    private readonly KeyValueServer _server;
+    private readonly int _term;
+
+    /// <exception cref="BackupRefusal">This node does not serve that shard, or its topology is older.</exception>
+    public KeyTerm(KeyValueServer server, NodeId? shard = null, ulong version = 0)
+    {
+        (_server, _term) = (server, server.Gate.Term);
+        var view = server.View;
+        if (!Lasts || view.Topology.Version < version || view.Topology.Find(view.Self) is not { IsPrimary: true } self
+            || (shard is not null && KeyCallNames.ShardOf(self) != shard))
+        {
+            throw BackupRefusal.NotOwner("this node is not the serving primary of the shard");
+        }
+    }
+
+    public bool Lasts => _server.Gate.IsServing && !_server.Store.IsFollowing && _server.Gate.Term == _term;
+
+    /// <summary>Records up to here survive any election. Stricter than an acknowledgement in asynchronous mode.</summary>
+    public ulong HeldLsn
+    {
+        get
+        {
+            var log = _server.Store.Log!;
+            var held = _server.Replication.Status is { } status
+                ? status.Epoch == _server.Gate.Epoch ? status.HeldLsn : 0
+                : log.IsWritten ? log.DurableLsn : ulong.MaxValue;
+            held = Math.Min(held, log.ReleasedLsn);
+            return Lasts ? held : throw BackupRefusal.Busy("this node has stopped serving its shard");
+        }
+    }
+
+    /// <summary>The epoch in which a record was written; the default if it is older than all.</summary>
+    public EpochStart EpochAt(ulong lsn) =>
+        _server.Store.Log!.History.Entries.LastOrDefault(epoch => epoch.FirstLsn <= lsn);
+
+    public async Task AwaitHeldAsync(ulong lsn, CancellationToken cancellation)
+    {
+        if (!await TryAwaitHeldAsync(lsn, Patience, cancellation))
+        {
+            throw BackupRefusal.Busy("the shard's replicas do not confirm its writes; see INFO replication");
+        }
+    }
+
+    public async Task<bool> TryAwaitHeldAsync(ulong lsn, TimeSpan patience, CancellationToken cancellation)
+    {
+        for (var began = _server.Time.GetTimestamp(); HeldLsn < lsn;)
+        {
+            if (_server.Time.GetElapsedTime(began) > patience)
+            {
+                return false;
+            }
+
+            _server.CommitLog();
+            if (_server.Replication.Status is null)
+            {
+                // A static node has no epochs that would tell that a power cut took records back.
+                _server.Store.Log!.MakeDurable();
+            }
+
+            if (HeldLsn < lsn)
+            {
+                await Task.Delay(Look, _server.Time, cancellation);
+            }
+        }
+
+        return true;
+    }
+}
