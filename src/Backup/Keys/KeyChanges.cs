@@ -1,0 +1,145 @@
+using System.Collections.Concurrent;
+using Trefoil.Backup.Models;
+using Trefoil.KeyValue.Backup;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Backup.Keys;
+
+/// <summary>Reads the logs of all shards. One that does not answer holds up the time, but not the others.</summary>
+/// <remarks>
+/// A cursor is stored as: version (1), cluster id (16 bytes), topology version, Unix time of the read, and a
+/// <see cref="LogPlace"/> for each shard. Numbers are varints.
+/// </remarks>
+internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
+{
+    private const byte Version = 1;
+    private const int BatchBytes = 8 << 20;
+    private const int LeastShardBytes = 64 << 10;
+    private const int MaxReasonBytes = 1024;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LongestPatience = TimeSpan.FromMinutes(2);
+
+    /// <summary>Grows while a shard times out: one record can be hundreds of MiB.</summary>
+    private readonly ConcurrentDictionary<NodeId, TimeSpan> _patience = [];
+
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public async Task<ChangeBatch> ReadAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation)
+    {
+        var before = cursor.IsEmpty ? null : Parse(cursor.Span);
+        var (nowMs, topology) = (NowMs, await link.TopologyAsync(cancellation));
+        if (before?.Cluster == topology.ClusterId)
+        {
+            return topology.Version < before.Version ? new ChangeBatch([], cursor, 0, HasMore: false)
+                : await ReadAsync(topology, before, nowMs, cancellation);
+        }
+
+        var batch = await link.RetryAsync(current => ReadAsync(current, null, nowMs, cancellation), cancellation);
+        var fromMs = before?.Places.Select(place => place.ThroughMs).DefaultIfEmpty().Min();
+        return fromMs is null ? batch : batch with { Gap = new ArchiveGap(fromMs.Value, NowMs, "the cluster has a new id") };
+    }
+
+    private static Cursor Parse(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        KeyMessages.RequireStored(reader.Byte() == Version);
+        var cursor = new Cursor(reader.Cluster(), reader.Varint(), (long)reader.Varint(), []);
+        while (!reader.Ended)
+        {
+            cursor.Places.Add(LogPlace.Read(ref reader));
+            KeyMessages.RequireStored(!reader.Failed);
+        }
+
+        return cursor;
+    }
+
+    private static Step Parse(ReadOnlyMemory<byte> answer, LogPlace asked)
+    {
+        var reader = new ByteReader(answer.Span);
+        var (place, lost, hasMore) = (LogPlace.Read(ref reader), reader.Text(MaxReasonBytes), reader.Bool());
+        KeyMessages.RequireAnswer(!reader.Failed && place.Shard == asked.Shard);
+        var gap = lost.Length == 0 ? null
+            : new ArchiveGap(asked.ThroughMs, place.ThroughMs + 1, $"keys of shard {asked.Shard}: {lost}");
+        return new Step(place, answer[^reader.Remaining..], hasMore, gap);
+    }
+
+    /// <summary>A shard that has no slots any more cannot be read: what it did last is known only from who took them.</summary>
+    private Step Ended(LogPlace place)
+    {
+        var record = new ChangeRecord(place);
+        record.Unknown(place.ThroughMs, NowMs);
+        return new Step(place with { HasSlots = false }, place.HasSlots ? record.Written : default, IsIdle: true);
+    }
+
+    private async Task<ChangeBatch> ReadAsync(Topology topology, Cursor? before, long nowMs, CancellationToken cancellation)
+    {
+        var known = (before?.Places ?? []).DistinctBy(place => place.Shard).ToDictionary(place => place.Shard);
+        var primaries = topology.Primaries().ToArray();
+        var maxBytes = Math.Max(LeastShardBytes, BatchBytes / Math.Max(1, primaries.Length));
+        var steps = await Task.WhenAll(primaries.Select(async primary =>
+        {
+            var shard = KeyCallNames.ShardOf(primary);
+            var place = known.GetValueOrDefault(shard) ?? new LogPlace(
+                shard, LogStart.Beginning, Version: before?.Version ?? topology.Version, ThroughMs: before?.ReadMs ?? nowMs);
+            try
+            {
+                var asked = before is null ? place with { Start = LogStart.Now } : place;
+                return await AskAsync(topology, primary, asked, maxBytes, cancellation);
+            }
+            catch (BackupFailure failure) when (failure.IsTransient && (before is not null || !topology.HasSlots(primary)))
+            {
+                // A node that refuses is alive, and will soon give the rest of its log.
+                return topology.HasSlots(primary) ? new Step(place with { HasSlots = true })
+                    : failure.Status == 421 && place.HasSlots && NowMs - place.ThroughMs < 10_000 ? new Step(place)
+                    : Ended(place);
+            }
+        }));
+
+        var cursor = new ByteWriter();
+        cursor.Byte(Version);
+        cursor.Cluster(topology.ClusterId);
+        cursor.Varint(topology.Version);
+        cursor.Varint((ulong)nowMs);
+        Array.ForEach(steps, step => step.Place.Write(cursor));
+        var left = known.Values.Where(place => topology.PrimaryOf(place.Shard) is null).Select(Ended).ToArray();
+        var gaps = steps.Select(step => step.Gap).OfType<ArchiveGap>().ToArray();
+        return new ChangeBatch(
+            [.. steps.Concat(left).Select(step => step.Record).Where(record => !record.IsEmpty)], cursor.WrittenMemory,
+            steps.Where(step => !step.IsIdle).Select(step => step.Place.ThroughMs).DefaultIfEmpty().Min(),
+            steps.Any(step => step.HasMore),
+            gaps is [] ? null : new ArchiveGap(gaps.Min(gap => gap.FromMs), gaps.Max(gap => gap.ToMs), gaps[0].Reason));
+    }
+
+    private async Task<Step> AskAsync(
+        Topology topology, NodeRecord primary, LogPlace place, int maxBytes, CancellationToken cancellation)
+    {
+        var request = KeyMessages.Request();
+        place.Write(request);
+        request.Varint(topology.Version);
+        request.Varint(KeyCallNames.ShardsOf(topology));
+        request.Varint((ulong)maxBytes);
+        var patience = _patience.GetValueOrDefault(primary.Id, Patience);
+        using var timeout = new CancellationTokenSource(topology.HasSlots(primary) ? patience : Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        try
+        {
+            var answer = await link.AskAsync(primary, KeyCallNames.Changes, request, either.Token);
+            _patience.TryRemove(primary.Id, out _);
+            return Parse(answer, place);
+        }
+        catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
+        {
+            _patience[primary.Id] = patience * 2 < LongestPatience ? patience * 2 : LongestPatience;
+            throw new BackupFailure($"{primary.Endpoints.Host}:{primary.Endpoints.ApiPort} does not answer.", error) { IsTransient = true };
+        }
+    }
+
+    private sealed record Cursor(ClusterId Cluster, ulong Version, long ReadMs, List<LogPlace> Places);
+
+    /// <summary>What one shard gave. One that is idle has no slots, and does not hold up the time.</summary>
+    private sealed record Step(
+        LogPlace Place, ReadOnlyMemory<byte> Record = default, bool HasMore = false, ArchiveGap? Gap = null,
+        bool IsIdle = false);
+}

@@ -1,0 +1,62 @@
+using Trefoil.Backup.Models;
+using Trefoil.KeyValue.Backup;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Backup.Keys;
+
+/// <summary>The command's end of <see cref="KeyCallNames"/>.</summary>
+internal static class KeyMessages
+{
+    public static ByteWriter Request(int capacity = 256)
+    {
+        var request = new ByteWriter(capacity);
+        request.Byte(KeyCallNames.Version);
+        return request;
+    }
+
+    /// <summary>The answer without its version.</summary>
+    public static async Task<ReadOnlyMemory<byte>> AskAsync(
+        this IClusterLink link, NodeRecord node, string call, ByteWriter request, CancellationToken cancellation)
+    {
+        var path = call is KeyCallNames.Import or KeyCallNames.Stage ? "/v1/restore/" : "/v1/backup/";
+        var answer = await link.CallAsync(node, path + call, request.WrittenMemory, cancellation);
+        RequireAnswer(answer is [KeyCallNames.Version, ..]);
+        return answer.AsMemory(1);
+    }
+
+    public static ulong NumberIn(ReadOnlyMemory<byte> answer)
+    {
+        var reader = new ByteReader(answer.Span);
+        var number = reader.Varint();
+        RequireAnswer(reader.Ended);
+        return number;
+    }
+
+    public static IEnumerable<NodeRecord> Primaries(this Topology topology) => topology.Nodes.Where(node => node.IsPrimary);
+
+    public static NodeRecord? PrimaryOf(this Topology topology, NodeId shard) =>
+        topology.Primaries().FirstOrDefault(node => KeyCallNames.ShardOf(node) == shard);
+
+    /// <summary>Whether a primary owns or imports slots. One that does not may be down without harm.</summary>
+    public static bool HasSlots(this Topology topology, NodeRecord primary) =>
+        topology.SlotCountOf(primary.Id) > 0 || topology.Marks.Any(mark => mark.Holder == primary.Id)
+        || topology.Migrations.Any(move => move.State == MigrationState.Running && move.Target == primary.ShardId);
+
+    public static void RequireAnswer(bool isWellFormed)
+    {
+        if (!isWellFormed)
+        {
+            throw new BackupFailure("A node sent keys in a form that this program cannot read. Use the node's version of trefoil.");
+        }
+    }
+
+    public static void RequireStored(bool isWellFormed)
+    {
+        if (!isWellFormed)
+        {
+            throw new BackupFailure(
+                "The repository has keys in a form that this program cannot read. Use the version of trefoil that wrote them.");
+        }
+    }
+}

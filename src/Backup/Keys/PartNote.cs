@@ -1,0 +1,54 @@
+using Trefoil.KeyValue.Backup;
+using Trefoil.Primitives;
+
+namespace Trefoil.Backup.Keys;
+
+/// <summary>A run of a part's records.</summary>
+/// <param name="Records">How many.</param>
+/// <param name="Section">Whose slots they are; null if the copy broke off, and they count for nothing.</param>
+/// <param name="IsServed">
+/// They are what clients saw: the owner's keys, or those that were moved on to an importer. Other runs are only the
+/// starting point for a shard's archived changes.
+/// </param>
+internal sealed record PartRun(long Records, SlotSection? Section, bool IsServed);
+
+/// <summary>The format of a part, which has 256 slots.</summary>
+/// <remarks>
+/// A record is a version (1) and a WAL record of a plain <see cref="KeyValue.SlotMigration.SlotCopy"/>. The note is a
+/// version (1) and for each run: the number of records (varint), a kind (0 broken off, 1 other, 2 served) and, unless
+/// it broke off, a <see cref="SlotSection"/>.
+/// </remarks>
+internal static class PartNote
+{
+    public const byte Version = 1;
+    public const int Slots = 256;
+
+    public static ReadOnlyMemory<byte> Write(IEnumerable<PartRun> runs)
+    {
+        var note = new ByteWriter();
+        note.Byte(Version);
+        foreach (var run in runs)
+        {
+            note.Varint((ulong)run.Records);
+            note.Byte((byte)(run.Section is null ? 0 : run.IsServed ? 2 : 1));
+            run.Section?.Write(note);
+        }
+
+        return note.WrittenMemory;
+    }
+
+    public static List<PartRun> Read(ReadOnlySpan<byte> note)
+    {
+        var reader = new ByteReader(note);
+        var runs = new List<PartRun>();
+        KeyMessages.RequireStored(reader.Byte() == Version);
+        while (!reader.Ended)
+        {
+            var (records, kind) = ((long)reader.Varint(), reader.Byte());
+            runs.Add(new PartRun(records, kind == 0 ? null : SlotSection.Read(ref reader), kind == 2));
+            KeyMessages.RequireStored(!reader.Failed && records >= 0 && kind <= 2);
+        }
+
+        return runs;
+    }
+}

@@ -1,0 +1,152 @@
+using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Effects;
+using Trefoil.Primitives;
+
+namespace Trefoil.Backup.Keys;
+
+/// <summary>What a restore knows of one shard and one slot.</summary>
+internal struct ShardSlot
+{
+    /// <summary>The backup's copy; null if it has none, and the slot starts empty.</summary>
+    public PartRun? Run { get; set; }
+
+    public SlotRole Role { get; set; }
+
+    /// <summary>The newest topology in which the shard is known to own the slot; 0 if there is none.</summary>
+    public ulong OwnedVersion { get; set; }
+
+    /// <summary>Records before this place among the changes were flushed.</summary>
+    public long From { get; set; }
+
+    /// <summary>The records that make the slot as it was when the shard lost it, before it deleted the keys.</summary>
+    public (long From, long To) AtLoss { get; set; }
+
+    /// <summary>Whether the backup's copy lacks this record of the shard's log.</summary>
+    public readonly bool Lacks(int slot, ulong epoch, ulong lsn) => Run?.Section is not { } section
+        || epoch > section.Epoch || (epoch == section.Epoch && lsn > section.Positions[slot - section.First]);
+}
+
+/// <summary>Follows one shard from the backup to the restore point, and sorts the records that it needs by slot.</summary>
+internal sealed class ShardHistory(int number)
+{
+    private bool _isPast;
+
+    public int Number => number;
+
+    public ShardSlot[] Slots { get; } = new ShardSlot[HashSlot.Count];
+
+    /// <summary>A time around the restore point in which the archive does not say what the shard held.</summary>
+    public (long FromMs, long ToMs)? Unknown { get; private set; }
+
+    public void Start(PartRun run)
+    {
+        var section = run.Section!;
+        foreach (ref var slot in Slots.AsSpan(section.First, section.Positions.Count))
+        {
+            if (slot.Run is not { IsServed: true })
+            {
+                slot = new ShardSlot { Run = run, Role = section.Role };
+                slot.OwnedVersion = section.Role == SlotRole.Owner ? section.Version : 0;
+            }
+        }
+    }
+
+    /// <summary>Takes the rest of a <see cref="ChangeRecord"/>, after its shard.</summary>
+    /// <param name="reader">The record.</param>
+    /// <param name="untilMs">The restore point.</param>
+    /// <param name="spill">Takes the WAL records.</param>
+    /// <param name="order">Counts the WAL records of all shards.</param>
+    public void Follow(ref ByteReader reader, long untilMs, SlotSpill spill, ref long order)
+    {
+        var (epoch, lsn, timeMs) = (reader.Varint(), reader.Varint(), 0L);
+        while (!reader.Ended)
+        {
+            switch ((ChangeEntry)reader.Byte())
+            {
+                case ChangeEntry.Time:
+                    timeMs += (long)reader.Varint();
+                    _isPast |= timeMs > untilMs;
+                    break;
+                case ChangeEntry.Record:
+                    var record = reader.Bytes(int.MaxValue);
+                    if (!_isPast)
+                    {
+                        Take(record, ref epoch, ++lsn, spill, ++order);
+                    }
+
+                    break;
+                case ChangeEntry.Slots:
+                    var version = reader.Varint();
+                    var slots = reader.Bytes(int.MaxValue);
+                    if (!_isPast)
+                    {
+                        Change(version, RolesIn(slots), order);
+                    }
+
+                    break;
+                case ChangeEntry.Unknown:
+                    var (fromMs, toMs) = ((long)reader.Varint(), (long)reader.Varint());
+                    Unknown = fromMs < untilMs && untilMs < toMs ? (fromMs, toMs) : Unknown;
+                    break;
+                default:
+                    reader.Fail();
+                    break;
+            }
+
+            KeyMessages.RequireStored(!reader.Failed);
+        }
+    }
+
+    private static SlotRole[] RolesIn(ReadOnlySpan<byte> slots)
+    {
+        var reader = new ByteReader(slots);
+        var roles = new SlotRole[HashSlot.Count];
+        foreach (var role in (ReadOnlySpan<SlotRole>)[SlotRole.Owner, SlotRole.Importer])
+        {
+            for (var ranges = reader.Count(HashSlot.Count); ranges > 0; ranges--)
+            {
+                var (first, last) = (reader.Varint(), reader.Varint());
+                KeyMessages.RequireStored(first <= last && last < HashSlot.Count);
+                roles.AsSpan((int)first, (int)(last - first + 1)).Fill(role);
+            }
+        }
+
+        KeyMessages.RequireStored(reader.Ended);
+        return roles;
+    }
+
+    private void Take(ReadOnlySpan<byte> record, ref ulong epoch, ulong lsn, SlotSpill spill, long order)
+    {
+        var effects = new EffectReader(record);
+        if (effects.IsClearAll)
+        {
+            for (var slot = 0; slot < HashSlot.Count; slot++)
+            {
+                Slots[slot].From = Slots[slot].Lacks(slot, epoch, lsn) ? order : Slots[slot].From;
+            }
+        }
+        else if (effects.Failed)
+        {
+            KeyMessages.RequireStored(EpochRecord.TryRead(record, out _, out var begun));
+            epoch = Math.Max(epoch, begun);
+        }
+        else if (Slots[effects.Slot].Lacks(effects.Slot, epoch, lsn))
+        {
+            spill.Add(effects.Slot, number, order, record);
+        }
+    }
+
+    private void Change(ulong version, SlotRole[] roles, long order)
+    {
+        for (var at = 0; at < HashSlot.Count; at++)
+        {
+            ref var slot = ref Slots[at];
+            if (version > (slot.Run?.Section!.Version ?? 0))
+            {
+                slot.AtLoss = slot.Role == SlotRole.Owner ? (slot.From, order) : slot.AtLoss;
+                slot.Role = roles[at];
+                slot.OwnedVersion = slot.Role == SlotRole.Owner ? version : slot.OwnedVersion;
+            }
+        }
+    }
+}

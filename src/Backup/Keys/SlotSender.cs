@@ -1,0 +1,114 @@
+using Trefoil.Backup.Models;
+using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Effects;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Backup.Keys;
+
+/// <summary>Sends slots to their owners in batches. The records of a slot come one after the other.</summary>
+/// <remarks>
+/// Each slot starts with a record that empties it, so a batch that starts with a slot can be sent twice. The middle of
+/// a slot cannot, since it may append to a list: if its outcome is unknown, <see cref="IsBroken"/> says so.
+/// </remarks>
+internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long> stored, CancellationToken cancellation)
+{
+    private const int BatchBytes = 1 << 20;
+    private const int MaxRequestBytes = 4 << 20;
+
+    private readonly KeyTally _tally = new(horizonMs);
+    private readonly EffectWriter _clear = new();
+    private readonly ByteWriter _frames = new();
+    private readonly List<(int Slot, int Start, int Keys, bool BeginsSlot)> _records = [];
+    private int _slot = -1;
+
+    /// <summary>A slot may be half written, and has to be sent again from its start.</summary>
+    public bool IsBroken { get; private set; }
+
+    public ModelDigest TakeDigest() => _tally.Take();
+
+    public async ValueTask AddAsync(int slot, ReadOnlyMemory<byte> record)
+    {
+        if (slot != _slot ? _frames.Length >= BatchBytes : _frames.Length + record.Length > MaxRequestBytes)
+        {
+            await FlushAsync();
+        }
+
+        if (slot != _slot)
+        {
+            _clear.Clear();
+            _clear.Begin(_slot = slot, EffectKind.ClearSlot, default);
+            Append(_clear.Written, 0, beginsSlot: true);
+        }
+
+        Append(record.Span, _tally.Add(record.Span), beginsSlot: false);
+    }
+
+    public async Task FlushAsync()
+    {
+        for (var next = 0; next < _records.Count;)
+        {
+            var count = await link.RetryAsync(topology => SendAsync(topology, next), cancellation);
+            stored(_records.Skip(next).Take(count).Sum(record => (long)record.Keys));
+            next += count;
+        }
+
+        _frames.Clear();
+        _records.Clear();
+    }
+
+    private void Append(ReadOnlySpan<byte> record, int keys, bool beginsSlot)
+    {
+        _records.Add((_slot, _frames.Length, keys, beginsSlot));
+        _frames.UInt32((uint)record.Length);
+        _frames.Raw(record);
+    }
+
+    private int StartOf(int record) => record < _records.Count ? _records[record].Start : _frames.Length;
+
+    /// <summary>Sends records from this one on to its owner, and returns how many were stored.</summary>
+    private async Task<int> SendAsync(Topology topology, int first)
+    {
+        var (slot, start, _, beginsSlot) = _records[first];
+        var owner = topology.OwnerOf(slot) ?? throw new BackupFailure(
+            $"Slot {slot} has no owner. Assign all slots, as 'redis-cli --cluster fix' does, and restore again.")
+        { IsTransient = true };
+        var end = first + 1;
+        while (end < _records.Count && topology.Owns(owner.Id, _records[end].Slot) && StartOf(end + 1) - start <= MaxRequestBytes)
+        {
+            end++;
+        }
+
+        var frames = _frames.WrittenMemory[start..StartOf(end)];
+        var staged = frames.Length > MaxRequestBytes ? await StageAsync(owner, frames) : 0;
+        var request = KeyMessages.Request(staged == 0 ? frames.Length + 16 : 16);
+        request.Varint(staged);
+        request.Raw(staged == 0 ? frames.Span : default);
+        try
+        {
+            var count = KeyMessages.NumberIn(await link.AskAsync(owner, KeyCallNames.Import, request, cancellation));
+            KeyMessages.RequireAnswer(count > 0 && count <= (ulong)(end - first));
+            return (int)count;
+        }
+        catch (BackupFailure failure) when (failure is { IsTransient: true, Status: not (421 or 429) } && !beginsSlot)
+        {
+            IsBroken = true;
+            throw new BackupFailure(failure.Message, failure);
+        }
+    }
+
+    private async Task<ulong> StageAsync(NodeRecord owner, ReadOnlyMemory<byte> frame)
+    {
+        var id = 0UL;
+        for (var offset = 0; offset < frame.Length; offset += MaxRequestBytes)
+        {
+            var request = KeyMessages.Request(MaxRequestBytes + 32);
+            request.Varint(id);
+            request.Varint((ulong)offset);
+            request.Raw(frame.Span.Slice(offset, Math.Min(MaxRequestBytes, frame.Length - offset)));
+            id = KeyMessages.NumberIn(await link.AskAsync(owner, KeyCallNames.Stage, request, cancellation));
+        }
+
+        return id;
+    }
+}

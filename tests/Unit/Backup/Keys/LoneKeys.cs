@@ -1,0 +1,82 @@
+using Trefoil.Storage;
+using Trefoil.Unit.KeyValue.Replication;
+using Trefoil.Unit.Testing;
+using Xunit;
+
+namespace Trefoil.Unit.Backup.Keys;
+
+/// <summary>One node without replicas, with its backup calls.</summary>
+internal sealed class LoneKeys : IDisposable
+{
+    private readonly MemoryDisk _disk = new();
+    private readonly bool _appendOnly;
+    private ulong _epoch;
+
+    public LoneKeys(bool appendOnly = true)
+    {
+        _appendOnly = appendOnly;
+        Node = Start();
+        Link = new KeyLink(Node);
+    }
+
+    public FakeClock Clock { get; } = new();
+
+    public Copy Node { get; private set; }
+
+    public KeyLink Link { get; }
+
+    /// <summary>What a new node holds after a restore, whose digest is checked.</summary>
+    public static async Task<string> RestoredAsync(StoredKeys backup, long? untilMs = null)
+    {
+        using var target = new LoneKeys();
+        await target.RestoreAsync(backup, untilMs);
+        return target.Node.Contents();
+    }
+
+    public async Task RestoreAsync(StoredKeys backup, long? untilMs = null)
+    {
+        (backup.UntilMs, backup.HorizonMs) = (untilMs, Node.Server.NowMs + 1);
+        var expected = await Link.Model.RestoreAsync(backup, TestContext.Current.CancellationToken);
+        Assert.Equal(expected, await Link.Model.DigestAsync(backup.HorizonMs, TestContext.Current.CancellationToken));
+        Assert.Equal(Node.Keys.Count, expected.Items);
+    }
+
+    /// <summary>Starts the archive and takes a backup.</summary>
+    public async Task<StoredKeys> BackUpAsync()
+    {
+        var backup = new StoredKeys();
+        await backup.ArchiveAsync(Link.Model);
+        await Link.Model.ExportAsync(backup, TestContext.Current.CancellationToken);
+        return backup;
+    }
+
+    /// <summary>Runs a command ten milliseconds later, and returns that time.</summary>
+    public long Do(params string[] words)
+    {
+        Clock.Advance(TimeSpan.FromMilliseconds(10));
+        Assert.DoesNotMatch("^-", Node.Session.Call(words));
+        Node.Server.CommitLog();
+        return Node.Server.NowMs;
+    }
+
+    public void Restart()
+    {
+        Node.Dispose();
+        Clock.Advance(TimeSpan.FromSeconds(1));
+        Link.Serve(Node = Start());
+    }
+
+    public void Dispose()
+    {
+        Link.Dispose();
+        Node.Dispose();
+    }
+
+    private Copy Start()
+    {
+        var node = Copy.Open(_disk, Clock, _appendOnly, backlogBytes: 8192);
+        node.Replica.HasPeers = false;
+        node.Lead(node.Server.Cluster.Topology.ClusterId, ++_epoch);
+        return node;
+    }
+}
