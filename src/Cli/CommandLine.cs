@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Backup;
 using Trefoil.Cli.Bench;
 using Trefoil.Cli.Cert;
 using Trefoil.Cli.Cluster;
@@ -78,6 +79,7 @@ internal static class CommandLine
             LocalCommand.Build(TimeProvider.System),
             ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess),
             TopCommand.Build(TimeProvider.System, Terminal.OfProcess),
+            BackupCommand.Build(TimeProvider.System, Terminal.OfProcess),
             CertCommand.Build(TimeProvider.System),
             UserCommand.Build(TimeProvider.System, Terminal.OfProcess),
             KvCommand.Build(TimeProvider.System, Terminal.OfProcess),

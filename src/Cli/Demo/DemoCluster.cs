@@ -7,10 +7,11 @@ namespace Trefoil.Cli.Demo;
 /// <summary>The demo's nodes: managed ones with a common seed list, as under <c>trefoil start</c>.</summary>
 internal static class DemoCluster
 {
-    /// <summary>Writes the nodes' configuration. They get the default ports if all of those are free.</summary>
-    public static (LocalDirectory? Directory, CliFailure? Failure) Create(string path, int nodes, TimeProvider time)
+    /// <summary>Writes the nodes' configuration. They may get the default ports if all of those are free.</summary>
+    public static (LocalDirectory? Directory, CliFailure? Failure) Create(
+        string path, int nodes, TimeProvider time, bool mayTakeDefaultPorts = true)
     {
-        int? basePort = FreePorts.FirstTaken(NodePorts.Defaults, nodes) is null ? NodePorts.Defaults : null;
+        int? basePort = mayTakeDefaultPorts && FreePorts.FirstTaken(NodePorts.Defaults, nodes) is null ? NodePorts.Defaults : null;
         var created = LocalDirectory.Create(path, new ShardPlan(nodes, Replicas: 0), basePort, alone: false, [], time);
         var all = created.Directory?.NodeDirectories ?? [];
         var seeds = all.Take(PlacementSettings.Copies).Select(node => TomlText.Quote($"{LocalCluster.RespOf(node)}"));

@@ -20,6 +20,9 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
     public static ClusterClientOptions ClientOptions { get; } =
         new() { Deadline = Patience.Reply, ConnectTimeout = Patience.Reply };
 
+    /// <summary>The nodes' <c>requirepass</c>, for <see cref="StartAsync"/>; null if they have none.</summary>
+    public string? Password { get; init; }
+
     public IReadOnlyList<NodeDirectory> Nodes => directory.NodeDirectories;
 
     public ShardPlan Plan => new(directory.Nodes, directory.Replicas);
@@ -157,10 +160,10 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
 
         await using (connection)
         {
-            var reply = connection.SendAsync(new RespCommand("PING"), cancellation);
+            var reply = connection.SendAsync(Password is null ? new RespCommand("PING") : new("AUTH", Password), cancellation);
             var timeout = Task.Delay(Patience.Reply, time, cancellation);
             await Task.WhenAny(reply, timeout, process?.WaitForExitAsync(cancellation) ?? timeout);
-            return reply.IsCompletedSuccessfully && (await reply).Text == "PONG";
+            return reply.IsCompletedSuccessfully && (await reply).Text is "PONG" or "OK";
         }
     }
 

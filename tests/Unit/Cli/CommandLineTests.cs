@@ -72,6 +72,18 @@ public sealed class CommandLineTests
         Golden.Check("Cli", command.Length == 0 ? "help" : "help-" + command.Replace(' ', '-'), output.Replace(Executable, "trefoil", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("backup")]
+    [InlineData("backup create")]
+    [InlineData("backup archive")]
+    [InlineData("backup list")]
+    [InlineData("backup verify")]
+    [InlineData("backup check")]
+    [InlineData("backup prune")]
+    [InlineData("backup restore")]
+    [InlineData("backup drill")]
+    public Task Help_of_backup_is_kept_word_for_word(string command) => Help_is_kept_word_for_word(command);
+
     [Fact]
     public async Task Version_is_one_line() => Assert.Matches(@"^trefoil \d+\.\d+\.\d+\n$", (await RunAsync(["--version"])).Output);
 
@@ -114,6 +126,13 @@ public sealed class CommandLineTests
     [InlineData("bench keys --url http://a:1", "bench: keys are reached through --node, not --url. Name the other models, or pass both options.")]
     [InlineData("bench keys --size 1000000 --pipeline 100", "bench: more than 256.0 MiB would be in flight. Lower --clients, --batch or --size.")]
     [InlineData("bench assertions -o json", "bench assertions: claims cannot be deleted, so those of the benchmark would stay under trefoil-bench/. Pass --yes to confirm.")]
+    [InlineData("backup create", "Option '--to' is required. See `trefoil backup create --help`.")]
+    [InlineData("backup create --to d --rate-limit fast", "--rate-limit must be a number of bytes per second, such as 50MB, not 'fast'. See `trefoil backup create --help`.")]
+    [InlineData("backup check --from d --max-lag 5", "--max-lag must be a duration such as 90s, 5m, 12h or 7d, not '5'. See `trefoil backup check --help`.")]
+    [InlineData("backup prune --from d", "backup prune: pass --keep, --keep-within or both. See `trefoil backup prune --help`.")]
+    [InlineData("backup prune --from d --keep 0", "--keep must be a whole number from 1 to 1000000, not '0'. See `trefoil backup prune --help`.")]
+    [InlineData("backup restore --from d --until 2026-01-31T12:00:00", "--until must be latest or an RFC 3339 time with a zone, such as 2026-01-31T12:00:00Z, not '2026-01-31T12:00:00'. See `trefoil backup restore --help`.")]
+    [InlineData("backup drill --from d --until 2026-02-30T12:00:00Z", "--until must be latest or an RFC 3339 time with a zone, such as 2026-01-31T12:00:00Z, not '2026-02-30T12:00:00Z'. See `trefoil backup drill --help`.")]
     [InlineData("demo --nodes three", "Cannot parse argument 'three' for option '--nodes' as expected type 'System.Int32'. See `trefoil demo --help`.")]
     public async Task A_wrong_command_line_says_what_was_probably_meant(string line, string expected)
     {

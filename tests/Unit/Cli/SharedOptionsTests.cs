@@ -13,6 +13,7 @@ public sealed class SharedOptionsTests
     [
         "start", "serve", "gateway", "demo", "local", "cert", "sim", "completion", "cluster recover", "assert keygen",
         "ts config", "health", // It reads the local server's configuration and sends no credentials.
+        "backup list", "backup verify", "backup check", "backup prune", "backup drill",
     ];
 
     private static readonly string[] Shared =
@@ -25,6 +26,9 @@ public sealed class SharedOptionsTests
         ["cluster create"] = "NODE",
         ["cluster reshard"] = "--to x --slots 1",
         ["cluster drain"] = "x",
+        ["backup create"] = "--to x",
+        ["backup archive"] = "--to x",
+        ["backup restore"] = "--from x",
         ["assert vote"] = "x --value 1",
         ["assert review"] = "x --state Approved",
     };
@@ -70,6 +74,8 @@ public sealed class SharedOptionsTests
     [InlineData("kv -- :--n", "")]
     [InlineData("bench --clients 4 :k", "keys")]
     [InlineData("user add x --role :r", "reader")]
+    [InlineData("backup restore --model :", "keys assertions timeseries")]
+    [InlineData("backup drill --until :", "latest")]
     [InlineData("completion :f", "fish")]
     public void Completion_follows_the_command_tree(string words, string expected) => Assert.Equal(
         expected.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order(),

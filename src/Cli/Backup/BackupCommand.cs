@@ -1,0 +1,157 @@
+using System.CommandLine;
+using Trefoil.Backup.Repository;
+using Trefoil.Backup.Runs;
+using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Local;
+
+namespace Trefoil.Cli.Backup;
+
+/// <summary><c>trefoil backup</c>: its verbs, and which run each one starts.</summary>
+internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
+{
+    private const string From = "--from", To = "--to";
+    private const string WhichBackup = "The backup to start from. Default: the newest that fits --until.";
+
+    private delegate Task<BackupOutcome> Work(BackupSession session, CancellationToken cancellation);
+
+    private delegate Task<BackupOutcome> ClusterWork(
+        BackupSession session, BackupCluster cluster, CancellationToken cancellation);
+
+    public static Command Build(TimeProvider time, Terminal terminal)
+    {
+        var verbs = new BackupCommand(time, terminal);
+        return new("backup", "Back up a cluster, archive its changes, and restore it to a point in time.")
+        {
+            verbs.Create(), verbs.Archive(), verbs.List(), verbs.Verify(), verbs.Check(), verbs.Prune(), verbs.Restore(),
+            verbs.Drill(),
+        };
+    }
+
+    private static RestoreOptions RestoreOf(BackupSession session, Option<string> id, Option<long?> until) => new()
+    {
+        BackupId = session.Parsed.GetValue(id),
+        UntilMs = session.Parsed.GetValue(until) ?? (session.Parsed.GetValue(id) is null ? RestoreOptions.Latest : null),
+        Progress = session.Display.Show,
+    };
+
+    private Command Create()
+    {
+        var rate = BackupOptions.Rate();
+        return WithCluster(
+            new("create", "Back up all models, users and settings, online. Unchanged data is not uploaded again.") { rate },
+            To, async (session, cluster, cancellation) => RunOutcomes.Of(await CreateRun.RunAsync(
+                session.Repository, cluster,
+                new() { BytesPerSecond = session.Parsed.GetValue(rate) ?? 0, Progress = session.Display.Show }, cancellation)));
+    }
+
+    private Command Archive() => WithCluster(
+        new("archive", "Copy every change to the repository until stopped. Takes a backup first if it needs one."),
+        To, async (session, cluster, stop) =>
+            RunOutcomes.Of(await ArchiveRun.RunAsync(session.Repository, cluster, new(), stop)));
+
+    private Command List() => WithRepository(
+        new("list", "List the backups, the times that can be restored, and gaps in the archive."),
+        async (session, cancellation) => RepositoryOutcomes.Of(await Catalog.ListAsync(session.Repository, cancellation)));
+
+    private Command Verify()
+    {
+        var id = BackupOptions.Id("Verify only this backup. Default: all, and the archive.");
+        return WithRepository(
+            new("verify", "Read every object and compare its checksum. Exits 1 if one is damaged or missing.") { id },
+            async (session, cancellation) => RepositoryOutcomes.Of(
+                await Verifier.VerifyAsync(session.Repository, session.Parsed.GetValue(id), session.Display.Show, cancellation)));
+    }
+
+    private Command Check()
+    {
+        var lag = BackupOptions.Duration("--max-lag", "How far the archive may be behind. Default: 5m.");
+        return WithRepository(
+            new("check", "Exit 1 if the archive lags or has a gap that no later backup covers.") { lag },
+            async (session, cancellation) => RepositoryOutcomes.Of(await Catalog.CheckArchiveAsync(
+                session.Repository, session.Parsed.GetValue(lag) ?? TimeSpan.FromMinutes(5), cancellation)));
+    }
+
+    private Command Prune()
+    {
+        var keep = BackupOptions.Count("--keep", 1_000_000, "Keep the newest N backups.");
+        var within = BackupOptions.Duration("--keep-within", "Keep what restores any time in this period, such as 7d.");
+        var dryRun = new Option<bool>("--dry-run") { Description = "Print the plan without changing anything." };
+        var command = new Command("prune", "Remove the backups that neither rule keeps, and what only they need.")
+        {
+            keep, within, dryRun,
+        };
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(keep) is null && result.GetResult(within) is null)
+            {
+                result.AddError("backup prune: pass --keep, --keep-within or both.");
+            }
+        });
+        return WithRepository(command, async (session, cancellation) =>
+        {
+            var parsed = session.Parsed;
+            var options = new PruneOptions
+            {
+                Keep = parsed.GetValue(keep),
+                KeepWithin = parsed.GetValue(within),
+                IsDryRun = parsed.GetValue(dryRun),
+            };
+            return RepositoryOutcomes.Of(await Pruner.PruneAsync(session.Repository, options, cancellation), options.IsDryRun);
+        });
+    }
+
+    private Command Restore()
+    {
+        var (id, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Until());
+        var model = new Option<string>("--model") { Description = "Restore only this model, without users and settings." };
+        model.AcceptOnlyFromAmong("keys", "assertions", "timeseries");
+        return WithCluster(
+            new("restore", "Restore into an empty cluster of any size. Run it again to resume.") { id, until, model },
+            From, async (session, cluster, cancellation) => RunOutcomes.Of(await RestoreRun.RunAsync(
+                session.Repository, cluster, RestoreOf(session, id, until) with { Model = session.Parsed.GetValue(model) },
+                cancellation)));
+    }
+
+    private Command Drill()
+    {
+        var (id, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Until());
+        var nodes = BackupOptions.Count("--nodes", NodePorts.MostNodes, "Number of nodes. Default: 1.");
+        var directory = new Option<string>("--dir")
+        {
+            Description = "Where the nodes' temporary directory is made. Default: the system's.",
+            HelpName = "DIR",
+        };
+        return WithRepository(
+            new("drill", "Restore into a temporary local cluster, compare digests, and print the RTO and RPO.")
+            {
+                id, until, nodes, directory,
+            },
+            (session, cancellation) => new DrillRun(session, session.Parsed.GetValue(nodes) ?? 1, time)
+                .RunAsync(session.Parsed.GetValue(directory), RestoreOf(session, id, until), cancellation));
+    }
+
+    private Command WithRepository(Command command, Work work)
+    {
+        var location = BackupOptions.Location(From);
+        command.Options.Insert(0, location);
+        command.Options.Add(OutputOption.Create());
+        command.Does((parsed, cancellation) => BackupSession.RunAsync(
+            parsed, parsed.GetRequiredValue(location), terminal, time, session => work(session, cancellation)));
+        return command;
+    }
+
+    private Command WithCluster(Command command, string direction, ClusterWork work)
+    {
+        var location = BackupOptions.Location(direction);
+        command.Options.Insert(0, location);
+        HttpPort.Api.Does(command, time, (parsed, access, url, cancellation) => BackupSession.RunAsync(
+            parsed, parsed.GetRequiredValue(location), terminal, time, async session =>
+            {
+                using var connection = new ClusterConnection(url, access, time);
+                return await connection.ProbeAsync(cancellation) is { } refused
+                    ? BackupOutcome.Of(refused)
+                    : await work(session, connection.Cluster, cancellation);
+            }));
+        return command;
+    }
+}

@@ -1,0 +1,74 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Trefoil.Backup.Runs;
+using Trefoil.Cli.Assert;
+using Trefoil.KeyValue.Commands.Server;
+using Trefoil.TimeSeries.InfluxQl;
+
+namespace Trefoil.Cli.Backup;
+
+/// <summary>The options of the backup verbs.</summary>
+internal static partial class BackupOptions
+{
+    public static Option<string> Location(string name) => new(name)
+    {
+        Description = "The repository: a directory, or s3://BUCKET/PREFIX with the standard AWS variables.",
+        HelpName = "LOCATION",
+        Required = true,
+    };
+
+    public static Option<string> Id(string description) => new("--backup") { Description = description, HelpName = "ID" };
+
+    public static Option<long?> Until()
+    {
+        var option = Parsed(
+            "--until", "TIME|latest", "latest or an RFC 3339 time with a zone, such as 2026-01-31T12:00:00Z", ParseTime,
+            "Replay the archive up to this RFC 3339 time. Default: latest, or with --backup that backup alone.");
+        option.CompletionSources.Add("latest");
+        return option;
+    }
+
+    public static Option<long?> Rate() => Parsed<long>(
+        "--rate-limit", "BYTES", "a number of bytes per second, such as 50MB",
+        text => MemoryText.TryParse(text.Replace("ib", "b", StringComparison.OrdinalIgnoreCase)) is > 0 and var bytes
+            ? bytes
+            : null,
+        "Most bytes to read from the cluster per second, such as 50MB. Default: no limit.");
+
+    public static Option<TimeSpan?> Duration(string name, string description) => Parsed<TimeSpan>(
+        name, "DURATION", "a duration such as 90s, 5m, 12h or 7d",
+        text => Durations.Parse(text) is (> 0 and var ns, null) ? TimeSpan.FromTicks(ns / TimeSpan.NanosecondsPerTick) : null,
+        description);
+
+    public static Option<int?> Count(string name, int most, string description) => Parsed<int>(
+        name, "N", $"a whole number from 1 to {most}",
+        text => int.TryParse(text, CultureInfo.InvariantCulture, out var count) && count >= 1 && count <= most ? count : null,
+        description);
+
+    private static long? ParseTime(string text) =>
+        text == "latest" ? RestoreOptions.Latest
+        : Rfc3339().IsMatch(text) && DateTimeOffset.TryParse(text.ToUpperInvariant(), CultureInfo.InvariantCulture, out var time)
+            ? time.ToUnixTimeMilliseconds()
+        : null;
+
+    private static Option<T?> Parsed<T>(string name, string form, string expected, Func<string, T?> parse, string description)
+        where T : struct => new(name)
+        {
+            Description = description,
+            HelpName = form,
+            CustomParser = result =>
+            {
+                var value = parse(result.Tokens[0].Value);
+                if (value is null)
+                {
+                    result.AddError($"{name} must be {expected}, not '{Screen.Safe(result.Tokens[0].Value)}'.");
+                }
+
+                return value;
+            },
+        };
+
+    [GeneratedRegex(@"^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d:\d\d)\z")]
+    private static partial Regex Rfc3339();
+}

@@ -1,0 +1,46 @@
+using System.CommandLine;
+using Spectre.Console;
+using Trefoil.Backup;
+using Trefoil.Backup.Repository;
+using Trefoil.Backup.Stores;
+using Trefoil.Cli.Assert;
+using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Cluster.Printing;
+
+namespace Trefoil.Cli.Backup;
+
+/// <summary>One run of a backup verb: its open repository and its progress display.</summary>
+internal sealed record BackupSession(ParseResult Parsed, BackupRepository Repository, ProgressDisplay Display)
+{
+    /// <summary>Opens the repository, runs <paramref name="work"/> and prints its outcome.</summary>
+    public static async Task<CliFailure?> RunAsync(
+        ParseResult parsed, string location, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work)
+    {
+        var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        IObjectStore? store = null;
+        try
+        {
+            store = ObjectStores.Open(location);
+            var display = new ProgressDisplay(error, terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null, time);
+            var outcome = await display.RunAsync(() => work(new(parsed, new(store, time, display.Say), display)));
+            await output.WriteAsync(
+                parsed.WantsJson() && outcome.Fields is { } fields ? JsonText.Object(fields) + "\n" : outcome.Text);
+            return outcome.Failure;
+        }
+        catch (BackupFailure failure)
+        {
+            var exitCode = store is null || failure.Status == 401 ? ExitCodes.Usage
+                : IsUnreachable(failure) ? ExitCodes.Unreachable
+                : ExitCodes.Failed;
+            return new(exitCode, string.Join('\n', failure.Message.Split('\n').Select(Screen.Safe)));
+        }
+        finally
+        {
+            store?.Dispose();
+        }
+    }
+
+    /// <summary>A transient failure without a cause is a refusal, such as that of a busy repository.</summary>
+    private static bool IsUnreachable(Exception? error) =>
+        error is BackupFailure { InnerException: { } cause } failure && (failure.IsTransient || IsUnreachable(cause));
+}

@@ -1,0 +1,51 @@
+using Trefoil.Backup;
+using Trefoil.Backup.Claims;
+using Trefoil.Backup.Keys;
+using Trefoil.Backup.Runs;
+using Trefoil.Backup.Settings;
+using Trefoil.Cli.Assert;
+
+namespace Trefoil.Cli.Backup;
+
+/// <summary>A cluster with all its models, reached through the API port at a URL.</summary>
+internal sealed class ClusterConnection : IDisposable
+{
+    public const string TopologyPath = "/v1/backup/cluster/topology";
+
+    /// <summary>For one call, which moves a few MiB. A silent node is then given up for another.</summary>
+    private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(45);
+
+    private readonly AssertClient _probe;
+    private readonly ClusterLink _link;
+
+    public ClusterConnection(Uri url, ServerAccess access, TimeProvider time)
+    {
+        // Credentials that were given for https are never sent in plaintext.
+        var members = access with { Options = access.Options with { UseTls = access.Options.UseTls || url.Scheme == "https" } };
+        _probe = new(url, time, access);
+        _link = new(new(url.IdnHost, url.Port), member => members.Http(member, CallPatience), time);
+        Cluster = new(
+            _link,
+            [
+                new KeyBackup(_link, time),
+                new ClaimBackup(_link, time),
+                new SettingsBackup(_link, time),
+            ],
+            new ClusterState(_link));
+    }
+
+    public BackupCluster Cluster { get; }
+
+    /// <summary>Fails at once, with the remedy, if the address, the TLS options or the login are wrong.</summary>
+    public async Task<CliFailure?> ProbeAsync(CancellationToken cancellation)
+    {
+        var (_, failure) = await _probe.SendAsync(TopologyPath, [], "application/octet-stream", cancellation);
+        return failure;
+    }
+
+    public void Dispose()
+    {
+        _probe.Dispose();
+        _link.Dispose();
+    }
+}

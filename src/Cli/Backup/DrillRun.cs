@@ -1,0 +1,146 @@
+using System.Security.Cryptography;
+using Trefoil.Backup;
+using Trefoil.Backup.Runs;
+using Trefoil.Cli.Assert;
+using Trefoil.Cli.Demo;
+using Trefoil.Cli.Local;
+using Trefoil.Node.Overview.Picture;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Cli.Backup;
+
+/// <summary>Restores into temporary local nodes, and removes them however that ends.</summary>
+/// <remarks>They hold real data, so their directory and their ports are closed to other users of the machine.</remarks>
+internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider time)
+{
+    private const string Prefix = "trefoil-drill-";
+
+    private readonly string _password = RandomNumberGenerator.GetHexString(32);
+
+    private ServerAccess Access => new(new() { Password = () => _password });
+
+    /// <summary>Works in a new directory below <paramref name="parent"/>, or below the system's temporary one.</summary>
+    public async Task<BackupOutcome> RunAsync(string? parent, RestoreOptions options, CancellationToken cancellation)
+    {
+        await session.Repository.RequireBackupsAsync(options.BackupId, cancellation);
+        string? path = null;
+        try
+        {
+            path = MakeDirectory(parent);
+            var (directory, failure) = DemoCluster.Create(path, nodes, time, mayTakeDefaultPorts: false);
+            return directory is null
+                ? BackupOutcome.Of(failure!)
+                : await RestoreAsync(directory, options with { Scratch = path }, cancellation);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException
+            || (error is ArgumentException && path is null))
+        {
+            return BackupOutcome.Of(CliFailure.Failed(Screen.Safe(
+                $"the drill cannot use '{parent ?? Path.GetTempPath()}': {error.Message.TrimEnd('.')}. Pass another --dir.")));
+        }
+        finally
+        {
+            Remove(path);
+        }
+    }
+
+    private static string MakeDirectory(string? parent)
+    {
+        var path = Path.Combine(
+            Directory.CreateDirectory(parent ?? Path.GetTempPath()).FullName,
+            Prefix + RandomNumberGenerator.GetHexString(12, lowercase: true));
+        return (OperatingSystem.IsWindows()
+            ? Directory.CreateDirectory(path)
+            : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute)).FullName;
+    }
+
+    private void Remove(string? path)
+    {
+        try
+        {
+            if (path is not null)
+            {
+                Directory.Delete(path, recursive: true);
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            session.Display.Say($"{path} may hold restored data, and could not be removed: {error.Message}");
+        }
+    }
+
+    private async Task<BackupOutcome> RestoreAsync(LocalDirectory directory, RestoreOptions options, CancellationToken cancellation)
+    {
+        foreach (var node in directory.NodeDirectories)
+        {
+            node.Change(
+            [
+                ("requirepass", TomlText.Quote(_password)), ("secret", TomlText.Quote(_password)),
+                ("replication_mode", TomlText.Quote("quorum")),
+
+                // A backup does not say which limits its nodes had.
+                ("max_series_per_database", "0"), ("max_values_per_tag", "0"), ("max_fields_per_measurement", "30000"),
+            ]);
+        }
+
+        var cluster = new LocalCluster(directory, attached: true, time) { Password = _password };
+        var began = time.GetTimestamp();
+        try
+        {
+            session.Display.Say($"starting {Say.Some(nodes, "node", "nodes")} in {directory.Path}");
+            using var connection = new ClusterConnection(ApiOf(cluster.Nodes[0]), Access, time);
+            if ((await cluster.StartAsync(cluster.Nodes, cancellation)
+                ?? await Patience.RetryAsync(() => MissingAsync(cluster, cancellation), time, cancellation)) is { } failure)
+            {
+                return BackupOutcome.Of(failure);
+            }
+
+            // The disaster is assumed to happen when the restore looks at what the repository has.
+            var disasterMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            var result = await RestoreRun.RunAsync(session.Repository, connection.Cluster, options, cancellation);
+            return RunOutcomes.OfDrill(
+                result, nodes, time.GetElapsedTime(began),
+                TimeSpan.FromMilliseconds(Math.Max(0, disasterMs - result.RecoveryPointMs)));
+        }
+        catch (BackupFailure failure) when (!cancellation.IsCancellationRequested)
+        {
+            var logs = cluster.Nodes.Where(node => node.RunningPid is null)
+                .Select(node => $"\nNode {node.Index} has stopped. The end of its log:\n{node.LogTail()}");
+
+            // Without the advice to resume the restore.
+            var cause = failure.InnerException as BackupFailure ?? failure;
+            throw new BackupFailure($"the drill failed, and its nodes are removed: {cause.Message}{string.Concat(logs)}");
+        }
+        catch (BackupFailure)
+        {
+            throw new OperationCanceledException(cancellation); // A partly restored drill cannot be resumed.
+        }
+        finally
+        {
+            await cluster.KillAsync(cluster.Nodes, CancellationToken.None);
+        }
+    }
+
+    private static Uri ApiOf(NodeDirectory node) => new UriBuilder("http", LocalCluster.Host, node.Ports.Api).Uri;
+
+    /// <summary>Null once every node is ready and all data has its copies, so that nothing moves during the restore.</summary>
+    private async Task<CliFailure?> MissingAsync(LocalCluster cluster, CancellationToken cancellation)
+    {
+        var copies = Math.Min(nodes, PlacementSettings.Copies);
+        foreach (var node in cluster.Nodes)
+        {
+            using var client = new AssertClient(ApiOf(node), time, Access);
+            var (bytes, failure) = await client.SendAsync(ClusterConnection.TopologyPath, [], "application/octet-stream", cancellation);
+            var isPlaced = failure is null && Topology.TryDecode(bytes, out var topology) && topology.Nodes.Count == nodes
+                && topology.Shards.Any(shard => topology.SlotCountOf(shard.Primary) > 0 && shard.ReplicaSet.Count == copies)
+                && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).All(range => range.Serving >= copies);
+            if (!isPlaced || (await client.SendAsync("/readyz", null, "", cancellation)).Failure is not null)
+            {
+                return CliFailure.Failed($"node {node.Index} of the drill did not get ready. The end of its log:\n{node.LogTail()}");
+            }
+        }
+
+        return null;
+    }
+}
