@@ -114,6 +114,11 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
             throw new BackupFailure($"{member} sent a topology that this program cannot read. Use the node's version of trefoil.");
         }
 
+        if (topology.Nodes.Count == 0)
+        {
+            throw new BackupFailure($"{member} has not joined a cluster yet.") { IsTransient = true };
+        }
+
         lock (_gate)
         {
             if (_known is not null && topology.ClusterId != _known.ClusterId)
