@@ -21,6 +21,9 @@ namespace Trefoil.Node.TimeSeries;
 internal sealed class ShardSyncing(
     NodeContext node, TimeSeriesService service, Func<ShardRouter> map, ClockFile clock, Stack<Func<ValueTask>> stops)
 {
+    private Func<ShardNode, SyncStep, CancellationToken, Task<SyncAnswer>> _askSchema = null!;
+    private Func<ShardNode, ShardStep, CancellationToken, Task<ShardAnswer>> _askPoints = null!;
+
     /// <summary>Tells the cluster that this node has caught up on a shard; null in a static cluster.</summary>
     public Func<int, CancellationToken, Task>? ConfirmShard { get; init; }
 
@@ -29,6 +32,8 @@ internal sealed class ShardSyncing(
     {
         var answers = new SchemaAnswers(service, clock.Observe, Tell);
         node.Calls.Add(new SchemaCalls(answers).Handlers);
+        _askSchema = (peer, step, ended) =>
+            step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request) : peers.AskAsync(peer, step.Request, ended);
         var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell);
         stops.Push(syncer.DisposeAsync);
         return syncer;
@@ -42,6 +47,8 @@ internal sealed class ShardSyncing(
         var calls = PeerCalls.NewClient(node);
         stops.Push(NodeHost.Stop(calls.Dispose));
         var client = new ShardClient(calls, node.Cluster.Self, placement);
+        _askPoints = (peer, step, ended) =>
+            step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request, ended) : AskAsync(peer.Rpc, step.Request, ended);
         var syncer = new ShardSyncer(
             new SyncSurroundings(map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules),
             NewPrng(), node.Time, after, Tell);
@@ -53,6 +60,24 @@ internal sealed class ShardSyncing(
         async Task<ShardAnswer> AskAsync(HostPort peer, ShardRequest request, CancellationToken ended) =>
             await node.Cluster.UnlessDeadAsync(peer, client.AskAsync(peer, request, ended), node.Time)
             ?? new ShardAnswer.Refused($"{peer} is down");
+    }
+
+    /// <summary>Takes the schema and all points of some shards from a peer now, the newest too. False if that failed.</summary>
+    public async Task<bool> PullAsync(ShardNode peer, IReadOnlySet<int> shards, CancellationToken ended)
+    {
+        var schema = new SyncSession(default);
+        while (schema.Next() is { } step)
+        {
+            schema.Handle(await _askSchema(peer, step, ended));
+        }
+
+        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows());
+        while (schema.Report.Failure is null && points.Next() is { } step)
+        {
+            points.Handle(await _askPoints(peer, step, ended));
+        }
+
+        return schema.Report.Failure is null && points.Report.Failure is null;
     }
 
     private async Task ActAsync(ShardOutcome outcome, CancellationToken ended)

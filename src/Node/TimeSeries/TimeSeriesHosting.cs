@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Trefoil.ControlPlane;
 using Trefoil.Node.Assertions;
+using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Recovery;
@@ -13,6 +14,7 @@ using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Schema;
@@ -48,6 +50,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private Task _following = Task.CompletedTask;
     private Task _ready = Task.CompletedTask; // who is told that this node is ready finds it serving
     private TimeSeriesService? _service;
+    private PointBackupCalls? _backup;
     private PointReplication? _replication;
     private RpcClient? _calls;
     private Gatherer? _gatherer;
@@ -96,6 +99,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     {
         await _stopping.CancelAsync();
         await _following;
+        await (_backup?.DisposeAsync() ?? ValueTask.CompletedTask);
         while (_stops.TryPop(out var stop))
         {
             await stop();
@@ -187,6 +191,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             StreamsPoints = () => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.PointsByTime,
         };
         _peers = new SchemaPeers(_calls, shards, clock.Observe, time);
+        store.Backlog = new ChangeBacklog(time);
         _service = new TimeSeriesService(
             store, clock.Read, time, limits, node.DiskFailed, _gatherer, _peers,
             new() { MaxWaitingBytes = _api.Limits.QueueBytes });
@@ -194,6 +199,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         {
             ConfirmShard = agreed is null ? null : agreed.ConfirmAsync,
         };
+        ServeBackups(syncing, shards);
         if (agreed is null)
         {
             if (Share(syncing, shards, clock, out refusal) is not { } coordinator)
@@ -213,6 +219,13 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         NodeLog.TimeSeriesReady(
             _log, new HostPort(_config.Bind, _config.LineProtocolPort).ToString(), (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
         return null;
+    }
+
+    private void ServeBackups(ShardSyncing syncing, Func<ShardRouter> shards)
+    {
+        _backup = new PointBackupCalls(node, _api, _service!, shards, async (peer, shared, ended) =>
+            (_staticPeers?.IsUp(peer.Id) ?? node.Cluster.IsUp(peer.Id)) && await syncing.PullAsync(peer, shared, ended));
+        _backup.Add();
     }
 
     /// <summary>Serves as a node by itself until there are others, then as one of the cluster. Requests wait in between.</summary>

@@ -59,6 +59,9 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <summary>How long queries may still run after <see cref="Stop"/>.</summary>
     internal TimeSpan Grace { get; init; }
 
+    /// <summary>Null while the node is by itself.</summary>
+    internal WriteCoordinator? Coordinator => _metrics.Coordinator;
+
     /// <summary>From now on everything is refused for this reason.</summary>
     public void Close(string reason)
     {
@@ -220,7 +223,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     }
 
     /// <summary>Why nothing is served now; null if it is.</summary>
-    private string? Obstacle =>
+    internal string? Obstacle =>
         (_closed ?? NotJoined()) is { } reason ? reason
         : _held is { Task.IsCompleted: false } ? "time-series shards are not assigned yet: try again"
         : _opened is null ? "starting: loading points from disk"

@@ -68,7 +68,7 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
 
     public static ChangeResult.Refused NoDatabase(string name) => new($"database not found: {name}");
 
-    private static ChangeResult.Refused? Check(RetentionPolicy policy) =>
+    public static ChangeResult.Refused? Check(RetentionPolicy policy) =>
         policy.Name.Length == 0 ? new ChangeResult.Refused("retention policy name required")
         : IsTooLong(policy.Name) ? new ChangeResult.Refused($"retention policy name is longer than {CatalogRecord.MaxName} bytes")
         : policy.DurationNs is not 0 and < RetentionPolicy.HourNs ? new ChangeResult.Refused("retention policy duration must be at least 1h0m0s")

@@ -11,14 +11,17 @@ internal static class Expiry
     /// <summary>Points live up to this much longer than their policy says: a 64th of it, at most an hour.</summary>
     public static long StepOf(long durationNs) => Math.Clamp(durationNs / StepsPerDuration, 1, RetentionPolicy.HourNs);
 
+    /// <summary>Points before this time have expired.</summary>
+    public static long CutoffOf(long durationNs, long nowNs) =>
+        durationNs > 0 ? (nowNs - durationNs) / StepOf(durationNs) * StepOf(durationNs) : long.MinValue;
+
     /// <summary>The records that move cutoffs on.</summary>
     public static List<CatalogRecord> Records(Catalog catalog, long nowNs)
     {
         var records = new List<CatalogRecord>();
         foreach (var policy in catalog.Databases.SelectMany(database => database.Policies))
         {
-            var duration = policy.Settings.DurationNs;
-            if (duration > 0 && nowNs - duration is var cutoff && cutoff / StepOf(duration) * StepOf(duration) is var step && step > policy.CutoffNs)
+            if (CutoffOf(policy.Settings.DurationNs, nowNs) is var step && step > policy.CutoffNs)
             {
                 records.Add(new CatalogRecord.Expire(policy.Number, step));
             }

@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
@@ -20,6 +21,8 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options)
     private readonly DroppedPoints _dropped = new();
 
     public Catalog Catalog => catalog;
+
+    public ChangeBacklog? Backlog { get; set; }
 
     /// <summary>Where points go that come now.</summary>
     public Heads Heads { get; set; } = new();
@@ -61,7 +64,8 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options)
     {
         Begin(Points, at);
         _head.UInt32(policy.Number);
-        wal.Append(_head.Written, batch.Bytes);
+        var lsn = wal.Append(_head.Written, batch.Bytes);
+        Backlog?.Stage(lsn, policy, batch, at);
     }
 
     public ulong Append(Wal wal, List<CatalogRecord> changes, HybridTime at)

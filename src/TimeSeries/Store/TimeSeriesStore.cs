@@ -2,6 +2,7 @@ using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Schema;
 
@@ -29,6 +30,7 @@ public sealed class TimeSeriesStore : IDisposable
     private readonly Catalog _catalog;
     private readonly ChangePlanner _planner;
     private readonly ShardDigests _digests;
+    private readonly SaidChange _said;
     private readonly AgreedSchema _agreed;
     private Generations _generations;
     private ulong _visible;
@@ -40,7 +42,8 @@ public sealed class TimeSeriesStore : IDisposable
         (_wal, _ordered, _options, _records, _catalog) = (wal, ordered, options, records, records.Catalog);
         _planner = new ChangePlanner(_catalog, () => Read(_wal.NextLsn, null));
         _digests = new ShardDigests(records.Touched);
-        _agreed = new AgreedSchema(_catalog, new SaidChange(_catalog, _planner, _options.MaxFieldsPerMeasurement), _planner, Apply);
+        _said = new SaidChange(_catalog, _planner, _options.MaxFieldsPerMeasurement);
+        _agreed = new AgreedSchema(_catalog, _said, _planner, Apply);
         _generations = new Generations(records.Heads, null);
         _visible = wal.NextLsn - 1;
     }
@@ -71,6 +74,9 @@ public sealed class TimeSeriesStore : IDisposable
 
     /// <summary>Memory that points take which are not sealed, in bytes, about.</summary>
     public long UnsealedBytes => _records.Heads.Bytes + (_generations.Sealing?.Bytes ?? 0);
+
+    /// <summary>Gets every commit for the archive. Set it before anything is staged.</summary>
+    internal ChangeBacklog? Backlog { get => _records.Backlog; set => _records.Backlog = value; }
 
     /// <summary>Opens what a log and an ordered store hold. On success both are this object's.</summary>
     /// <param name="disk">Where the log is.</param>
@@ -137,11 +143,13 @@ public sealed class TimeSeriesStore : IDisposable
             return _agreed.Stage(change, at);
         }
 
+        var said = Backlog is { IsOn: true } ? _said.Of(change, at).Records : [];
         var result = _planner.Plan(change);
         if (_planner.Records.Count > 0)
         {
             _records.Touch(_planner.Records, _wal.NextLsn);
             Apply(_planner.Records, at);
+            Backlog?.Stage(_wal.NextLsn - 1, said);
         }
 
         return result;
@@ -227,7 +235,16 @@ public sealed class TimeSeriesStore : IDisposable
         _failed = true;
         _wal.Commit(sync: true);
         Volatile.Write(ref _visible, _wal.NextLsn - 1);
+        Backlog?.Commit(_visible);
         _failed = false;
+    }
+
+    /// <summary>Turns the <see cref="Backlog"/> on, after committing what is staged.</summary>
+    internal ChangeBacklog StartBacklog()
+    {
+        Commit();
+        Backlog!.Start(_visible);
+        return Backlog;
     }
 
     /// <summary>Takes what came since the last seal aside. Everything staged is committed, and the seal before has ended.</summary>
@@ -341,6 +358,7 @@ public sealed class TimeSeriesStore : IDisposable
         _failed = true;
         var lsn = _records.Append(_wal, records, at);
         records.ForEach(record => _catalog.Apply(record, lsn, _records.Heads));
+        Backlog?.Stage(lsn, records.OfType<CatalogRecord.Agree>().Select(agreed => agreed.Record));
         _failed = false;
     }
 

@@ -1,0 +1,188 @@
+using Trefoil.Node.Recovery;
+using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
+using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Export;
+using Trefoil.TimeSeries.Http;
+using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>The calls below <c>/v1/backup/points/</c> and <c>/v1/restore/points/</c>. Dispose it before the store.</summary>
+/// <param name="node">The node.</param>
+/// <param name="api">Knows whether points are served, and whether they have shards.</param>
+/// <param name="service">The store.</param>
+/// <param name="router">The current owners of each shard.</param>
+/// <param name="pull">Takes from a peer what this node lacks of some shards; false if that failed.</param>
+internal sealed class PointBackupCalls(
+    NodeContext node, TimeSeriesApi api, TimeSeriesService service, Func<ShardRouter> router,
+    Func<ShardNode, IReadOnlySet<int>, CancellationToken, Task<bool>> pull) : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _running;
+    private bool _isClosed;
+
+    public void Add()
+    {
+        var (reads, writes, restore) = (node.Backup.Reads, node.Backup.Writes, new PointRestore(api, service, node.Time));
+        reads["points/map"] = Call(NoBody, (_, _) => Task.FromResult(BackupMessage.Write(Map().Write)));
+        reads["points/schema"] = Call(NoBody, (_, _) => SchemaAsync());
+        reads["points/catch-up"] = Call(NoBody, (_, ended) => CatchUpAsync(ended));
+        reads["points/export"] = Call(ExportRequest.Read, (request, ended) => Task.FromResult(Export(request, ended)));
+        reads["points/changes"] = Call<ulong?>(
+            static (ref reader) => reader.Bool() ? reader.Varint() : null, (after, _) => ChangesAsync(after));
+        writes["points/database"] = Call(DatabaseSettings.Read, (database, _) => restore.CreateAsync(database));
+        writes["points/fields"] = Call(BackupMessage.ReadSchema, (fields, _) => restore.KeepFieldsAsync(fields));
+        writes["points/write"] = Call(PointRestore.ReadWrite, (write, _) => restore.WriteAsync(write));
+    }
+
+    /// <summary>Refuses new calls, cancels the running ones and waits for them.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            (_isClosed, _running) = (true, _running + 1);
+        }
+
+        await _stopping.CancelAsync();
+        Leave();
+        await _idle.Task;
+        _stopping.Dispose();
+    }
+
+    private static bool NoBody(ref ByteReader reader) => true;
+
+    private static BackupRefusal Stopping() => BackupRefusal.Busy("the node is shutting down");
+
+    /// <summary>The store's thread is the only one that may read <paramref name="registers"/>.</summary>
+    private static List<SchemaRecord> Describe(TimeSeriesStore store, SchemaRegisters? registers)
+    {
+        using var reader = store.Read();
+        if (registers is null)
+        {
+            // Without shards a field loses its type with its last value, so the values alone say what it is.
+            return [.. reader.Databases.SelectMany(database => LoneSchema.Describe(database, null, default))
+                .Where(record => record is not SchemaRecord.KeepField)];
+        }
+
+        // Policies keep the order in which SHOW RETENTION POLICIES lists them.
+        return [.. registers.Records.OrderBy(record => record is SchemaRecord.KeepPolicy keep
+            ? reader.Find(keep.Database)?.Find(keep.Settings.Name)?.Number ?? 0
+            : 0)];
+    }
+
+    private BackupCall Call<T>(BodyReader<T> body, Func<T, CancellationToken, Task<ReadOnlyMemory<byte>>> answer) =>
+        async (bytes, cancellation) =>
+        {
+            if (!BackupMessage.TryRead(bytes.Span, body, out var request))
+            {
+                throw BackupRefusal.Malformed("the body is not a request of this version: use the node's version of trefoil");
+            }
+
+            lock (_gate)
+            {
+                _running += _isClosed ? throw Stopping() : 1;
+            }
+
+            try
+            {
+                using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stopping.Token);
+                return api.Obstacle is { } reason ? throw BackupRefusal.Busy(reason) : await answer(request, ended.Token);
+            }
+            catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+            {
+                throw Stopping();
+            }
+            catch (OrderedStoreFailure damage)
+            {
+                node.Status.Damage.Notice(ModelStore.Points, damage);
+                throw BackupRefusal.Busy(damage.Message);
+            }
+            finally
+            {
+                Leave();
+            }
+        };
+
+    private void Leave()
+    {
+        lock (_gate)
+        {
+            if (--_running == 0 && _isClosed)
+            {
+                _idle.TrySetResult();
+            }
+        }
+    }
+
+    private OwnerMap Map()
+    {
+        var (version, shards) = (node.Cluster.Topology.Version, router());
+        return api.Coordinator is null
+            ? new(version, null, [new([node.Cluster.Self], 1)])
+            : new(version, shards.Placement, [.. shards.Shards.Select(shard => ShardOwners.Of(shards, shard))]);
+    }
+
+    private async Task<ReadOnlyMemory<byte>> SchemaAsync()
+    {
+        var records = await service.Pump.LookAsync(registers => Describe(service.Store, registers))
+            ?? throw BackupRefusal.Busy("the write queue is full");
+        return BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, records));
+    }
+
+    /// <summary>Answers with the shards of which this node now has every write acknowledged before the call.</summary>
+    private async Task<ReadOnlyMemory<byte>> CatchUpAsync(CancellationToken ended)
+    {
+        var (before, self) = (Map(), node.Cluster.Self);
+        var sources = before.Shards.Select(shard => shard.Nodes.Where(owner => owner == self).ToHashSet()).ToArray();
+        foreach (var peer in router().Nodes.Where(peer => peer.Id != self))
+        {
+            var shared = Enumerable.Range(0, sources.Length)
+                .Where(shard => sources[shard].Contains(self) && before.Shards[shard].Nodes.Contains(peer.Id)).ToHashSet();
+            if (shared.Count > 0 && await pull(peer, shared, ended))
+            {
+                shared.ToList().ForEach(shard => sources[shard].Add(peer.Id));
+            }
+        }
+
+        // A node that lost a shard meanwhile may have dropped its points already.
+        var after = Map();
+        return BackupMessage.Write(writer =>
+        {
+            for (var shard = 0; shard < sources.Length && after.Placement == before.Placement; shard++)
+            {
+                sources[shard].IntersectWith(after.Shards[shard].Nodes);
+                if (sources[shard].Contains(self) && sources[shard].Count >= before.Shards[shard].Needed)
+                {
+                    writer.Varint((ulong)shard);
+                }
+            }
+        });
+    }
+
+    private ReadOnlyMemory<byte> Export(ExportRequest request, CancellationToken ended)
+    {
+        var page = ShardExport.Read(service.Store, request, ended);
+        var map = Map();
+        return map.Placement == request.Placement
+            && map.Shards.ElementAtOrDefault(request.Shard)?.Nodes.Contains(node.Cluster.Self) == true
+            && api.Obstacle is null
+            ? BackupMessage.Write(page.Write)
+            : throw BackupRefusal.NotOwner($"this node does not own shard {request.Shard}");
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ChangesAsync(ulong? after)
+    {
+        var page = service.Store.Backlog!.Read(after)
+            ?? await service.Pump.LookAsync(_ => service.Store.StartBacklog().Read(after)!)
+            ?? throw BackupRefusal.Busy("the write queue is full");
+        return BackupMessage.Write(writer =>
+        {
+            Map().Write(writer);
+            page.Write(writer);
+        });
+    }
+}

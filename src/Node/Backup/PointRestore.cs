@@ -1,0 +1,110 @@
+using Trefoil.Primitives;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Export;
+using Trefoil.TimeSeries.Http;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Node.Backup;
+
+/// <summary>Restores databases and points by the paths that the statements and writes of clients take.</summary>
+internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service, TimeProvider time)
+{
+    /// <summary>How long a write waits for owners beyond the quorum, so that a restore does not outrun them.</summary>
+    private static readonly TimeSpan Straggling = TimeSpan.FromSeconds(1);
+
+    /// <summary>The database and the policy as texts, then a <see cref="PointBatch"/>.</summary>
+    public static (string Database, string Policy, PointBatch Batch) ReadWrite(ref ByteReader reader)
+    {
+        var (database, policy, batch) = (reader.Text(CatalogRecord.MaxName), reader.Text(CatalogRecord.MaxName), new PointBatch());
+        if (!batch.TryLoad(reader.Raw(reader.Remaining)) || batch.Count == 0)
+        {
+            reader.Fail();
+        }
+
+        return (database, policy, batch);
+    }
+
+    public async Task<ReadOnlyMemory<byte>> CreateAsync(DatabaseSettings database)
+    {
+        if (database.Name.Length == 0
+            || (database.Default.Length > 0 && database.Policies.All(policy => policy.Name != database.Default))
+            || database.Policies.Any(policy => ChangePlanner.Check(policy) is not null || policy.Replicas < 0
+                || policy.ShardGroupDurationNs < 0))
+        {
+            throw BackupRefusal.Malformed("the database has no name, an invalid retention policy or an unknown default");
+        }
+
+        var exists = service.Store.Find(database.Name, "", out var missing) is not null || missing is WriteResult.NoPolicy;
+        foreach (var change in database.Changes(exists))
+        {
+            await ChangeAsync(change);
+        }
+
+        return BackupMessage.Write();
+    }
+
+    /// <summary>A node without shards has no types for fields without values.</summary>
+    public async Task<ReadOnlyMemory<byte>> KeepFieldsAsync(List<SchemaRecord> fields)
+    {
+        if (!fields.TrueForAll(field => field is SchemaRecord.KeepField { Measurement.Length: > 0, Field.Length: > 0 }))
+        {
+            throw BackupRefusal.Malformed("a record is not a field");
+        }
+
+        foreach (var policy in fields.Cast<SchemaRecord.KeepField>().GroupBy(field => (field.Database, field.Policy)))
+        {
+            if (service.Store.Find(policy.Key.Database, policy.Key.Policy, out _) is null)
+            {
+                throw UnknownPolicy();
+            }
+
+            if (api.Coordinator is not null)
+            {
+                NewField[] types = [.. policy.Select(field => new NewField(field.Measurement, field.Field, field.Type))];
+                await ChangeAsync(new StoreChange.KeepFields(policy.Key.Database, policy.Key.Policy, types));
+            }
+        }
+
+        return BackupMessage.Write();
+    }
+
+    public async Task<ReadOnlyMemory<byte>> WriteAsync((string Database, string Policy, PointBatch Batch) points)
+    {
+        var (database, policy, batch) = points;
+        WriteResult result;
+        if (api.Coordinator is { } coordinator)
+        {
+            var write = coordinator.Write(database, policy, batch, null, WriteRoute.Deadline);
+            result = await write.Done;
+            await write.Released.WaitAsync(Straggling, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        else
+        {
+            result = await service.WriteAsync(database, policy, batch);
+        }
+
+        return result switch
+        {
+            WriteResult.Stored stored =>
+                stored.Refusals.FirstOrDefault(refusal => refusal.Kind != RefusalKind.TooOld).Error is { } error
+                    ? throw BackupRefusal.Malformed($"{error}. The target's limits must be at least those of the source.")
+                    : BackupMessage.Write(),
+            WriteResult.NoDatabase or WriteResult.NoPolicy => throw UnknownPolicy(),
+            WriteResult.TooFewCopies(var copies, var reason) => throw BackupRefusal.Busy($"{copies.Message}: {reason}"),
+            _ => throw BackupRefusal.Busy("the write queue is full, or the node is shutting down"),
+        };
+    }
+
+    private static BackupRefusal UnknownPolicy() =>
+        BackupRefusal.Busy("this node does not know the database or retention policy yet");
+
+    private async Task ChangeAsync(StoreChange change)
+    {
+        if (await service.ChangeAsync(change) is ChangeResult.Refused refused)
+        {
+            throw BackupRefusal.Busy(refused.Error);
+        }
+    }
+}

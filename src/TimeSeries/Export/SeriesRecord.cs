@@ -1,0 +1,173 @@
+using System.Runtime.InteropServices;
+using Trefoil.Primitives;
+using Trefoil.TimeSeries.Model;
+
+namespace Trefoil.TimeSeries.Export;
+
+/// <summary>Consecutive points of one series, as a backup stores them. Reused.</summary>
+/// <remarks>
+/// Format 1, with varints unless stated: the byte 1; the <see cref="SeriesName"/>; the number of fields, and for each
+/// its type as a byte and its name; the number of values. Four columns follow, with the values ordered by time and
+/// field name:
+/// <list type="number">
+/// <item>twice the field's index, plus 1 if the value begins a point;</item>
+/// <item>for each point, the zigzag delta of the delta of its time;</item>
+/// <item>the zigzag delta of the version;</item>
+/// <item>a string's length and bytes, a float as u64, or else the zigzag delta to the field's previous value.</item>
+/// </list>
+/// </remarks>
+internal sealed class SeriesRecord
+{
+    private const byte Format = 1;
+    private const int MaxValues = 1 << 20;
+
+    private readonly List<Field> _fields = [];
+    private readonly Dictionary<Field, int> _indexes = [];
+    private ulong[] _previous = [];
+
+    public SeriesName Name { get; set; } = null!;
+
+    /// <summary>In the order of <see cref="PointValue.Compare(in PointValue, in PointValue)"/>.</summary>
+    public List<PointValue> Values { get; set; } = [];
+
+    public void Write(ByteWriter writer)
+    {
+        var values = CollectionsMarshal.AsSpan(Values);
+        WriteHead(writer, values);
+        for (var i = 0; i < values.Length; i++)
+        {
+            writer.Varint(((ulong)_indexes[values[i].Field] << 1) | (BeginsPoint(values, i) ? 1u : 0));
+        }
+
+        var (time, step, version) = (0L, 0L, 0ul);
+        for (var i = 0; i < values.Length; i++)
+        {
+            if (BeginsPoint(values, i))
+            {
+                writer.Varint(Zigzag(values[i].TimeNs - time - step));
+                (time, step) = (values[i].TimeNs, i == 0 ? 0 : values[i].TimeNs - time);
+            }
+        }
+
+        foreach (ref var value in values)
+        {
+            writer.Varint(Zigzag((long)(value.Version - version)));
+            version = value.Version;
+        }
+
+        foreach (ref var value in values)
+        {
+            if (value.Field.Type == FieldType.Text)
+            {
+                writer.Bytes(value.Text);
+            }
+            else if (value.Field.Type == FieldType.Float)
+            {
+                writer.UInt64(value.Bits);
+            }
+            else
+            {
+                ref var previous = ref _previous[_indexes[value.Field]];
+                writer.Varint(Zigzag((long)(value.Bits - previous)));
+                previous = value.Bits;
+            }
+        }
+    }
+
+    /// <summary>False if the bytes are not a record with at least one value.</summary>
+    public bool TryRead(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        if (reader.Byte() != Format || !TryReadHead(ref reader))
+        {
+            return false;
+        }
+
+        var values = CollectionsMarshal.AsSpan(Values);
+        foreach (ref var value in values)
+        {
+            // TimeNs holds the flag until the next column is read.
+            var code = reader.Count((2 * _fields.Count) - 1);
+            value = new PointValue(code & 1, _fields[code >> 1], 0, null, 0);
+        }
+
+        var (time, step, version, isOrdered) = (0L, 0L, 0ul, values[0].TimeNs == 1);
+        for (var i = 0; i < values.Length; i++)
+        {
+            if (values[i].TimeNs == 1)
+            {
+                var next = time + step + Unzigzag(reader.Varint());
+                (time, step) = (next, i == 0 ? 0 : next - time);
+            }
+
+            values[i].TimeNs = time;
+            isOrdered &= i == 0 || PointValue.Compare(values[i - 1], values[i]) < 0;
+        }
+
+        foreach (ref var value in values)
+        {
+            value.Version = version += (ulong)Unzigzag(reader.Varint());
+        }
+
+        foreach (ref var value in values)
+        {
+            var type = value.Field.Type;
+            value.Text = type == FieldType.Text ? reader.Bytes(int.MaxValue).ToArray() : null;
+            value.Bits = type == FieldType.Text ? 0
+                : type == FieldType.Float ? reader.UInt64()
+                : _previous[value.Field.Number] += (ulong)Unzigzag(reader.Varint());
+        }
+
+        return reader.Ended && isOrdered;
+    }
+
+    private static bool BeginsPoint(Span<PointValue> values, int i) => i == 0 || values[i].TimeNs != values[i - 1].TimeNs;
+
+    private static ulong Zigzag(long value) => (ulong)((value << 1) ^ (value >> 63));
+
+    private static long Unzigzag(ulong value) => (long)(value >> 1) ^ -(long)(value & 1);
+
+    private void WriteHead(ByteWriter writer, Span<PointValue> values)
+    {
+        _fields.Clear();
+        _indexes.Clear();
+        foreach (ref var value in values)
+        {
+            if (_indexes.TryAdd(value.Field, _fields.Count))
+            {
+                _fields.Add(value.Field);
+            }
+        }
+
+        writer.Byte(Format);
+        Name.Write(writer);
+        writer.Varint((ulong)_fields.Count);
+        foreach (var field in _fields)
+        {
+            writer.Byte((byte)field.Type);
+            writer.Bytes(field.Utf8);
+        }
+
+        writer.Varint((ulong)values.Length);
+        _previous = new ulong[_fields.Count];
+    }
+
+    private bool TryReadHead(ref ByteReader reader)
+    {
+        Name = SeriesName.Read(ref reader);
+        _fields.Clear();
+        for (var count = reader.Count(MaxValues); count > 0 && !reader.Failed; count--)
+        {
+            var (type, name) = ((FieldType)reader.Byte(), reader.Text(SeriesKey.MaxBytes));
+            _fields.Add(new Field(_fields.Count, name, type));
+            if (type is < FieldType.Float or > FieldType.Text || _fields[^1].Utf8.Length > SeriesKey.MaxBytes)
+            {
+                return false;
+            }
+        }
+
+        CollectionsMarshal.SetCount(Values, reader.Count(Math.Min(MaxValues, reader.Remaining)));
+        _previous = new ulong[_fields.Count];
+        return _fields.Count > 0 && Values.Count > 0;
+    }
+}

@@ -1,0 +1,139 @@
+using System.Runtime.InteropServices;
+using Trefoil.Primitives;
+using Trefoil.TimeSeries.Blocks;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.TimeSeries.Export;
+
+/// <summary>Reads one page of a shard, ordered by <see cref="SeriesName"/> and time.</summary>
+/// <remarks>Where a record ends depends only on its points, so all owners give the same records, sealed or not.</remarks>
+internal sealed class ShardExport
+{
+    private const int PageBytes = 2 << 20;
+    private const int RecordBytes = 256 << 10;
+    private const int ValueBytes = 16;
+
+    /// <summary>One timestamp in so many ends a record, so that an added or expired point changes only one.</summary>
+    private const int MeanPoints = 1024;
+
+    private readonly ExportRequest _request;
+    private readonly SeriesRows _rows;
+    private readonly SeriesRecord _record = new();
+    private readonly ByteWriter _writer = new();
+    private readonly List<(byte[] Record, int Points)> _records = [];
+    private ExportPosition? _end;
+    private long _pageBytes;
+    private long _recordBytes;
+    private int _points;
+
+    private ShardExport(ExportRequest request, SeriesRows rows) => (_request, _rows) = (request, rows);
+
+    public static ExportPage Read(TimeSeriesStore store, ExportRequest request, CancellationToken cancellation)
+    {
+        using var reader = store.Read();
+        var export = new ShardExport(request, reader.Rows());
+        foreach (var measurement in Measurements(reader, request.After?.Series))
+        {
+            var all = measurement.Index.All.InOrder;
+            foreach (var series in all[CountBefore(all, request.After?.Series)..])
+            {
+                cancellation.ThrowIfCancellationRequested();
+                if ((request.Placement is null || series.Shard == request.Shard) && series.IsAt(reader.Lsn)
+                    && !export.Add(series))
+                {
+                    return new(export._records, export._end);
+                }
+            }
+        }
+
+        return new(export._records, null);
+    }
+
+    private static IEnumerable<Measurement> Measurements(StoreReader reader, SeriesName? first) => reader.Databases
+        .SelectMany(database => database.Policies.OrderBy(policy => policy.Settings.Name, StringComparer.Ordinal))
+        .Where(policy => first is null || Compare(policy, first) >= 0)
+        .SelectMany(policy => policy.Measurements.OrderBy(measurement => measurement.Name, StringComparer.Ordinal));
+
+    private static int Compare(Policy policy, SeriesName name) =>
+        string.CompareOrdinal(policy.Database.Name, name.Database) is not 0 and var order ? order
+        : string.CompareOrdinal(policy.Settings.Name, name.Policy);
+
+    private static int Compare(Series series, SeriesName name) =>
+        Compare(series.Measurement.Policy, name) is not 0 and var order ? order : SeriesName.CompareKeys(series.Key, name.Key);
+
+    private static int CountBefore(ReadOnlySpan<Series> sorted, SeriesName? first)
+    {
+        var (low, high) = (0, first is null ? 0 : sorted.Length);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = Compare(sorted[middle], first!) < 0 ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+
+    /// <summary>False once the page is full.</summary>
+    private bool Add(Series series)
+    {
+        var fromNs = _request.After is { } after && Compare(series, after.Series) == 0
+            ? Math.Min(after.TimeNs, PointBatch.LatestNs) + 1
+            : _request.FromNs;
+        if (fromNs > _request.ToNs)
+        {
+            return true;
+        }
+
+        foreach (var (rows, start, end) in _rows.Read(series, fromNs, _request.ToNs))
+        {
+            var columns = rows.Columns.Where(column => !column.Field.IsReplaced).ToArray();
+            Array.Sort(columns, static (left, right) => PointValue.Compare(left.Field, right.Field));
+            for (var row = start; row < end; row++)
+            {
+                var time = rows.Times[row];
+                if (AddPoint(columns, row, time)
+                    && (_recordBytes >= RecordBytes || Hash64.Of(MemoryMarshal.AsBytes([time])) % MeanPoints == 0)
+                    && !EndRecord(series))
+                {
+                    return false;
+                }
+            }
+        }
+
+        return _points == 0 || EndRecord(series);
+    }
+
+    /// <summary>False if the row has no value.</summary>
+    private bool AddPoint(RowColumn[] columns, int row, long timeNs)
+    {
+        var before = _record.Values.Count;
+        foreach (var column in columns)
+        {
+            if (column.Has(row))
+            {
+                var bits = column.Values[row];
+                var text = column.Texts is { } texts ? texts[(int)bits].ToArray() : null;
+                _record.Values.Add(new(timeNs, column.Field, text is null ? bits : 0, text, column.VersionAt(row)));
+                _recordBytes += ValueBytes + (text?.Length ?? 0);
+            }
+        }
+
+        _points += _record.Values.Count > before ? 1 : 0;
+        return _record.Values.Count > before;
+    }
+
+    /// <summary>False once the page is full.</summary>
+    private bool EndRecord(Series series)
+    {
+        var policy = series.Measurement.Policy;
+        _record.Name = new(policy.Database.Name, policy.Settings.Name, series.Key.ToArray());
+        _writer.Clear();
+        _record.Write(_writer);
+        _records.Add((_writer.ToArray(), _points));
+        _end = new(_record.Name, _record.Values[^1].TimeNs);
+        _record.Values.Clear();
+        (_points, _recordBytes) = (0, 0);
+        return (_pageBytes += _writer.Length) < PageBytes;
+    }
+}
