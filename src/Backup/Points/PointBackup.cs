@@ -1,0 +1,194 @@
+using System.Runtime.CompilerServices;
+using Trefoil.Backup.Models;
+using Trefoil.TimeSeries.Export;
+using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Backup.Points;
+
+/// <summary>Backs up and restores time series.</summary>
+/// <remarks>
+/// The part <c>schema</c> has the <see cref="PointLayout"/> as its note and one <see cref="SchemaRecord"/> in each
+/// record, both as a <see cref="BackupMessage"/>. The other parts hold <see cref="SeriesRecord"/>s, and the archive
+/// holds <see cref="ChangeRecord"/>s. A restore resolves overwrites and deletions by their versions here, and writes
+/// each remaining value once, as a client would.
+/// </remarks>
+internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModelBackup
+{
+    private const string SchemaPart = "schema";
+    private const int FieldsPerCall = 1000;
+
+    private readonly PointNodes _nodes = new(link, time);
+
+    public string Name => "timeseries";
+
+    private long NowNs => time.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
+
+    public static BackupFailure Unreadable(string what) =>
+        new($"{what} has a format of time series that this version does not know. Use a newer trefoil.");
+
+    public async Task<bool> IsOnAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await PointScan.BeginAsync(_nodes, NowNs, cancellation);
+            return true;
+        }
+        catch (BackupFailure failure) when (PointNodes.IsOff(failure))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A database counts even without points, since its retention policies would apply to the restored ones.</summary>
+    public async Task<bool> HasDataAsync(CancellationToken cancellation) =>
+        (await _nodes.SchemaAsync(cancellation)).Databases().Count > 0;
+
+    public async Task ExportAsync(ISnapshotWriter snapshot, CancellationToken cancellation)
+    {
+        var scan = await PointScan.BeginAsync(_nodes, NowNs, cancellation);
+        await scan.ReadAsync(
+            async (number, pages, ended) =>
+            {
+                await using var part = snapshot.Begin(scan.Layout.NameOf(number));
+                await foreach (var page in pages)
+                {
+                    foreach (var (record, points) in page.Records)
+                    {
+                        await part.AddAsync(record, points, ended);
+                    }
+                }
+
+                await part.CompleteAsync(default, ended);
+            },
+            cancellation);
+
+        // Last, so that it has the database and the type of every value that was read.
+        var schema = await _nodes.SchemaAsync(cancellation);
+        await using var last = snapshot.Begin(SchemaPart);
+        foreach (var record in schema.Records)
+        {
+            await last.AddAsync(BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, [record])), 0, cancellation);
+        }
+
+        await last.CompleteAsync(BackupMessage.Write(scan.Layout.Write), cancellation);
+    }
+
+    public Task<ChangeBatch> ReadChangesAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation) =>
+        PointChanges.ReadAsync(_nodes, cursor, cancellation);
+
+    public async Task<ModelDigest> RestoreAsync(IRestoreSource source, CancellationToken cancellation)
+    {
+        var (layout, schema) = await ReadSchemaAsync(source, cancellation);
+        var changes = new ChangeSorter(layout, source.Scratch);
+        await foreach (var record in source.ReadChangesAsync(cancellation))
+        {
+            var change = ChangeRecord.TryRead(record) ?? throw Unreadable("The archive");
+            if (change.AtMs <= source.UntilMs)
+            {
+                change.Schema.ToList().ForEach(schema.Add);
+                await (change.Points is { } points ? changes.AddAsync(points, cancellation) : default);
+            }
+        }
+
+        var (visible, digest) = (new VisiblePoints(schema), new PointDigest(schema, source.HorizonMs));
+        await RestoreSchemaAsync(schema, visible.Fields, cancellation);
+        await using var sender = new PointSender(_nodes, source.Restored, cancellation);
+        await foreach (var (_, record) in PointMerge.Of([ReadPointsAsync(source, layout, cancellation), .. changes.Streams()]))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (visible.Filter(record) is { } policy)
+            {
+                digest.Add(record, policy);
+                var cutoffNs = Expiry.CutoffOf(policy.DurationNs, NowNs);
+                record.Values.RemoveAll(value => value.TimeNs < cutoffNs);
+                await sender.AddAsync(record);
+            }
+        }
+
+        await sender.FlushAsync();
+        return digest.Value;
+    }
+
+    public async Task<ModelDigest> DigestAsync(long horizonMs, CancellationToken cancellation)
+    {
+        var schema = await _nodes.SchemaAsync(cancellation);
+        var (visible, digest, gate) = (new VisiblePoints(schema), new PointDigest(schema, horizonMs), new Lock());
+        var scan = await PointScan.BeginAsync(_nodes, NowNs, cancellation);
+        await scan.ReadAsync(
+            async (_, pages, _) =>
+            {
+                var record = new SeriesRecord();
+                await foreach (var page in pages)
+                {
+                    foreach (var (bytes, _) in page.Records)
+                    {
+                        Add(record.TryRead(bytes) ? record : throw Unreadable("A node's answer"));
+                    }
+                }
+            },
+            cancellation);
+        return digest.Value;
+
+        void Add(SeriesRecord record)
+        {
+            lock (gate)
+            {
+                if (visible.Filter(record) is { } policy)
+                {
+                    digest.Add(record, policy);
+                }
+            }
+        }
+    }
+
+    private static async Task<(PointLayout, MergedSchema)> ReadSchemaAsync(IRestoreSource source, CancellationToken cancellation)
+    {
+        if (source.Parts.FirstOrDefault(part => part.Name == SchemaPart) is not { } part
+            || !BackupMessage.TryRead(part.Note.Span, PointLayout.Read, out var layout)
+            || source.Parts.Select(each => each.Name)
+                .Except(Enumerable.Range(0, layout.Shards * layout.Periods).Select(layout.NameOf)).Count() > 1)
+        {
+            throw Unreadable("The backup");
+        }
+
+        var schema = new MergedSchema();
+        await foreach (var bytes in source.ReadAsync(part, cancellation))
+        {
+            (BackupMessage.TryRead(bytes.Span, BackupMessage.ReadSchema, out var records) ? records : throw Unreadable("The backup"))
+                .ForEach(schema.Add);
+        }
+
+        return (layout, schema);
+    }
+
+    private static async IAsyncEnumerable<PlacedRecord> ReadPointsAsync(
+        IRestoreSource source, PointLayout layout, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var (parts, record) = (source.Parts.ToDictionary(part => part.Name), new SeriesRecord());
+        foreach (var number in Enumerable.Range(0, layout.Shards * layout.Periods))
+        {
+            if (parts.TryGetValue(layout.NameOf(number), out var part))
+            {
+                await foreach (var bytes in source.ReadAsync(part, cancellation))
+                {
+                    yield return record.TryRead(bytes.Span) ? new(number, record) : throw Unreadable($"The part {part.Name}");
+                }
+            }
+        }
+    }
+
+    private async Task RestoreSchemaAsync(MergedSchema schema, IEnumerable<SchemaRecord> fields, CancellationToken cancellation)
+    {
+        _nodes.Forget();
+        foreach (var database in schema.Databases())
+        {
+            await _nodes.RestoreAsync("database", BackupMessage.Write(database.Write), cancellation);
+        }
+
+        foreach (var some in fields.Chunk(FieldsPerCall))
+        {
+            await _nodes.RestoreAsync("fields", BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, some)), cancellation);
+        }
+    }
+}

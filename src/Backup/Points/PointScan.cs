@@ -1,0 +1,111 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.TimeSeries.Export;
+
+namespace Trefoil.Backup.Points;
+
+/// <summary>Reads a cluster's points once, each shard from an owner that first takes what the others have.</summary>
+/// <remarks>If that owner fails or loses the shard, the next one catches up and continues after the same point.</remarks>
+internal sealed class PointScan(PointNodes nodes, PointLayout layout)
+{
+    private const int ShardsAtOnce = 3;
+
+    /// <summary>After a restart, a node reads all its points before it can compare them.</summary>
+    private static readonly TimeSpan CatchUpPatience = TimeSpan.FromMinutes(5);
+
+    private readonly ConcurrentDictionary<NodeId, Lazy<Task<HashSet<int>>>> _caughtUp = [];
+
+    public PointLayout Layout => layout;
+
+    public static async Task<PointScan> BeginAsync(PointNodes nodes, long nowNs, CancellationToken cancellation)
+    {
+        nodes.Forget();
+        var serving = await nodes.Link.RetryAsync(topology => nodes.ServingAsync(topology, cancellation), cancellation);
+        return new(nodes, PointLayout.At(serving.Map.Placement, nowNs));
+    }
+
+    /// <summary>Gives each part that has points to <paramref name="take"/>, several at once.</summary>
+    public Task ReadAsync(
+        Func<int, IAsyncEnumerable<ExportPage>, CancellationToken, Task> take, CancellationToken cancellation) =>
+        Parallel.ForAsync(
+            0, layout.Shards, new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellation },
+            async (shard, ended) =>
+            {
+                for (var part = shard * layout.Periods; part < (shard + 1) * layout.Periods; part++)
+                {
+                    var request = layout.FirstPageOf(part);
+                    if (await PageAsync(request, ended) is { Records.Count: > 0 } first)
+                    {
+                        await take(part, Pages(request, first, ended), ended);
+                    }
+                }
+            });
+
+    private static HashSet<int> ReadShards(ref ByteReader reader) =>
+        [.. BackupMessage.ReadAll(ref reader, static (ref reader) => reader.Count(int.MaxValue))];
+
+    private async IAsyncEnumerable<ExportPage> Pages(
+        ExportRequest request, ExportPage page, [EnumeratorCancellation] CancellationToken ended)
+    {
+        yield return page;
+        while (page.End is not null)
+        {
+            yield return page = await PageAsync(request with { After = page.End }, ended);
+        }
+    }
+
+    private Task<ExportPage> PageAsync(ExportRequest request, CancellationToken ended) => nodes.Link.RetryAsync(
+        async topology =>
+        {
+            var (map, serving) = await nodes.ServingAsync(topology, ended);
+            if (map.Placement != layout.Placement)
+            {
+                throw new BackupFailure("The cluster divided its points into shards while they were read. Run the command again.");
+            }
+
+            var (owners, reason) = (map.Shards[request.Shard], "");
+            foreach (var owner in owners.Nodes.SelectMany(id => serving.Where(node => node.Id == id)))
+            {
+                try
+                {
+                    if (await PageAsync(owner, request, ended) is { } page)
+                    {
+                        return page;
+                    }
+                }
+                catch (BackupFailure failure) when (failure.IsTransient)
+                {
+                    // It may return with an empty directory.
+                    _caughtUp.TryRemove(owner.Id, out _);
+                    reason = " " + failure.Message;
+                    nodes.Forget();
+                }
+            }
+
+            nodes.Forget();
+            throw new BackupFailure(
+                $"Shard {request.Shard} of the time series needs {owners.Needed} of its {owners.Nodes.Count} owners to be "
+                + $"sure of every acknowledged write, and fewer answer. Start the missing nodes.{reason}")
+            {
+                IsTransient = true,
+            };
+        },
+        ended);
+
+    /// <summary>Null if the owner could not catch up on the shard.</summary>
+    private async Task<ExportPage?> PageAsync(NodeRecord owner, ExportRequest request, CancellationToken ended)
+    {
+        var catchUp = _caughtUp.GetOrAdd(owner.Id, _ => new(() =>
+            nodes.CallAsync(owner, "backup/points/catch-up", BackupMessage.Write(), ReadShards, CatchUpPatience, ended)));
+        if (!(await catchUp.Value).Contains(request.Shard))
+        {
+            _caughtUp.TryRemove(new(owner.Id, catchUp));
+            return null;
+        }
+
+        return await nodes.CallAsync(
+            owner, "backup/points/export", BackupMessage.Write(request.Write), ExportPage.Read, PointNodes.Patience, ended);
+    }
+}

@@ -1,0 +1,103 @@
+using System.Runtime.InteropServices;
+using Trefoil.TimeSeries.Export;
+using Trefoil.TimeSeries.Model;
+
+namespace Trefoil.Backup.Points;
+
+/// <summary>Writes records into a cluster in large batches, a few at a time.</summary>
+internal sealed class PointSender(PointNodes nodes, Action<long> restored, CancellationToken cancellation) : IAsyncDisposable
+{
+    /// <summary>Of a batch, and of a point before its remaining fields go into another: nodes pass on twice as much.</summary>
+    private const int MaxBytes = 1 << 20;
+    private const int InFlight = 4;
+
+    private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+    private readonly Queue<(Task Call, long Points)> _sent = [];
+    private readonly PointBatch _batch = new();
+    private SeriesName? _last;
+    private long _points;
+
+    public async ValueTask AddAsync(SeriesRecord record)
+    {
+        if (_last is not null && (_last.Database != record.Name.Database || _last.Policy != record.Name.Policy))
+        {
+            await SendAsync();
+        }
+
+        _last = record.Name;
+        for (var next = Fill(record, 0); _batch.Bytes.Length >= MaxBytes; next = Fill(record, next))
+        {
+            await SendAsync();
+        }
+    }
+
+    /// <summary>Completes when everything is acknowledged.</summary>
+    public async Task FlushAsync()
+    {
+        await SendAsync();
+        await DrainAsync(0);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ended.CancelAsync();
+        await Task.WhenAll(_sent.Select(sent => sent.Call)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _ended.Dispose();
+    }
+
+    /// <summary>Adds values from an index on until the batch is full, and returns the index of the next.</summary>
+    private int Fill(SeriesRecord record, int next)
+    {
+        var values = CollectionsMarshal.AsSpan(record.Values);
+        while (next < values.Length && _batch.Bytes.Length < MaxBytes)
+        {
+            var (first, timeNs, bytes) = (next, values[next].TimeNs, 0L);
+            _batch.BeginOf(record.Name.Key);
+            for (; next < values.Length && values[next].TimeNs == timeNs && next - first < PointBatch.MaxFields; next++)
+            {
+                ref var value = ref values[next];
+                bytes += (2 * sizeof(ulong)) + value.Field.Utf8.Length + (value.Text?.Length ?? 0);
+                if (bytes > MaxBytes && next > first)
+                {
+                    break;
+                }
+
+                _batch.Add(value.Field, value.Bits, value.Text);
+            }
+
+            _batch.End(timeNs);
+            _points += first == 0 || values[first - 1].TimeNs != timeNs ? 1 : 0;
+        }
+
+        return next;
+    }
+
+    private async Task SendAsync()
+    {
+        if (_batch.Count == 0)
+        {
+            return;
+        }
+
+        var body = BackupMessage.Write(writer =>
+        {
+            writer.Text(_last!.Database);
+            writer.Text(_last.Policy);
+            writer.Raw(_batch.Bytes);
+        });
+        await DrainAsync(InFlight - 1);
+        _sent.Enqueue((nodes.RestoreAsync("write", body, _ended.Token), _points));
+        _batch.Clear();
+        _points = 0;
+    }
+
+    private async Task DrainAsync(int left)
+    {
+        while (_sent.Count > left)
+        {
+            var (call, points) = _sent.Dequeue();
+            await call;
+            restored(points);
+        }
+    }
+}

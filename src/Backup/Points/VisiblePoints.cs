@@ -1,0 +1,97 @@
+using System.Text;
+using Trefoil.TimeSeries.Export;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Backup.Points;
+
+/// <summary>Removes what a store with a schema would not show: deleted values, and those of a replaced type.</summary>
+internal sealed class VisiblePoints
+{
+    private readonly Dictionary<(string Database, string Policy), Policy> _policies = [];
+    private readonly ILookup<(string Database, string Policy, string Measurement), SchemaRecord.KeepField> _fields;
+    private readonly ILookup<string, Drop> _drops;
+    private Measurement? _measurement; // of the previous record, as are the next two
+    private Dictionary<string, FieldType> _types = [];
+    private List<Drop> _relevant = [];
+
+    public VisiblePoints(MergedSchema schema)
+    {
+        foreach (var database in schema.Databases())
+        {
+            foreach (var policy in database.Policies)
+            {
+                _policies[(database.Name, policy.Name)] = new Policy(0, new Database(database.Name), policy, long.MinValue);
+            }
+        }
+
+        _fields = schema.Records.OfType<SchemaRecord.KeepField>()
+            .Where(field => _policies.ContainsKey((field.Database, field.Policy)))
+            .ToLookup(field => (field.Database, field.Policy, field.Measurement));
+        _drops = schema.Drops.ToLookup(drop => drop.Database, Read);
+    }
+
+    /// <summary>The types of the fields in existing policies.</summary>
+    public IEnumerable<SchemaRecord.KeepField> Fields => _fields.SelectMany(fields => fields);
+
+    /// <summary>Returns the record's retention policy, or null if none of its values remains.</summary>
+    public RetentionPolicy? Filter(SeriesRecord record)
+    {
+        var (name, values) = (record.Name, record.Values);
+        if (!_policies.TryGetValue((name.Database, name.Policy), out var policy))
+        {
+            return null;
+        }
+
+        Follow(policy, Encoding.UTF8.GetString(SeriesKey.MeasurementOf(name.Key)));
+        if (_types.Count > 0)
+        {
+            values.RemoveAll(value => _types.TryGetValue(value.Field.Name, out var type) && type != value.Field.Type);
+        }
+
+        if (_relevant.Count > 0 && values.Count > 0)
+        {
+            var (fromNs, toNs, oldest) = (values[0].TimeNs, values[^1].TimeNs, values.Min(value => value.Version));
+            var series = new Series(0, _measurement!, name.Key, 0, 0, SeriesKey.TagsOf(name.Key), 0);
+            foreach (var drop in _relevant.Where(drop => drop.Version >= oldest && drop.FromNs <= toNs && drop.ToNs >= fromNs
+                && drop.Series.Where?.Holds(series) != false))
+            {
+                values.RemoveAll(value => value.Version <= drop.Version && value.TimeNs >= drop.FromNs && value.TimeNs <= drop.ToNs);
+            }
+        }
+
+        return values.Count > 0 ? policy.Settings : null;
+    }
+
+    private static Drop Read(SchemaRecord record)
+    {
+        var all = new Drop(null, SeriesSelector.All, long.MinValue, long.MaxValue, record.At.Packed);
+        return record switch
+        {
+            SchemaRecord.DropPolicy drop => all with { Policy = drop.Policy },
+            SchemaRecord.DropMeasurement drop => all with { Series = SeriesSelector.Measurement(drop.Measurement) },
+            SchemaRecord.DeletePoints delete => all with
+            {
+                Series = SeriesSelector.TryParse(delete.Series)
+                    ?? throw new BackupFailure("A DELETE has a condition that this version cannot read. Use a newer trefoil."),
+                FromNs = delete.FromNs,
+                ToNs = delete.ToNs,
+            },
+            _ => all,
+        };
+    }
+
+    private void Follow(Policy policy, string measurement)
+    {
+        if (_measurement?.Policy != policy || _measurement.Name != measurement)
+        {
+            var (database, name) = (policy.Database.Name, policy.Settings.Name);
+            _measurement = new Measurement(policy, measurement);
+            _types = _fields[(database, name, measurement)].ToDictionary(field => field.Field, field => field.Type);
+            _relevant = [.. _drops[database].Where(drop => (drop.Policy ?? name) == name && drop.Series.Has(measurement))];
+        }
+    }
+
+    private sealed record Drop(string? Policy, SeriesSelector Series, long FromNs, long ToNs, ulong Version);
+}
