@@ -1,6 +1,7 @@
 using Trefoil.Backup;
 using Trefoil.Backup.Claims;
 using Trefoil.Backup.Keys;
+using Trefoil.Backup.Points;
 using Trefoil.Backup.Runs;
 using Trefoil.Backup.Settings;
 using Trefoil.Cli.Assert;
@@ -29,6 +30,7 @@ internal sealed class ClusterConnection : IDisposable
             [
                 new KeyBackup(_link, time),
                 new ClaimBackup(_link, time),
+                new PointBackup(_link, time),
                 new SettingsBackup(_link, time),
             ],
             new ClusterState(_link));
