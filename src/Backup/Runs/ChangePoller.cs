@@ -4,7 +4,8 @@ using Trefoil.Backup.Repository;
 namespace Trefoil.Backup.Runs;
 
 /// <summary>Reads the changes of one model into the buffer, so that a slow model does not hold up the others.</summary>
-internal sealed class ChangePoller(BackupRepository repository, IModelBackup model, ArchiveBuffer buffer, ArchiveOptions options)
+internal sealed class ChangePoller(
+    BackupRepository repository, IModelBackup model, ArchiveBuffer buffer, ArchiveOptions options)
 {
     private readonly Complaint _unreadable = new(
         repository, $"Cannot read the changes of {model.Name}; trying on.", $"Reading the changes of {model.Name} again.");
@@ -21,7 +22,8 @@ internal sealed class ChangePoller(BackupRepository repository, IModelBackup mod
         while (true)
         {
             await DrainAsync(stop);
-            await Task.Delay(buffer.TrackOf(model.Name) is { IsOn: true } ? options.PollInterval : options.IdleInterval, repository.Time, stop);
+            var pause = buffer.TrackOf(model.Name) is { IsOn: true } ? options.PollInterval : options.IdleInterval;
+            await Task.Delay(pause, repository.Time, stop);
         }
     }
 
@@ -65,11 +67,10 @@ internal sealed class ChangePoller(BackupRepository repository, IModelBackup mod
     private async Task<bool> ReadAsync(Track track, CancellationToken cancellation)
     {
         var batch = await model.ReadChangesAsync(track.Cursor, cancellation);
-        if (track.Cursor.Length == 0)
+        if ((track.Cursor.Length == 0 ? new(track.ThroughMs, 0, "archiving began anew") : batch.Gap) is { } lost)
         {
-            // Only a backup that begins after this millisecond is certain to begin after the cursor.
-            var to = Math.Max(repository.NowMs + 1, batch.Gap?.ToMs ?? 0);
-            batch = batch with { Gap = new(track.ThroughMs, to, "archiving began anew") };
+            // A restore skips all that was read before the gap, of every shard. Only a later backup is sure to have that.
+            batch = batch with { Gap = lost with { ToMs = Math.Max(lost.ToMs, repository.NowMs + 1) } };
         }
 
         buffer.Add(model.Name, batch);
