@@ -90,7 +90,8 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
 
     /// <summary>The backups that can be read, oldest first. The others go to <paramref name="unreadable"/>.</summary>
     public async Task<List<BackupSummary>> ReadBackupsAsync(
-        IEnumerable<string> ids, Action<string, BackupFailure> unreadable, Action<Manifest>? each, CancellationToken cancellation)
+        IEnumerable<string> ids, Action<string, BackupFailure> unreadable, Action<Manifest>? each,
+        CancellationToken cancellation)
     {
         List<BackupSummary> backups = [];
         foreach (var id in ids)
@@ -115,7 +116,8 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
     {
         foreach (var id in Enumerable.Reverse(await BackupIdsAsync(cancellation)))
         {
-            if (await ReadBackupsAsync([id], (_, _) => { }, null, cancellation) is [var backup] && backup.ClusterId == cluster)
+            if (await ReadBackupsAsync([id], (_, _) => { }, null, cancellation) is [var backup]
+                && backup.ClusterId == cluster)
             {
                 return backup;
             }

@@ -9,7 +9,8 @@ internal static class Catalog
         List<RestoreWindow> windows = [];
         List<ListedGap> gaps = [];
         var backups = await repository.ReadBackupsAsync(
-            await repository.BackupIdsAsync(cancellation), (_, failure) => problems.Add(failure.Message), null, cancellation);
+            await repository.BackupIdsAsync(cancellation), (_, failure) => problems.Add(failure.Message), null,
+            cancellation);
         foreach (var own in backups.GroupBy(backup => backup.ClusterId))
         {
             var history = await new ClusterArchive(repository, own.Key).HistoryAsync(own.First().BeginMs, cancellation);
@@ -18,7 +19,8 @@ internal static class Catalog
             gaps.AddRange(history.Gaps
                 .Where(entry => entry.Gap.FromMs > 0 && !entry.Gap.IsCoveredBy(own.First()))
                 .Select(entry => new ListedGap(
-                    own.Key, entry.Model, entry.Gap.FromMs, entry.Gap.ToMs, entry.Gap.Reason, !entry.Gap.IsCoveredBy(own.Last()))));
+                    own.Key, entry.Model, entry.Gap.FromMs, entry.Gap.ToMs, entry.Gap.Reason,
+                    !entry.Gap.IsCoveredBy(own.Last()))));
         }
 
         return new(backups, [.. windows.OrderBy(window => window.FromMs)], [.. gaps.OrderBy(gap => gap.FromMs)], problems);
@@ -39,7 +41,8 @@ internal static class Catalog
 
         if (head is null || head.ThroughMs() == 0)
         {
-            return new(0, null, [.. problems, $"{repository.Store.Location} has no archive. Run 'trefoil backup archive'."]);
+            return new(
+                0, null, [.. problems, $"{repository.Store.Location} has no archive. Run 'trefoil backup archive'."]);
         }
 
         var lag = TimeSpan.FromMilliseconds(Math.Max(0, repository.NowMs - head.ThroughMs()));

@@ -101,7 +101,8 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
             if (last.Sequence == sequence - 1 && last.Checksum is not null && segment.Header.Previous is { } previous
                 && previous != last.Checksum)
             {
-                damaged(Faults.Damaged(repository.Where(Layout.Segment(cluster, sequence)), "it does not continue the segment before it"));
+                var where = repository.Where(Layout.Segment(cluster, sequence));
+                damaged(Faults.Damaged(where, "it does not continue the segment before it"));
             }
 
             last = (sequence, Envelope.ChecksumOf(stored));

@@ -22,7 +22,8 @@ internal static class Layout
 
     public static string Block(string cluster, long block) => $"{Archive}{cluster}/{block:D9}/";
 
-    public static string Segment(string cluster, long sequence) => $"{Block(cluster, sequence / BlockSegments)}{sequence:D12}";
+    public static string Segment(string cluster, long sequence) =>
+        $"{Block(cluster, sequence / BlockSegments)}{sequence:D12}";
 
     /// <summary>An empty object that says that a block was begun, so that the newest is found with a short listing.</summary>
     public static string Marker(string cluster, long block) => $"{Index}{cluster}/{block:D9}";

@@ -27,7 +27,8 @@ internal sealed class Lease : IAsyncDisposable
     private long _heldUntilMs;
 
     private Lease(BackupRepository repository, string kind) =>
-        (_repository, _prefix) = (repository, $"{Layout.Locks}{kind}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}-");
+        (_repository, _prefix) =
+            (repository, $"{Layout.Locks}{kind}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}-");
 
     /// <summary>How much longer it is certain to be held. Once that has run out, it stays so.</summary>
     public TimeSpan Remaining => TimeSpan.FromMilliseconds(Volatile.Read(ref _heldUntilMs) - _repository.NowMs);
@@ -51,7 +52,8 @@ internal sealed class Lease : IAsyncDisposable
         List<(string, string, long)> leases = [];
         foreach (var stored in await repository.ListAsync(Layout.Locks, cancellation))
         {
-            if (stored.Name[Layout.Locks.Length..].Split('-') is [var kind, _, var last] && Layout.Number(last) is { } expiry)
+            if (stored.Name[Layout.Locks.Length..].Split('-') is [var kind, _, var last]
+                && Layout.Number(last) is { } expiry)
             {
                 leases.Add((stored.Name, kind, expiry));
             }
@@ -69,7 +71,8 @@ internal sealed class Lease : IAsyncDisposable
         await DeleteAsync(keep: 0, patience.Token);
     }
 
-    private static async Task<Lease> TakeAsync(BackupRepository repository, string kind, bool isNeeded, CancellationToken cancellation)
+    private static async Task<Lease> TakeAsync(
+        BackupRepository repository, string kind, bool isNeeded, CancellationToken cancellation)
     {
         var lease = new Lease(repository, kind);
         try

@@ -32,7 +32,8 @@ internal sealed record Manifest(
                 : body.Deserialize(RepositoryJson.Default.Manifest)!;
             return manifest.IsValid() ? manifest : throw new JsonException();
         }
-        catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+        catch (Exception error)
+            when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
             throw Faults.Damaged(where, "it is not a whole manifest");
         }
@@ -48,7 +49,8 @@ internal sealed record Manifest(
 
     public BackupSummary Summary() => new(
         Id, ClusterName, ClusterId, BeginMs, EndMs, FirstSegment,
-        [.. Models.Select(model => new ModelSummary(model.Name, model.Parts.Sum(part => part.Items), model.Parts.Sum(part => part.Bytes)))],
+        [.. Models.Select(model => new ModelSummary(
+            model.Name, model.Parts.Sum(part => part.Items), model.Parts.Sum(part => part.Bytes)))],
         Chunks().Count());
 
     private bool IsValid() => Layout.IsClusterId(ClusterId) && FirstSegment > 0
@@ -69,7 +71,8 @@ internal sealed record ManifestModel(string Name, IReadOnlyList<ManifestPart> Pa
 /// <param name="Note">Given by the model.</param>
 /// <param name="Chunks">The BLAKE3 hashes of their uncompressed content.</param>
 /// <param name="Tail">A rest that is too small to be worth an object.</param>
-internal sealed record ManifestPart(string Name, long Items, long Bytes, byte[] Note, IReadOnlyList<string> Chunks, byte[] Tail);
+internal sealed record ManifestPart(
+    string Name, long Items, long Bytes, byte[] Note, IReadOnlyList<string> Chunks, byte[] Tail);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, RespectNullableAnnotations = true,

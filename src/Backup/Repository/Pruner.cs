@@ -25,24 +25,28 @@ internal static class Pruner
 
         await using var lease = options.IsDryRun ? null : await Lease.TakeAsync(repository, Lease.Prune, cancellation);
         var manifests = await repository.ListAsync(Layout.Backups, cancellation);
-        var backups = await ReadAllAsync(repository, manifests.Select(stored => Layout.IdOf(stored.Name)).OfType<string>(), null, cancellation);
+        var backups = await ReadAllAsync(
+            repository, manifests.Select(stored => Layout.IdOf(stored.Name)).OfType<string>(), null, cancellation);
         var kept = await ChooseAsync(repository, backups, options, cancellation);
         var removed = backups.Except(kept).ToList();
         HashSet<string> needed = [];
-        await ReadAllAsync(repository, kept.Select(backup => backup.Id), manifest => needed.UnionWith(manifest.Chunks()), cancellation);
+        await ReadAllAsync(
+            repository, kept.Select(backup => backup.Id), manifest => needed.UnionWith(manifest.Chunks()), cancellation);
         manifests.RemoveAll(stored => !removed.Any(backup => stored.Name == Layout.Manifest(backup.Id)));
         var chunks = await repository.ListAsync(Layout.Chunks, cancellation);
         chunks.RemoveAll(stored => Layout.HashOf(stored.Name) is not { } hash || needed.Contains(hash));
         var (segments, markers) = await OldSegmentsAsync(repository, kept, cancellation);
         if (lease is not null)
         {
-            var leases = (await Lease.ListAsync(repository, cancellation)).Where(other => other.ExpiryMs <= repository.NowMs);
+            var leases = (await Lease.ListAsync(repository, cancellation)).Where(
+                other => other.ExpiryMs <= repository.NowMs);
             await DeleteAsync(repository, lease, manifests.Select(stored => stored.Name), cancellation);
             await DeleteAsync(repository, lease, chunks.Concat(segments).Select(stored => stored.Name), cancellation);
             await DeleteAsync(repository, lease, [.. markers, .. leases.Select(other => other.Name)], cancellation);
         }
 
-        return new(kept, removed, chunks.Count, segments.Count, manifests.Concat(chunks).Concat(segments).Sum(stored => stored.Bytes));
+        var bytes = manifests.Concat(chunks).Concat(segments).Sum(stored => stored.Bytes);
+        return new(kept, removed, chunks.Count, segments.Count, bytes);
     }
 
     private static Task<List<BackupSummary>> ReadAllAsync(
@@ -62,10 +66,13 @@ internal static class Pruner
         {
             var since = repository.NowMs - (long)within.TotalMilliseconds;
             kept.UnionWith(backups.Where(backup => backup.EndMs >= since));
-            foreach (var before in backups.Where(backup => backup.EndMs < since).GroupBy(backup => backup.ClusterId).Select(own => own.Last()))
+            var clusters = backups.Where(backup => backup.EndMs < since).GroupBy(backup => backup.ClusterId);
+            foreach (var before in clusters.Select(own => own.Last()))
             {
-                var history = await new ClusterArchive(repository, before.ClusterId).HistoryAsync(before.BeginMs, cancellation);
-                if (history.Problems.Count > 0 || before.Models.Any(model => history.ReachMs(before, [model.Name]) >= since))
+                var history = await new ClusterArchive(repository, before.ClusterId).HistoryAsync(
+                    before.BeginMs, cancellation);
+                if (history.Problems.Count > 0
+                    || before.Models.Any(model => history.ReachMs(before, [model.Name]) >= since))
                 {
                     kept.Add(before);
                 }
@@ -85,25 +92,30 @@ internal static class Pruner
         {
             var needs = kept.Where(backup => backup.ClusterId == own.Key).Select(backup => backup.FirstSegment).ToList();
             var isGone = needs.Count == 0 && repository.Time.GetUtcNow() - own.Max(stored => stored.Modified) > Abandoned;
-            var first = firsts[own.Key!] = isGone ? long.MaxValue : needs.Append(ClusterArchive.FirstNeeded(own.Max(SequenceOf))).Min();
+            var first = firsts[own.Key!] = isGone
+                ? long.MaxValue : needs.Append(ClusterArchive.FirstNeeded(own.Max(SequenceOf))).Min();
             segments.AddRange(own.Where(stored => SequenceOf(stored) < first).OrderBy(SequenceOf));
         }
 
         var markers = (await repository.ListAsync(Layout.Index, cancellation)).Select(stored => stored.Name).Where(name =>
-            Layout.MarkerOf(name) is var (cluster, block) && block < firsts.GetValueOrDefault(cluster) / Layout.BlockSegments);
+            Layout.MarkerOf(name) is var (cluster, block)
+                && block < firsts.GetValueOrDefault(cluster) / Layout.BlockSegments);
         return (segments, [.. markers]);
 
         static long SequenceOf(StoredObject stored) => Layout.SegmentOf(stored.Name)!.Value.Number;
     }
 
-    private static Task DeleteAsync(BackupRepository repository, Lease lease, IEnumerable<string> names, CancellationToken cancellation) =>
+    private static Task DeleteAsync(
+        BackupRepository repository, Lease lease, IEnumerable<string> names, CancellationToken cancellation) =>
         Parallel.ForEachAsync(
-            names, new ParallelOptions { MaxDegreeOfParallelism = BackupRepository.Parallelism, CancellationToken = cancellation },
+            names,
+            new ParallelOptions { MaxDegreeOfParallelism = BackupRepository.Parallelism, CancellationToken = cancellation },
             async (name, stop) =>
             {
                 // A delete must not be repeated past the lease, when a backup may count on the object again.
                 var remaining = lease.Remaining;
-                using var expiry = new CancellationTokenSource(remaining > TimeSpan.Zero ? remaining : throw Lapsed(), repository.Time);
+                using var expiry = new CancellationTokenSource(
+                    remaining > TimeSpan.Zero ? remaining : throw Lapsed(), repository.Time);
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, expiry.Token);
                 try
                 {

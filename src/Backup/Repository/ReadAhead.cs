@@ -35,7 +35,8 @@ internal static class ReadAhead
         finally
         {
             await stop.CancelAsync();
-            await Task.WhenAll(reads.Select(Task (pending) => pending.Read)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(reads.Select(Task (pending) => pending.Read)).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

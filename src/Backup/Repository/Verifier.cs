@@ -24,7 +24,8 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
         Dictionary<string, (string Newest, int Count)> users = [];
         var backups = await repository.ReadBackupsAsync(
             ids, (_, failure) => verifier.Problems.Add(failure.Message),
-            manifest => manifest.Chunks().ToList().ForEach(hash => users[hash] = (manifest.Id, users.GetValueOrDefault(hash).Count + 1)),
+            manifest => manifest.Chunks().ToList().ForEach(
+                hash => users[hash] = (manifest.Id, users.GetValueOrDefault(hash).Count + 1)),
             cancellation);
 
         // A later backup may reuse a chunk that none needs now.
@@ -32,10 +33,12 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
         chunks.UnionWith(users.Keys);
         var archives = (await repository.ListAsync(Layout.Archive, cancellation))
             .Select(stored => Layout.SegmentOf(stored.Name)).OfType<(string Cluster, long Number)>()
-            .Where(segment => backupId is null || backups.Any(backup => backup.ClusterId == segment.Cluster && backup.FirstSegment <= segment.Number))
+            .Where(segment => backupId is null
+                || backups.Any(backup => backup.ClusterId == segment.Cluster && backup.FirstSegment <= segment.Number))
             .ToLookup(segment => segment.Cluster, segment => segment.Number);
         verifier.Expected = chunks.Count + archives.Sum(archive => archive.Count());
-        await verifier.CheckChunksAsync(chunks.Order(StringComparer.Ordinal), hash => Consequence(users.GetValueOrDefault(hash)), cancellation);
+        await verifier.CheckChunksAsync(
+            chunks.Order(StringComparer.Ordinal), hash => Consequence(users.GetValueOrDefault(hash)), cancellation);
         foreach (var cluster in archives.Select(archive => archive.Key).Union(backups.Select(backup => backup.ClusterId)))
         {
             long[] sequences = [.. archives[cluster].Order()];
@@ -47,7 +50,8 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
     }
 
     /// <summary>Checks chunks. <paramref name="consequence"/> gives the text that follows a chunk's problem.</summary>
-    public async Task CheckChunksAsync(IEnumerable<string> hashes, Func<string, string> consequence, CancellationToken cancellation)
+    public async Task CheckChunksAsync(
+        IEnumerable<string> hashes, Func<string, string> consequence, CancellationToken cancellation)
     {
         await foreach (var (hash, read) in ReadAhead.Over(hashes, BackupRepository.Parallelism, CheckChunkAsync, cancellation))
         {
@@ -65,13 +69,16 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
     }
 
     /// <summary>Checks segments, and yields those that are intact.</summary>
-    public IAsyncEnumerable<Segment> CheckSegmentsAsync(string cluster, IEnumerable<long> sequences, CancellationToken cancellation) =>
-        new ClusterArchive(repository, cluster).ScanAsync(sequences, failure => Problems.Add(failure.Message), cancellation).Select(found =>
-        {
-            _bytes += found.Bytes;
-            progress?.Invoke(new(Chunks + ++Segments, Expected, _bytes));
-            return found.Segment;
-        });
+    public IAsyncEnumerable<Segment> CheckSegmentsAsync(
+        string cluster, IEnumerable<long> sequences, CancellationToken cancellation) =>
+        new ClusterArchive(repository, cluster)
+            .ScanAsync(sequences, failure => Problems.Add(failure.Message), cancellation)
+            .Select(found =>
+            {
+                _bytes += found.Bytes;
+                progress?.Invoke(new(Chunks + ++Segments, Expected, _bytes));
+                return found.Segment;
+            });
 
     private static string Consequence((string Newest, int Count) users) => users.Count switch
     {
@@ -106,7 +113,8 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
             if (first <= last)
             {
                 var where = repository.Where(Layout.Segment(cluster, first));
-                Problems.Add(first == last ? $"{where} is missing." : $"{where} and the {last - first} after it are missing.");
+                Problems.Add(
+                    first == last ? $"{where} is missing." : $"{where} and the {last - first} after it are missing.");
             }
         }
     }

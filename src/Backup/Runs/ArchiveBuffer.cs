@@ -16,7 +16,8 @@ internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Tra
     private const int HeaderBytes = 1024;
 
     private readonly Lock _gate = new();
-    private readonly SortedDictionary<string, Track> _tracks = new(tracks.ToDictionary(track => track.Model), StringComparer.Ordinal);
+    private readonly SortedDictionary<string, Track> _tracks = new(
+        tracks.ToDictionary(track => track.Model), StringComparer.Ordinal);
     private readonly Dictionary<string, ByteWriter> _open = [];
     private readonly Queue<Segment> _sealed = [];
     private long _sequence = newest + 1;
@@ -82,7 +83,8 @@ internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Tra
                 (_open.GetValueOrDefault(model) ?? (_open[model] = new())).Bytes(record.Span);
             }
 
-            _tracks[model] = track with { Cursor = batch.Cursor.ToArray(), ThroughMs = Math.Max(track.ThroughMs, batch.ThroughMs) };
+            _tracks[model] =
+                track with { Cursor = batch.Cursor.ToArray(), ThroughMs = Math.Max(track.ThroughMs, batch.ThroughMs) };
             (_hasNews, _hasMoved) = (_hasNews || batch.Records.Count > 0 || batch.Gap is not null, true);
             if (_open.Values.Sum(run => run.Length) >= SegmentBytes)
             {

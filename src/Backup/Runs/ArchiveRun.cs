@@ -4,9 +4,10 @@ using Trefoil.Backup.Repository;
 namespace Trefoil.Backup.Runs;
 
 /// <summary>Archives the changes of a cluster until it is stopped, and takes the base backups that they need.</summary>
-internal sealed class ArchiveRun(BackupRepository repository, BackupCluster cluster, ArchiveOptions options, SegmentWriter writer)
+internal sealed class ArchiveRun(
+    BackupRepository repository, BackupCluster cluster, ArchiveOptions options, SegmentWriter writer)
 {
-    /// <summary>In idle intervals: how often the repository is searched for a newer backup, and the longest pause after a failed one.</summary>
+    /// <summary>In idle intervals: how often it looks for a newer backup, and the longest pause after a failure.</summary>
     private const int LookIntervals = 12;
 
     private volatile BackupSummary? _backup;
@@ -29,7 +30,8 @@ internal sealed class ArchiveRun(BackupRepository repository, BackupCluster clus
 
         var run = new ArchiveRun(repository, cluster, options, writer);
         var pollers = cluster.Models.Select(model => new ChangePoller(repository, model, buffer, options)).ToList();
-        await RunAllAsync([.. pollers.Select(Func<CancellationToken, Task> (poller) => poller.RunAsync), writer.RunAsync, run.CoverAsync, run.ReportAsync], stop);
+        var polls = pollers.Select(Func<CancellationToken, Task> (poller) => poller.RunAsync);
+        await RunAllAsync([.. polls, writer.RunAsync, run.CoverAsync, run.ReportAsync], stop);
         await run.StopAsync(pollers, buffer);
         return new(writer.Segments, writer.Bytes, writer.Head?.ThroughMs() ?? 0);
     }
@@ -46,7 +48,8 @@ internal sealed class ArchiveRun(BackupRepository repository, BackupCluster clus
         damage.ForEach(repository.Say);
 
         // No restore can pass a damaged segment, so the cursors start again, which is a gap.
-        var buffer = new ArchiveBuffer(id, newest, (head?.Tracks ?? []).Select(track => damage.Count > 0 ? track with { Cursor = [] } : track));
+        var buffer = new ArchiveBuffer(
+            id, newest, (head?.Tracks ?? []).Select(track => damage.Count > 0 ? track with { Cursor = [] } : track));
         foreach (var model in cluster.Models)
         {
             buffer.Switch(model.Name, await model.IsOnAsync(cancellation));
@@ -114,7 +117,8 @@ internal sealed class ArchiveRun(BackupRepository repository, BackupCluster clus
         {
             // Before the first look for a backup, an old gap would seem open.
             var report = Report() is var now && _hasLooked ? now : now with { GapMs = 0 };
-            if (report != default && (report != last.Report || repository.Time.GetElapsedTime(last.At) >= options.IdleInterval))
+            if (report != default
+                && (report != last.Report || repository.Time.GetElapsedTime(last.At) >= options.IdleInterval))
             {
                 await cluster.State.ReportAsync(report, stop);
                 last = (report, repository.Time.GetTimestamp());
@@ -140,7 +144,8 @@ internal sealed class ArchiveRun(BackupRepository repository, BackupCluster clus
                     if (NeedsBackup(head))
                     {
                         repository.Say("Taking a base backup.");
-                        _backup = (await CreateRun.RunAsync(repository, cluster, new() { BytesPerSecond = options.BytesPerSecond }, stop)).Backup;
+                        var limit = new CreateOptions { BytesPerSecond = options.BytesPerSecond };
+                        _backup = (await CreateRun.RunAsync(repository, cluster, limit, stop)).Backup;
                         repository.Say($"The base backup {_backup.Id} is complete.");
                     }
                 }
@@ -153,7 +158,8 @@ internal sealed class ArchiveRun(BackupRepository repository, BackupCluster clus
                 repository.Say($"Cannot find or take a base backup; trying on. {failure.Message}");
             }
 
-            await Task.Delay(failures == 0 ? options.PollInterval / 4 : failures * options.IdleInterval, repository.Time, stop);
+            await Task.Delay(
+                failures == 0 ? options.PollInterval / 4 : failures * options.IdleInterval, repository.Time, stop);
         }
     }
 
@@ -161,5 +167,6 @@ internal sealed class ArchiveRun(BackupRepository repository, BackupCluster clus
     private bool NeedsBackup(SegmentHeader head) => writer.Segments > 0
         && head.Tracks.All(track => !track.IsOn || (track.Cursor.Length > 0 && track.Gap?.ToMs <= repository.NowMs))
         && (head.Gaps().Any(gap => !gap.IsCoveredBy(_backup))
-            || head.Tracks.Any(track => !track.IsOn && _backup?.Has(track.Model) == true && _backup.BeginMs < track.ThroughMs));
+            || head.Tracks.Any(track => !track.IsOn && _backup?.Has(track.Model) == true
+                && _backup.BeginMs < track.ThroughMs));
 }

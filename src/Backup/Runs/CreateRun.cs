@@ -17,7 +17,8 @@ internal static class CreateRun
         }
 
         await using var lease = await Lease.TakeAsync(repository, Kind, cancellation);
-        await using var uploads = new ChunkUploads(repository, await repository.ChunkHashesAsync(cancellation), cancellation);
+        await using var uploads = new ChunkUploads(
+            repository, await repository.ChunkHashesAsync(cancellation), cancellation);
         var clusterId = topology.ClusterId.ToString();
         var first = ClusterArchive.FirstNeeded(await new ClusterArchive(repository, clusterId).NewestAsync(cancellation));
         var limit = new RateLimit(options.BytesPerSecond, repository.Time);
@@ -35,9 +36,9 @@ internal static class CreateRun
 
         var end = Math.Max(begin, repository.NowMs);
         await uploads.FinishAsync();
-        var manifest = await CommitAsync(
-            repository, lease, new(Manifest.CurrentFormat, UnixTime.Id(begin), topology.ClusterName, clusterId, begin, end, first, models),
-            cancellation);
+        var manifest = new Manifest(
+            Manifest.CurrentFormat, UnixTime.Id(begin), topology.ClusterName, clusterId, begin, end, first, models);
+        manifest = await CommitAsync(repository, lease, manifest, cancellation);
         await cluster.State.ReportAsync(new(begin, 0, 0), cancellation);
         return new(manifest.Summary(), uploads.Count, uploads.Bytes);
     }
@@ -52,10 +53,10 @@ internal static class CreateRun
             throw Pruned();
         }
 
-        var id = manifest.Id;
-        for (var number = 2; !await repository.ClaimAsync(Layout.Manifest(manifest.Id), manifest.Encode(), cancellation); number++)
+        var (id, number) = (manifest.Id, 1);
+        while (!await repository.ClaimAsync(Layout.Manifest(manifest.Id), manifest.Encode(), cancellation))
         {
-            manifest = manifest with { Id = $"{id}-{number}" };
+            manifest = manifest with { Id = $"{id}-{++number}" };
         }
 
         await using var after = (again ?? lease).IsHeld ? null : await Lease.TakeAsync(repository, Kind, cancellation);
@@ -68,7 +69,8 @@ internal static class CreateRun
         return manifest;
     }
 
-    private static async Task<bool> IsWholeAsync(BackupRepository repository, Manifest manifest, CancellationToken cancellation) =>
+    private static async Task<bool> IsWholeAsync(
+        BackupRepository repository, Manifest manifest, CancellationToken cancellation) =>
         (await repository.ChunkHashesAsync(cancellation)).IsSupersetOf(manifest.Chunks());
 
     private static BackupFailure Pruned() =>

@@ -12,7 +12,8 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
     {
         List<(string Id, BackupFailure Failure)> unreadable = [];
         var backups = await repository.ReadBackupsAsync(
-            await repository.RequireBackupsAsync(options.BackupId, cancellation), (id, failure) => unreadable.Add((id, failure)), null, cancellation);
+            await repository.RequireBackupsAsync(options.BackupId, cancellation),
+            (id, failure) => unreadable.Add((id, failure)), null, cancellation);
 
         // A timer or an archiver may have backed up the new, empty cluster already.
         if (backups.Exists(backup => backup.ClusterId != targetId))
@@ -33,7 +34,8 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
         if (chosen is null)
         {
             throw new BackupFailure(
-                $"{UnixTime.Text(limit)} is before the end of the backup {backups[0].Id}, {UnixTime.Text(backups[0].EndMs)}. {SeeList}");
+                $"{UnixTime.Text(limit)} is before the end of the backup {backups[0].Id}, "
+                + $"{UnixTime.Text(backups[0].EndMs)}. {SeeList}");
         }
 
         var (pick, until) = options.UntilMs switch
@@ -47,7 +49,8 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
 
     public static BackupFailure Crossing(BackupSummary backup, string model, TrackGap gap) => new(
         $"The restore cannot cross a gap: after the backup {backup.Id}, {gap.Describe(model)}. "
-        + (gap.FromMs >= backup.EndMs ? $"Use --until {UnixTime.Text(gap.FromMs)} or earlier. " : "Leave out --until for the backup alone. ")
+        + (gap.FromMs >= backup.EndMs ? $"Use --until {UnixTime.Text(gap.FromMs)} or earlier. "
+            : "Leave out --until for the backup alone. ")
         + SeeList);
 
     private string[] ModelsOf(BackupSummary backup) => options.Model switch
@@ -77,7 +80,8 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
 
         // The archive ends while the newest backup ran, so an earlier one may reach further than its begin.
         var earlier = backups.FindLast(backup => backup.ClusterId == newest.ClusterId && backup.EndMs <= through);
-        return through > newest.BeginMs && earlier is not null && (await HistoryAsync(earlier)).ReachMs(earlier, ModelsOf(earlier)) >= through
+        return through > newest.BeginMs && earlier is not null
+            && (await HistoryAsync(earlier)).ReachMs(earlier, ModelsOf(earlier)) >= through
             ? (earlier, through) : (newest, null);
     }
 
@@ -85,7 +89,8 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
     private async Task<BackupSummary> ReachingAsync(BackupSummary newest, List<BackupSummary> backups, long until)
     {
         List<BackupSummary> reaching = [];
-        foreach (var backup in backups.Where(backup => backup.EndMs <= until).GroupBy(backup => backup.ClusterId).Select(own => own.Last()))
+        var clusters = backups.Where(backup => backup.EndMs <= until).GroupBy(backup => backup.ClusterId);
+        foreach (var backup in clusters.Select(own => own.Last()))
         {
             if ((await HistoryAsync(backup)).ReachMs(backup, ModelsOf(backup)) >= until)
             {
@@ -111,9 +116,12 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
         }
 
         var through = history.ThroughMs(ModelsOf(backup));
-        return history.GapAfter(backup, ModelsOf(backup)) is (var model, { } gap) && gap.FromMs < until ? Crossing(backup, model, gap)
+        return history.GapAfter(backup, ModelsOf(backup)) is (var model, { } gap) && gap.FromMs < until
+            ? Crossing(backup, model, gap)
             : new($"{Faults.Join(history.Problems)} ".TrimStart() + (through < backup.EndMs
-                ? $"No archive continues the backup {backup.Id}, so {UnixTime.Text(until)} cannot be restored. Leave out --until for the backup alone."
-                : $"{UnixTime.Text(until)} is after the end of the archive, {UnixTime.Text(through)}. Use that time or --until latest."));
+                ? $"No archive continues the backup {backup.Id}, so {UnixTime.Text(until)} cannot be restored. "
+                    + "Leave out --until for the backup alone."
+                : $"{UnixTime.Text(until)} is after the end of the archive, {UnixTime.Text(through)}. "
+                    + "Use that time or --until latest."));
     }
 }

@@ -13,11 +13,13 @@ internal sealed record RestoreMark(string BackupId, string ClusterId, long? Unti
     public string Flags => $"--backup {BackupId}" + (UntilMs is { } until ? $" --until {UnixTime.Text(until)}" : "")
         + (Model is null ? "" : $" --model {Model}");
 
-    public static RestoreMark Parse(string text) => text.Split(' ') is ["1", var id, var cluster, var until, var model, var latest]
-        ? new(id, cluster, Layout.Number(until), model == "*" ? null : model, latest == "latest")
-        : throw new BackupFailure("The cluster is partly restored, by another version of trefoil. Resume with that version.");
+    public static RestoreMark Parse(string text) =>
+        text.Split(' ') is ["1", var id, var cluster, var until, var model, var latest]
+            ? new(id, cluster, Layout.Number(until), model == "*" ? null : model, latest == "latest")
+            : throw new BackupFailure("The cluster is partly restored, by another version of trefoil. Resume with that.");
 
-    public string Encode() => $"1 {BackupId} {ClusterId} {(object?)UntilMs ?? "-"} {Model ?? "*"} {(IsLatest ? "latest" : "-")}";
+    public string Encode() =>
+        $"1 {BackupId} {ClusterId} {(object?)UntilMs ?? "-"} {Model ?? "*"} {(IsLatest ? "latest" : "-")}";
 
     public bool IsResumedBy(RestoreOptions options) => options.Model == Model && (options.BackupId ?? BackupId) == BackupId
         && (options.UntilMs == UntilMs || (IsLatest && options.UntilMs == RestoreOptions.Latest));

@@ -7,15 +7,18 @@ namespace Trefoil.Backup.Runs;
 /// <param name="UntilMs">Null for the backup alone.</param>
 /// <param name="Changes">For each model that is restored, the segments that hold changes of it.</param>
 /// <param name="Segments">How many segments were checked.</param>
-internal sealed record RestorePlan(Manifest Manifest, long? UntilMs, IReadOnlyDictionary<string, List<long>> Changes, long Segments)
+internal sealed record RestorePlan(
+    Manifest Manifest, long? UntilMs, IReadOnlyDictionary<string, List<long>> Changes, long Segments)
 {
     public static BackupFailure Lacks(BackupSummary backup, string model) =>
         new($"The backup {backup.Id} has no {model}: that model was off when it was taken.");
 
     public static async Task<RestorePlan> CheckAsync(
-        BackupRepository repository, Manifest manifest, RestoreMark mark, Action<RunProgress>? progress, CancellationToken cancellation)
+        BackupRepository repository, Manifest manifest, RestoreMark mark, Action<RunProgress>? progress,
+        CancellationToken cancellation)
     {
-        var verifier = new Verifier(repository, now => progress?.Invoke(new(RunPhase.Check, "", now.Objects, now.ExpectedObjects, now.Bytes)));
+        var verifier = new Verifier(
+            repository, now => progress?.Invoke(new(RunPhase.Check, "", now.Objects, now.ExpectedObjects, now.Bytes)));
         var models = manifest.Models.Where(model => (mark.Model ?? model.Name) == model.Name).ToList();
         var changes = models.ToDictionary(model => model.Name, _ => new List<long>());
         var chunks = models.SelectMany(model => model.Chunks()).Distinct().ToList();

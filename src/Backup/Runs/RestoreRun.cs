@@ -6,7 +6,7 @@ namespace Trefoil.Backup.Runs;
 /// <summary>Restores a backup, and the archive up to a time, into an empty cluster.</summary>
 internal sealed class RestoreRun(BackupRepository repository, BackupCluster cluster, RestoreOptions options)
 {
-    /// <summary>What expires within this time, and a second for each MiB, may expire before it is compared.</summary>
+    /// <summary>What expires within this time, and a second for each MiB or segment, may expire before it is compared.</summary>
     private const long HorizonMs = 3_600_000;
 
     private bool _isPartial;
@@ -26,10 +26,12 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         if (mark?.IsResumedBy(options) == false)
         {
             throw new BackupFailure(
-                $"The cluster is partly restored by another restore. Resume that one with {mark.Flags}, or restore into a new cluster.");
+                $"The cluster is partly restored by another restore. Resume that one with {mark.Flags}, "
+                + "or restore into a new cluster.");
         }
 
-        return await new RestoreRun(repository, cluster, options) { _isPartial = mark is not null }.GuardAsync(mark, began, cancellation);
+        var run = new RestoreRun(repository, cluster, options) { _isPartial = mark is not null };
+        return await run.GuardAsync(mark, began, cancellation);
     }
 
     /// <summary>Makes every failure say what state the cluster is in.</summary>
@@ -41,7 +43,8 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         }
         catch (Exception error) when (_isPartial)
         {
-            var what = cancellation.IsCancellationRequested ? "The restore was interrupted." : error.Message.TrimEnd('.') + ".";
+            var what = cancellation.IsCancellationRequested
+                ? "The restore was interrupted." : error.Message.TrimEnd('.') + ".";
             throw new BackupFailure($"{what} The cluster is partly restored; the same command resumes the restore.", error)
             {
                 Status = (error as BackupFailure)?.Status ?? 0,
@@ -62,12 +65,14 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         var backup = manifest.Summary();
         if (backup.ClusterId != mark.ClusterId)
         {
-            throw new BackupFailure($"The restore began with a backup {backup.Id} of another cluster. Use that repository.");
+            throw new BackupFailure(
+                $"The restore began with a backup {backup.Id} of another cluster. Use that repository.");
         }
 
         var models = await TargetsAsync(backup, cancellation);
         var plan = await RestorePlan.CheckAsync(repository, manifest, mark, options.Progress, cancellation);
-        if (plan.Changes.FirstOrDefault(entry => entry.Value.Count > 0 && !models.Exists(model => model.Name == entry.Key)).Key is { } off)
+        var changed = plan.Changes.Where(entry => entry.Value.Count > 0).Select(entry => entry.Key);
+        if (changed.Except(models.Select(model => model.Name)).FirstOrDefault() is { } off)
         {
             throw Off(off);
         }
@@ -93,7 +98,9 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         var settings = models.Find(model => model.Name == BackupCluster.Settings);
         await (settings is null ? cluster.State.WriteRestoreMarkAsync(null, cancellation)
             : RestoreModelAsync(settings, plan, scratch, cancellation));
-        return new(backup, mark.UntilMs, restored, settings is not null, resumed is not null, plan.Segments, repository.Time.GetElapsedTime(began));
+        return new(
+            backup, mark.UntilMs, restored, settings is not null, resumed is not null, plan.Segments,
+            repository.Time.GetElapsedTime(began));
     }
 
     private static BackupFailure Off(string model) =>
@@ -105,7 +112,8 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         {
             if (await model.HasDataAsync(cancellation))
             {
-                throw new BackupFailure($"The target is not empty: it has data of the model {model.Name}. Restore into a new cluster.");
+                throw new BackupFailure(
+                    $"The target is not empty: it has data of the model {model.Name}. Restore into a new cluster.");
             }
         }
     }
@@ -122,7 +130,8 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         foreach (var stored in backup.Models.Where(model => (options.Model ?? model.Name) == model.Name))
         {
             var model = cluster.Models.FirstOrDefault(model => model.Name == stored.Name)
-                ?? throw new BackupFailure($"The backup has the model {stored.Name}, which this release does not know. Use a newer trefoil.");
+                ?? throw new BackupFailure(
+                    $"The backup has the model {stored.Name}, which this release does not know. Use a newer trefoil.");
             if (await model.IsOnAsync(cancellation))
             {
                 models.Add(model);
@@ -133,7 +142,8 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
             }
             else
             {
-                repository.Say($"The model {model.Name} is off in the target and has no items in the backup, so it is left out.");
+                repository.Say(
+                    $"The model {model.Name} is off in the target and has no items in the backup, so it is left out.");
             }
         }
 
@@ -148,9 +158,10 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         var stored = plan.Manifest.Models.First(stored => stored.Name == model.Name);
         var meter = new ProgressMeter(RunPhase.Restore, model.Name, options.Progress);
         meter.Expect(stored.Parts.Sum(part => part.Items));
+        var mebibytes = (stored.Parts.Sum(part => part.Bytes) >> 20) + plan.Changes[model.Name].Count;
         var source = new RestoreSource(repository, plan, stored, meter)
         {
-            HorizonMs = repository.NowMs + HorizonMs + (1000 * ((stored.Parts.Sum(part => part.Bytes) >> 20) + plan.Changes[model.Name].Count)),
+            HorizonMs = repository.NowMs + HorizonMs + (1000 * mebibytes),
             Scratch = scratch.Empty(),
         };
         var expected = await model.RestoreAsync(source, cancellation);
@@ -161,8 +172,9 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
             if (found != expected)
             {
                 throw new BackupFailure(
-                    $"The digests of {model.Name} differ: the backup has {expected.Items} items with hash {expected.Hash:x32}, the cluster "
-                    + $"{found.Items} with hash {found.Hash:x32}. If a client wrote to the cluster meanwhile, restore into a new one.");
+                    $"The digests of {model.Name} differ: the backup has {expected.Items} items with hash "
+                    + $"{expected.Hash:x32}, the cluster {found.Items} with hash {found.Hash:x32}. "
+                    + "If a client wrote to the cluster meanwhile, restore into a new one.");
             }
         }
 

@@ -40,7 +40,8 @@ internal sealed class RestoreSource(BackupRepository repository, RestorePlan pla
         }
     }
 
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChangesAsync([EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChangesAsync(
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         var cluster = plan.Manifest.ClusterId;
         var archive = new ClusterArchive(repository, cluster);

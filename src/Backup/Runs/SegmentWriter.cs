@@ -14,7 +14,8 @@ internal sealed class SegmentWriter(
     /// <summary>After changes, so many more polls are stored, so that the restorable time soon passes them.</summary>
     private const int FollowUps = 2;
 
-    private readonly Complaint _unwritable = new(repository, "Cannot store the archive; trying on.", "Storing the archive again.");
+    private readonly Complaint _unwritable = new(
+        repository, "Cannot store the archive; trying on.", "Storing the archive again.");
     private (SegmentHeader Header, ReadOnlyMemory<byte> Stored)? _next;
     private string? _previous = checksum;
     private long _markedBlock = -1;
@@ -75,7 +76,8 @@ internal sealed class SegmentWriter(
             {
                 _isOvertaken = true;
                 throw new BackupFailure(
-                    $"Another archiver is running for this cluster: it wrote {repository.Where(name)}. Run only one for a repository.");
+                    $"Another archiver is running for this cluster: it wrote {repository.Where(name)}. "
+                    + "Run only one for a repository.");
             }
 
             (Head, _previous, _next) = (header, Envelope.ChecksumOf(stored.Span), null);

@@ -29,7 +29,8 @@ internal sealed class SnapshotWriter(ChunkUploads uploads, RateLimit limit, Prog
         ((Crc32C.Of(record) * 0x9E3779B97F4A7C15UL) >> 32) % (MeanChunkBytes - MinChunkBytes) <= (ulong)record.Length;
 
     private sealed class Part(
-        string name, ConcurrentDictionary<string, ManifestPart> parts, ChunkUploads uploads, RateLimit limit, ProgressMeter meter)
+        string name, ConcurrentDictionary<string, ManifestPart> parts, ChunkUploads uploads, RateLimit limit,
+        ProgressMeter meter)
         : IPartWriter
     {
         private readonly List<string> _chunks = [];
