@@ -122,6 +122,11 @@ public sealed class ObjectStoreTests : IDisposable
         Assert.Empty(await NamesAsync(store, ""));
         Assert.Null(await store.ReadAsync("a/b", Token));
 
+        string[] names = [.. Enumerable.Range(0, many).Select(i => $"many/{i % 3}/{i}").Order(StringComparer.Ordinal)];
+        await Parallel.ForEachAsync(
+            names, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (name, _) => await store.CreateAsync(name, default, Token));
+        Assert.Equal(names, await NamesAsync(store, "many/"));
+
         Assert.True(await store.CreateAsync("a/b", large.AsMemory(1), Token));
         Assert.False(await store.CreateAsync("a/b", large.AsMemory(1), Token));
         Assert.False(await store.CreateAsync("a/b", new byte[1], Token));
@@ -136,16 +141,11 @@ public sealed class ObjectStoreTests : IDisposable
 
         await store.DeleteAsync("a/b", Token);
         await store.DeleteAsync("a/b", Token);
-        Assert.Equal(["ab/c/empty"], await NamesAsync(store, ""));
+        Assert.Equal(names.Prepend("ab/c/empty"), await NamesAsync(store, ""));
 
         var won = await Task.WhenAll(Enumerable.Range(0, 8).Select(i => store.CreateAsync("race", new[] { (byte)i }, Token)));
         Assert.Single(won, isWinner => isWinner);
         Assert.Equal(new[] { (byte)Array.IndexOf(won, true) }, await store.ReadAsync("race", Token));
-
-        string[] names = [.. Enumerable.Range(0, many).Select(i => $"many/{i % 3}/{i}").Order(StringComparer.Ordinal)];
-        await Parallel.ForEachAsync(
-            names, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (name, _) => await store.CreateAsync(name, default, Token));
-        Assert.Equal(names, await NamesAsync(store, "many/"));
 
         foreach (var name in new[] { "../a", "/a", "a//b", @"a\b", "" })
         {

@@ -7,7 +7,10 @@ using Trefoil.Cluster.Harness;
 namespace Trefoil.Cluster.Backup;
 
 /// <summary>SeaweedFS on loopback with one empty bucket, behind a relay that can fail. It checks signatures.</summary>
-/// <remarks>A start takes 3 s, most of it idle, so start it beside the cluster.</remarks>
+/// <remarks>
+/// It answers after 3 s. Until 15 s after its start, SeaweedFS 4.18 holds back all writes of content but the first,
+/// and no option shortens that. It idles meanwhile, so start it before the cluster.
+/// </remarks>
 internal sealed class S3Server : IAsyncDisposable
 {
     public const string Bucket = "backups";

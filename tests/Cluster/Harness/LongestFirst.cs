@@ -8,7 +8,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] Long =
     [
-        typeof(Dashboard.BrowserTests),
+        typeof(Dashboard.BrowserTests), typeof(Backup.ObjectStoreTests),
         typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests), typeof(Managed.MachineLossTests),
         typeof(Failover.Network.PartitionTests),
         typeof(Scenarios.CrashTests), typeof(TimeSeries.GatheredQuestionTests), typeof(TimeSeries.MovedShardsTests),
