@@ -53,19 +53,6 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
     {
     }
 
-    /// <summary>Synced, or a power failure could bring back a manifest whose data was deleted after it.</summary>
-    private static string Delete(string file)
-    {
-        File.Delete(file);
-        var folder = Path.GetDirectoryName(file)!;
-        if (Directory.Exists(folder))
-        {
-            FileSync.Directory(folder);
-        }
-
-        return file;
-    }
-
     private static void WriteSynced(string file, ReadOnlySpan<byte> content)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
@@ -88,6 +75,36 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
         _ => error.Message,
     };
 
+    /// <summary>Synced, or a power failure could bring back a manifest whose data was deleted after it.</summary>
+    private string Delete(string file)
+    {
+        File.Delete(file);
+        var folder = Path.GetDirectoryName(file)!;
+        try
+        {
+            FileSync.Directory(folder);
+        }
+        catch (IOException) when (!Directory.Exists(folder))
+        {
+            RefuseIfGone();
+        }
+
+        // An archive leaves an empty folder for each thousand segments. Those at the top stay, since a full disk needs them.
+        if (Path.GetDirectoryName(folder)?.Length > Location.Length)
+        {
+            try
+            {
+                Directory.Delete(folder);
+            }
+            catch (IOException)
+            {
+                // It has other files.
+            }
+        }
+
+        return file;
+    }
+
     private bool Create(string file, ReadOnlySpan<byte> content)
     {
         var folder = Path.GetDirectoryName(file)!;
@@ -102,7 +119,7 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
             try
             {
                 WriteSynced(temporary, content);
-                created = ExclusiveRename.Try(temporary, file);
+                created = Publish(temporary, file);
             }
             finally
             {
@@ -117,6 +134,19 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
         FileSync.Directory(folder);
         _wasFound = true;
         return created;
+    }
+
+    private bool Publish(string temporary, string file)
+    {
+        try
+        {
+            return ExclusiveRename.Try(temporary, file);
+        }
+        catch (IOException error) when (error is DirectoryNotFoundException or FileNotFoundException && File.Exists(temporary))
+        {
+            MakeFolder(Path.GetDirectoryName(file)!); // a delete found it empty meanwhile
+            return ExclusiveRename.Try(temporary, file);
+        }
     }
 
     private void MakeFolder(string folder)

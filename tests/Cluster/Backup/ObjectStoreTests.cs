@@ -22,6 +22,8 @@ public sealed class ObjectStoreTests : IDisposable
 
         await KeepsTheContractAsync(store, many: 20);
 
+        await store.DeleteAsync("ab/c/empty", Token);
+        Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(Root, "ab")));
         Assert.Empty(Directory.GetFiles(Path.Combine(Root, ".tmp")));
         Assert.All(
             Directory.GetFileSystemEntries(_directory, "*", SearchOption.AllDirectories),
