@@ -74,6 +74,37 @@ gateway:
     limits:
       memory: 512Mi
 
+# A CronJob that takes a backup and then prunes old ones. See docs/operating/backup.md.
+backup:
+  enabled: false
+  # Also run the archiver, which `trefoil backup restore --until` needs.
+  archive: false
+  # The alert TrefoilBackupTooOld expects one a day.
+  schedule: "0 2 * * *"
+  # Bytes per second, such as 50MB. Empty: no limit.
+  rateLimit: ""
+  # The newest `keep` backups stay, and so do all that are younger than `keepWithin`.
+  keep: 3
+  keepWithin: 7d
+  s3:
+    # s3://BUCKET/PREFIX
+    url: ""
+    # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+    existingSecret: ""
+    region: ""
+    # The URL of a server other than AWS.
+    endpoint: ""
+  # Instead of S3: a PersistentVolumeClaim. With the archiver it must be ReadWriteMany.
+  existingClaim: ""
+  # A Secret whose key `token` holds the token of a user with the right `admin`. Empty: the password of `default`.
+  tokenSecret: ""
+  resources:
+    requests:
+      cpu: 100m
+      memory: 512Mi
+    limits:
+      memory: 1Gi
+
 # For the Prometheus operator.
 serviceMonitor:
   enabled: false

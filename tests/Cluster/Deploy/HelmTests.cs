@@ -1,3 +1,4 @@
+using Trefoil.Cli;
 using Trefoil.Cluster.Failover.Network;
 using Trefoil.Cluster.Harness;
 using Xunit;
@@ -9,11 +10,14 @@ public sealed class HelmTests
 {
     private const string Everything = "tls.enabled=true,gateway.enabled=true,serviceMonitor.enabled=true";
 
+    private const string BackupToS3 = "backup.enabled=true,backup.archive=true,backup.rateLimit=50MB,backup.tokenSecret=token,"
+        + "backup.s3.url=s3://bucket/shop,backup.s3.existingSecret=s3,backup.s3.region=eu-west-1,backup.s3.endpoint=http://127.0.0.1:1";
+
     private static readonly string[] Pods = ["trefoil-0", "trefoil-1", "trefoil-2"];
 
     [Theory]
     [InlineData("replicas=3")]
-    [InlineData($"{Everything},tls.existingSecret=own,antiAffinity=preferred,failureDomain=zone,replicas=5")]
+    [InlineData($"{Everything},{BackupToS3},tls.existingSecret=own,antiAffinity=preferred,failureDomain=zone,replicas=5")]
     public async Task The_chart_passes_lint(string values) =>
         (await Tool.RunAsync("helm", "lint", "--strict", Release.Chart, "--set", $"image.repository=x,{values}")).Ok();
 
@@ -21,6 +25,9 @@ public sealed class HelmTests
     [InlineData("replicas=3", "set image.repository")]
     [InlineData("image.repository=x,replicaCount=3", "replicaCount")]
     [InlineData("image.repository=x,settings.api_port=80", "settings.api_port cannot be changed")]
+    [InlineData("image.repository=x,backup.enabled=true", "set either backup.s3.url or backup.existingClaim")]
+    [InlineData("image.repository=x,backup.enabled=true,backup.s3.url=s3://bucket", "set backup.s3.existingSecret")]
+    [InlineData("image.repository=x,backup.archive=true", "backup.archive needs backup.enabled")]
     public async Task Wrong_values_are_refused(string values, string message)
     {
         var result = await Release.TemplateAsync(values);
@@ -38,9 +45,27 @@ public sealed class HelmTests
     }
 
     [Fact]
+    public async Task The_backup_pods_have_valid_commands_and_the_variables_for_S3()
+    {
+        var release = await Release.RenderAsync($"{BackupToS3},tls.enabled=true,tls.existingSecret=own");
+        var job = release.Find("CronJob", "trefoil-backup")["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!;
+        var archiver = release.Find("Deployment", "trefoil-archiver")["spec"]!["template"]!["spec"]!;
+
+        Assert.All([job["initContainers"]![0]!, job["containers"]![0]!, archiver["containers"]![0]!], container =>
+        {
+            Assert.Empty(CommandLine.Root().Parse([.. container["args"]!.AsArray().Select(word => $"{word}")]).Errors);
+            Assert.Equal(
+                ["TREFOILCLI_AUTH", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_REGION", "AWS_ENDPOINT_URL"],
+                container["env"]!.AsArray().Select(variable => $"{variable!["name"]}"));
+        });
+        Assert.DoesNotContain("tls.key", $"{job}{archiver}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Pods_form_a_cluster_once_their_names_resolve_and_again_at_other_addresses()
     {
-        var release = await Release.RenderAsync($"{Everything},settings.shutdown_delay_ms=0");
+        var release = await Release.RenderAsync(
+            $"{Everything},settings.shutdown_delay_ms=0,backup.enabled=true,backup.existingClaim=backups");
         var nodes = release.Find("StatefulSet", Release.Name);
         await using var lab = await NetworkLab.CreateAsync(6);
         using var pods = new PodLab(release, lab);
@@ -54,6 +79,8 @@ public sealed class HelmTests
         await pods.ProbeAsync(Pods[0], "readinessProbe", "503");
         await ServesAsync("OK", "set", "k", "v");
         await servers[0].ExitsAsync(0, "all is well", "cluster", "check", "--certs-dir", certs);
+        var job = await pods.RunJobAsync(release.Find("CronJob", "trefoil-backup"));
+        Assert.NotEmpty(Directory.GetFileSystemEntries($"{job}/var/backups/trefoil/repository"));
 
         // Two pods get an address that another had, and one a new address. Packets to the unused one are lost.
         Array.ForEach(servers, server => server.Kill());

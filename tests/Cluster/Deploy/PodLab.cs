@@ -29,18 +29,34 @@ internal sealed class PodLab : IDisposable
         var container = spec["containers"]![0]!;
         _pods[pod] = (host, container);
         _servers.Add(new(
-            Enter(host), RootOf(pod) + Image.WorkingDirectory, [.. Image.Environment, .. _release.Prepare(spec, pod, RootOf(pod))],
+            Enter(host), RootOf(pod) + Image.WorkingDirectory, [.. Image.Environment, .. _release.Prepare(spec, container, pod, RootOf(pod))],
             container["args"]!.AsArray().Select(word => $"{word}")));
         return _servers[^1];
     }
 
-    /// <summary>Gives the pods that have started the names that a headless Service would.</summary>
+    /// <summary>Runs the containers of a CronJob in their order on host 0, and returns the pod's file system.</summary>
+    public async Task<string> RunJobAsync(JsonNode cronJob)
+    {
+        var (spec, root) = (cronJob["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!, RootOf("job"));
+        foreach (var container in spec["initContainers"]!.AsArray().Concat(spec["containers"]!.AsArray()))
+        {
+            var arguments = container!["args"]!.AsArray().Select(word => $"{word}".Replace("=/", $"={root}/", StringComparison.Ordinal));
+            string[] environment = [.. Image.Environment, .. _release.Prepare(spec, container, "job", root)];
+            (await Tool.RunAsync("ip", [.. Enter(0)[1..], "env", .. environment, Tool.Trefoil, .. arguments])).Ok();
+        }
+
+        return root;
+    }
+
+    /// <summary>Gives the pods that have started the names that a headless Service would, and the first the Service's.</summary>
     public void PublishNames()
     {
         var service = _release.Find("StatefulSet", Release.Name)["spec"]!["serviceName"];
         var lines = _pods.Select(pod =>
             $"{NetworkLab.AddressOf(pod.Value.Host)} {pod.Key}.{service}.{Release.Namespace}.svc.cluster.local");
-        File.WriteAllLines(PathOf("hosts"), lines.Prepend("127.0.0.1 localhost"));
+        var first = _pods.Take(1).Select(pod =>
+            $"{NetworkLab.AddressOf(pod.Value.Host)} {Release.Name}.{Release.Namespace}.svc.cluster.local");
+        File.WriteAllLines(PathOf("hosts"), lines.Concat(first).Prepend("127.0.0.1 localhost"));
     }
 
     /// <summary>Waits until a probe, sent from host 0 as a kubelet would, gets this status.</summary>

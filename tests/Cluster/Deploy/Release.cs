@@ -33,9 +33,8 @@ internal sealed partial class Release(List<JsonNode> objects)
         Encoding.UTF8.GetString(Convert.FromBase64String($"{Find("Secret", name)["data"]![key]}"));
 
     /// <summary>Makes the pod's volumes below <paramref name="root"/>, and returns its variables with paths there.</summary>
-    public IEnumerable<string> Prepare(JsonNode pod, string podName, string root)
+    public IEnumerable<string> Prepare(JsonNode pod, JsonNode container, string podName, string root)
     {
-        var container = pod["containers"]![0]!;
         var mounts = container["volumeMounts"]!.AsArray().ToDictionary(mount => $"{mount!["name"]}", mount => $"{mount!["mountPath"]}");
         foreach (var (name, path) in mounts)
         {

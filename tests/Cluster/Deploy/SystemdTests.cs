@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Trefoil.Cli;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -49,19 +50,50 @@ public sealed class SystemdTests : IDisposable
     }
 
     [Theory]
+    [InlineData("archive")]
+    [InlineData("check")]
+    [InlineData("create")]
+    [InlineData("verify")]
+    public void A_backup_unit_has_valid_commands_with_the_example_environment(string verb)
+    {
+        var variables = DeployFiles.Values("systemd/backup.env", "BACKUP_").Select(line => line.Split('=', 2))
+            .ToDictionary(pair => $"BACKUP_{pair[0]}", pair => pair[1]);
+
+        // systemd makes one word of ${NAME}, and splits $NAME.
+        var commands = DeployFiles.Values($"systemd/trefoil-backup-{verb}.service", $"ExecStart={Program} ")
+            .Select(line => line.Split(' ').SelectMany(word => word switch
+            {
+                ['$', '{', .. var name, '}'] => [variables[name]],
+                ['$', .. var name] => variables[name].Split(' '),
+                _ => [word],
+            }).ToArray()).ToArray();
+
+        Assert.Equal(["backup", verb], commands[0][..2]);
+        Assert.All(commands, command => Assert.Empty(CommandLine.Root().Parse(command).Errors));
+    }
+
+    [Fact]
     [Interop]
-    [InlineData(Node)]
-    [InlineData(Gateway)]
-    public async Task Systemd_accepts_the_unit_and_rates_it_as_hardened(string unit)
+    public async Task Systemd_accepts_the_units_and_rates_them_as_hardened()
     {
         // verify insists that the program exists.
-        var copy = PathOf(Path.GetFileName(unit));
-        File.WriteAllText(copy, File.ReadAllText(DeployFiles.PathOf(unit)).Replace(Program, Tool.Trefoil, StringComparison.Ordinal));
+        var source = DeployFiles.PathOf("systemd");
+        foreach (var file in Directory.GetFiles(source, "*", SearchOption.AllDirectories))
+        {
+            var copy = PathOf(Path.GetRelativePath(source, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.WriteAllText(copy, File.ReadAllText(file).Replace(Program, Tool.Trefoil, StringComparison.Ordinal));
+        }
 
-        var verified = (await Tool.RunAsync("systemd-analyze", "verify", copy)).Ok();
+        var (services, timers) = (Directory.GetFiles(_directory, "*.service"), Directory.GetFiles(_directory, "*.timer"));
+        var verified = (await Tool.RunAsync("systemd-analyze", ["verify", .. services, .. timers])).Ok();
 
-        Assert.DoesNotContain(Path.GetFileName(unit), verified.Output + verified.Error, StringComparison.Ordinal);
-        (await Tool.RunAsync("systemd-analyze", "security", "--offline=true", "--threshold=20", copy)).Ok();
+        Assert.Equal((6, 3), (services.Length, timers.Length));
+        Assert.DoesNotContain("trefoil", verified.Output + verified.Error, StringComparison.Ordinal);
+        foreach (var service in services)
+        {
+            (await Tool.RunAsync("systemd-analyze", "security", "--offline=true", "--threshold=20", service)).Ok();
+        }
     }
 
     private static IEnumerable<string> NodePorts(int first) =>

@@ -1,5 +1,5 @@
-{{/* The pod fields that nodes and gateways share. */}}
-{{- define "trefoil.pod" -}}
+{{/* The fields of every pod. */}}
+{{- define "trefoil.podBasics" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
 # Covers shutdown_delay_ms, two handovers of 5 s and the last requests.
@@ -14,6 +14,11 @@ nodeSelector: {{- toYaml . | nindent 2 }}
 {{- with .Values.tolerations }}
 tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end }}
+
+{{/* The pod fields that nodes and gateways share. */}}
+{{- define "trefoil.pod" -}}
+{{ include "trefoil.podBasics" . }}
 volumes:
   - name: tmp
     emptyDir: {}
@@ -29,16 +34,21 @@ volumes:
   {{- end }}
 {{- end }}
 
-{{/* The container fields that they share. It ends in volumeMounts, to which a node adds. */}}
-{{- define "trefoil.container" -}}
+{{/* The fields of every container. */}}
+{{- define "trefoil.containerBasics" -}}
 {{- $repository := required "set image.repository: build deploy/docker/Dockerfile and push it to your registry" .Values.image.repository -}}
-{{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled -}}
 image: "{{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* The container fields that nodes and gateways share. It ends in volumeMounts, to which a node adds. */}}
+{{- define "trefoil.container" -}}
+{{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled -}}
+{{ include "trefoil.containerBasics" . }}
 # /healthz answers while data is loaded, but not while a damaged store is repaired.
 startupProbe:
   httpGet: {path: /healthz, port: http, scheme: {{ $scheme }}}
