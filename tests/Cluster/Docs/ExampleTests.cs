@@ -19,6 +19,11 @@ public sealed class ExampleTests
     [Interop]
     public Task The_secured_cluster_works_as_shown() => AssertWorkAsync(Example.ReadAll(Read("operating/security.md")));
 
+    [Fact]
+    [Interop]
+    public Task A_restore_works_as_shown_on_the_node_of_getting_started() => AssertWorkAsync(
+        [.. Example.ReadAll(Read("getting-started.md")).Take(2), .. Example.ReadAll(Read("operating/backup.md"))]);
+
     [Theory]
     [Interop]
     [MemberData(nameof(Guides))]
