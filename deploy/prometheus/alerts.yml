@@ -212,3 +212,32 @@ groups:
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 30 days"
           runbook: docs/operating/runbook.md#trefoilcertificateexpiring
+
+  # Nodes learn these values from `trefoil backup`, and forget them at a restart. A cluster without backups is silent.
+  - name: trefoil-backup
+    rules:
+      - alert: TrefoilArchiveLag
+        expr: |
+          min by (cluster) (trefoil_archive_lag_seconds) > 300
+          or (count by (cluster) (last_over_time(trefoil_archive_lag_seconds[1d])) unless on (cluster) trefoil_archive_lag_seconds)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive of {{ $labels.cluster }} is over 5 minutes behind"
+          runbook: docs/operating/runbook.md#trefoilarchivelag
+
+      - alert: TrefoilArchiveGap
+        expr: max by (cluster) (trefoil_archive_gap) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive of {{ $labels.cluster }} has a gap, and no backup after it"
+          runbook: docs/operating/runbook.md#trefoilarchivegap
+
+      - alert: TrefoilBackupTooOld
+        expr: time() - max by (cluster) (max_over_time(trefoil_backup_last_timestamp_seconds[7d])) > 30 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The newest backup of {{ $labels.cluster }} is over 30 hours old"
+          runbook: docs/operating/runbook.md#trefoilbackuptooold

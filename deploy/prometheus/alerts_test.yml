@@ -4,7 +4,7 @@
 rule_files:
   - alerts.yml
 
-evaluation_interval: 1m
+evaluation_interval: 5m
 
 tests:
   - interval: 1m
@@ -372,3 +372,55 @@ tests:
             exp_annotations:
               summary: The node certificate of a expires within 30 days
               runbook: docs/operating/runbook.md#trefoilcertificateexpiring
+
+  # Node b of c gets no reports. The node of d restarts while no archiver runs.
+  - interval: 1m
+    input_series:
+      - series: 'trefoil_archive_lag_seconds{cluster="c", instance="a", job="trefoil"}'
+        values: 1x60 61+60x90
+      - series: 'trefoil_archive_lag_seconds{cluster="c", instance="b", job="trefoil"}'
+        values: 0+60x150
+      - series: 'trefoil_archive_lag_seconds{cluster="d", instance="a", job="trefoil"}'
+        values: 1x60 stale
+    alert_rule_test:
+      - { eval_time: 60m, alertname: TrefoilArchiveLag, exp_alerts: [] }
+      - eval_time: 120m
+        alertname: TrefoilArchiveLag
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: c }
+            exp_annotations:
+              summary: The archive of c is over 5 minutes behind
+              runbook: docs/operating/runbook.md#trefoilarchivelag
+          - exp_labels: { severity: warning, cluster: d }
+            exp_annotations:
+              summary: The archive of d is over 5 minutes behind
+              runbook: docs/operating/runbook.md#trefoilarchivelag
+
+  - interval: 1m
+    input_series:
+      - series: 'trefoil_archive_gap{cluster="c", instance="a", job="trefoil"}'
+        values: 0x60 1x90
+    alert_rule_test:
+      - { eval_time: 60m, alertname: TrefoilArchiveGap, exp_alerts: [] }
+      - eval_time: 120m
+        alertname: TrefoilArchiveGap
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: c }
+            exp_annotations:
+              summary: The archive of c has a gap, and no backup after it
+              runbook: docs/operating/runbook.md#trefoilarchivegap
+
+  # The clock starts at 0, which is 28.5 hours after the backup. A restart makes the node forget it.
+  - interval: 1m
+    input_series:
+      - series: 'trefoil_backup_last_timestamp_seconds{cluster="c", instance="a", job="trefoil"}'
+        values: -102600x60 stale
+    alert_rule_test:
+      - { eval_time: 60m, alertname: TrefoilBackupTooOld, exp_alerts: [] }
+      - eval_time: 120m
+        alertname: TrefoilBackupTooOld
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: c }
+            exp_annotations:
+              summary: The newest backup of c is over 30 hours old
+              runbook: docs/operating/runbook.md#trefoilbackuptooold
