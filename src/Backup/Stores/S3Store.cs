@@ -103,6 +103,7 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
         "SignatureDoesNotMatch" => "the server refuses the signature. Check AWS_SECRET_ACCESS_KEY.",
         "ExpiredToken" or "InvalidToken" => "the server refuses the token. Renew AWS_SESSION_TOKEN.",
         "AccessDenied" => "access denied. The key needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject.",
+        "NotFound" => "the server answers 404 without an S3 error. Check AWS_ENDPOINT_URL.",
         "PermanentRedirect" or "AuthorizationHeaderMalformed" => "the bucket is in another region. Set AWS_REGION.",
         _ => ObjectStores.Printable($"the server answers {(int)error.StatusCode} {error.ErrorCode}: {error.Message}"),
     };
@@ -224,7 +225,7 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
                 RemedyOf(refusal),
                 (int)refusal.StatusCode is 408 or 409 or 429 or (>= 500 and not (501 or 507)) || refusal.ErrorCode == "RequestTimeout"),
             { InnerException: AuthenticationException } =>
-                ($"TLS with {server} failed: {cause} Check AWS_ENDPOINT_URL, and that this machine trusts its CA.", false),
+                ($"TLS with {server} failed: {cause.TrimEnd('.')}. Check AWS_ENDPOINT_URL, and that this machine trusts its CA.", false),
             OperationCanceledException or TimeoutException => ($"{server} does not answer in time.", true),
             AmazonClientException { InnerException: null } => (cause, false),
             _ => ($"{server} does not answer: {cause}", true),
