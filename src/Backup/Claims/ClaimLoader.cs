@@ -37,21 +37,29 @@ internal sealed class ClaimLoader(IClusterLink link, Action<long> restored, Canc
         };
         if (_cost >= BatchCost)
         {
-            await SendAsync(leave: InFlight - 1);
+            await DrainAsync(leave: InFlight - 1);
+            Send();
         }
     }
 
     /// <summary>Completes when everything is durable.</summary>
-    public Task FlushAsync() => SendAsync(leave: 0);
+    public Task FlushAsync()
+    {
+        Send();
+        return DrainAsync(leave: 0);
+    }
 
-    private async Task SendAsync(int leave)
+    private void Send()
     {
         if (_batch is { Count: > 0 } batch)
         {
             (_batch, _cost) = ([], 0);
             _sending.Enqueue(link.RetryAsync(topology => MergeAsync(topology, batch), cancellation));
         }
+    }
 
+    private async Task DrainAsync(int leave)
+    {
         while (_sending.Count > leave)
         {
             restored(await _sending.Dequeue());

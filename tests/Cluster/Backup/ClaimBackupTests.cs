@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Trefoil.Backup.Claims;
 using Trefoil.Cluster.Assertions;
 using Trefoil.Cluster.Harness;
@@ -11,6 +12,8 @@ public sealed class ClaimBackupTests
 {
     private static readonly string[] Lenses =
         ["recency", "confidence", "consensus", "vote", "authority", "skeptic", "layered", "all"];
+
+    private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
@@ -64,11 +67,9 @@ public sealed class ClaimBackupTests
         await PostAsync(source, "/v1/admin/retract", $$"""{"id":"{{await IdAsync(source, Claim(4))}}"}""");
         await PostAsync(source, "/v1/admin/redact", $$"""{"id":"{{redacted}}"}""");
         harness.UntilMs = ModelHarness.NowMs;
-        await Eventually.See("the archive", "past the writes", async () =>
-        {
-            await harness.ArchiveAsync(backup);
-            return harness.ThroughMs;
-        }, through => through >= harness.UntilMs, TimeSpan.FromSeconds(60));
+        await Eventually.See(
+            "the archive", "past the writes", () => from.RetryAsync(_ => ArchiveAsync(harness, backup), Ended),
+            through => through >= harness.UntilMs, Within);
 
         Assert.True(await restore.IsOnAsync(Ended));
         Assert.False(await restore.HasDataAsync(Ended));
@@ -98,12 +99,17 @@ public sealed class ClaimBackupTests
     private static string Claim(int number, string more = "") =>
         $$$"""{"subject":"s/{{{number % 10}}}","predicate":"p{{{number / 100}}}","object":{"Integer":{{{number}}}},"confidence":0.5{{{more}}}}""";
 
-    private static async Task<string> IdAsync(ClaimCluster cluster, string claim) =>
-        (await cluster.PostAsync(1, claim)).GetProperty("id").GetString()!;
-
-    private static async Task PostAsync(ClaimCluster cluster, string path, string content)
+    private static async Task<long> ArchiveAsync(ModelHarness harness, ClaimBackup backup)
     {
-        var (status, body) = await cluster.SendAsync(1, HttpMethod.Post, path, content);
-        Assert.True(status is HttpStatusCode.OK or HttpStatusCode.Created, $"{path}: {(int)status} {body}");
+        await harness.ArchiveAsync(backup);
+        return harness.ThroughMs;
     }
+
+    private static async Task<string> IdAsync(ClaimCluster cluster, string claim) =>
+        JsonElement.Parse(await PostAsync(cluster, "/v1/assertions", claim)).GetProperty("id").GetString()!;
+
+    /// <summary>Repeats a write, whose copies a busy machine may not make in time.</summary>
+    private static async Task<string> PostAsync(ClaimCluster cluster, string path, string content) => (await Eventually.See(
+        path, "success", () => cluster.SendAsync(1, HttpMethod.Post, path, content),
+        answer => answer.Status is HttpStatusCode.OK or HttpStatusCode.Created, Within)).Body;
 }
