@@ -23,6 +23,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
     private readonly Lock _gate = new();
     private Topology? _known;
     private NodeId _silent;
+    private NodeId _alone;
 
     /// <summary>How long <see cref="RetryAsync"/> goes on: longer than a failover or the restart of a node.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(60);
@@ -80,8 +81,6 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
         }
     }
 
-    private static HostPort AddressOf(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.ApiPort);
-
     private static string DetailOf(byte[] problem)
     {
         try
@@ -94,6 +93,10 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
             return "it is not the api_port of a node";
         }
     }
+
+    /// <summary>A single node is reached as the user named it: it may advertise another port, or be in a container.</summary>
+    private HostPort AddressOf(NodeRecord node) =>
+        node.Id == _alone ? seed : new(node.Endpoints.Host, node.Endpoints.ApiPort);
 
     private async Task LearnAsync(HostPort member, CancellationToken cancellation)
     {
@@ -126,6 +129,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
                 throw new BackupFailure($"{member} now belongs to another cluster.") { IsTransient = true };
             }
 
+            _alone = _known is null && topology.Nodes is [var only] ? only.Id : _alone;
             _known = _known is null || topology.Version >= _known.Version ? topology : _known;
         }
     }

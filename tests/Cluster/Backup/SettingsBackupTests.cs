@@ -70,6 +70,20 @@ public sealed class SettingsBackupTests
         Assert.InRange(log.Split('\n').Count(line => line.Contains("{path} cluster/topology", StringComparison.Ordinal)), 1, 3);
     }
 
+    [Fact]
+    public async Task A_static_node_on_another_port_keeps_the_restore_mark_and_says_that_it_takes_no_users()
+    {
+        using var node = ServedNode.Create("--api-port", $"{Ports.Take()}");
+        await node.StartAsync();
+        using var link = ModelHarness.Link($"http://127.0.0.1:{node.ApiPort}");
+        var state = new ClusterState(link);
+
+        await state.WriteRestoreMarkAsync("one", Token);
+        Assert.Equal("one", await state.ReadRestoreMarkAsync(Token));
+        var failure = await Assert.ThrowsAsync<BackupFailure>(() => state.WriteAsync([new("user.ann", "on")], Token));
+        Assert.Contains("users_file", failure.Message);
+    }
+
     private static ServedNode Node(params string[] options) =>
         ServedNode.Alone(["--api-port", $"{Ports.Take()}", "--assertions", "false", "--timeseries", "false", .. options]);
 
