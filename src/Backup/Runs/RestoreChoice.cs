@@ -50,7 +50,7 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
     public static BackupFailure Crossing(BackupSummary backup, string model, TrackGap gap) => new(
         $"The restore cannot cross a gap: after the backup {backup.Id}, {gap.Describe(model)}. "
         + (gap.FromMs >= backup.EndMs ? $"Use --until {UnixTime.Text(gap.FromMs)} or earlier. "
-            : "Leave out --until for the backup alone. ")
+            : "Pass --backup without --until for the backup alone. ")
         + SeeList);
 
     private string[] ModelsOf(BackupSummary backup) => options.Model switch
@@ -69,7 +69,7 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
         if (history.Newest > (history.Head?.Sequence ?? 0))
         {
             throw new BackupFailure($"{Faults.Join(history.Problems)} " + (through >= newest.EndMs
-                ? $"Use --until {UnixTime.Text(through)} or earlier." : "Leave out --until for the backup alone."));
+                ? $"Use --until {UnixTime.Text(through)} or earlier." : "Pass --backup without --until for the backup alone."));
         }
 
         if (through >= newest.EndMs)
@@ -120,7 +120,7 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
             ? Crossing(backup, model, gap)
             : new($"{Faults.Join(history.Problems)} ".TrimStart() + (through < backup.EndMs
                 ? $"No archive continues the backup {backup.Id}, so {UnixTime.Text(until)} cannot be restored. "
-                    + "Leave out --until for the backup alone."
+                    + "Pass --backup without --until for the backup alone."
                 : $"{UnixTime.Text(until)} is after the end of the archive, {UnixTime.Text(through)}. "
                     + "Use that time or --until latest."));
     }
