@@ -8,6 +8,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] Long =
     [
+        typeof(Backup.S3DisasterTests), typeof(Backup.DisasterTests),
         typeof(Dashboard.BrowserTests), typeof(Backup.ObjectStoreTests),
         typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests), typeof(Managed.MachineLossTests),
         typeof(Failover.Network.PartitionTests),

@@ -21,7 +21,8 @@ internal static class Ports
     /// <summary>The first of so many consecutive ports.</summary>
     public static int Take(int count = 1) => Enumerable.Range(0, Singles)
         .Select(_ => FirstSingle + ((Interlocked.Add(ref _single, count) - count) % Singles))
-        .First(first => Enumerable.Range(first, count).All(port => FreePorts.IsFree(port, SocketType.Stream)));
+        .First(first => Enumerable.Range(first, count)
+            .All(port => !IsForDrills(port) && FreePorts.IsFree(port, SocketType.Stream)));
 
     /// <summary>A base port for <c>trefoil local up</c>.</summary>
     public static int TakeBase(int nodes)
@@ -29,6 +30,9 @@ internal static class Ports
         ArgumentOutOfRangeException.ThrowIfGreaterThan(nodes, 9);
         return Enumerable.Range(0, Bases).Select(_ => Interlocked.Increment(ref _base) % Bases)
             .Select(index => FirstBase + (index / 10 * 600) + (index % 10 * 10))
-            .First(candidate => FreePorts.FirstTaken(candidate, nodes) is null);
+            .First(candidate => !IsForDrills(candidate + 1) && FreePorts.FirstTaken(candidate, nodes) is null);
     }
+
+    /// <summary>A drill of one node chooses its own ports, each one above a multiple of 100.</summary>
+    private static bool IsForDrills(int port) => port % 100 == 1;
 }

@@ -1,0 +1,182 @@
+using System.Text.RegularExpressions;
+using Trefoil.Client;
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
+using Trefoil.Cluster.Security;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Xunit;
+
+namespace Trefoil.Cluster.Backup;
+
+/// <summary>A managed cluster that is backed up or restored into. With certificates it has TLS and a password.</summary>
+internal sealed class Site : IAsyncDisposable
+{
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
+
+    private readonly SeededNodes _nodes;
+    private readonly HttpClient _http;
+    private readonly PeerCerts? _certs;
+    private readonly int _size;
+
+    /// <summary>Has one more node than <paramref name="size"/>, which <see cref="AddPrimaryAsync"/> starts.</summary>
+    private Site(int size, PeerCerts? certs, string[] flags)
+    {
+        (_size, _certs) = (size, certs);
+        string[] secured = certs is null ? [] : ["--certs-dir", certs.Node, "--requirepass", Password];
+        string[] shards = ["--assertion-shards", $"{size + 1}", "--timeseries-shards", $"{size + 2}"];
+        _nodes = new("start", size + 1, Math.Min(size, 3), ["--swim-profile", "local", .. shards, .. secured, .. flags]);
+        _http = new(certs?.Handler() ?? new SocketsHttpHandler { UseProxy = false }) { Timeout = Deadline };
+        Keys = ClientOf("", certs is null ? "" : Password);
+    }
+
+    /// <summary>Differs between sites, as a new cluster does not have the old one's.</summary>
+    public string Password { get; } = $"password-{Ports.Take()}";
+
+    public ClusterClient Keys { get; }
+
+    public IEnumerable<SeededNode> Running => _nodes.All.Where(node => node.IsRunning);
+
+    /// <summary>The options of a verb that reaches this site.</summary>
+    public string[] Options =>
+        ["--node", Running.First().Address, .. _certs is null ? [] : new[] { "--cacert", _certs.CaFile }];
+
+    /// <summary>The variables that such a verb needs.</summary>
+    public string[] Environment => _certs is null ? [] : [$"TREFOILCLI_AUTH={Password}"];
+
+    public static async Task<Site> StartAsync(int size, PeerCerts? certs = null, params string[] flags)
+    {
+        var site = new Site(size, certs, flags);
+        try
+        {
+            await SeededNodes.StartAsync(site._nodes.All.Take(size));
+            await site.SettleAsync();
+            return site;
+        }
+        catch
+        {
+            await site.DisposeAsync();
+            throw;
+        }
+    }
+
+    public ClusterClient ClientOf(string user, string password) => new(
+        [.. _nodes.All.Take(_size).Select(node => new HostPort("127.0.0.1", node.Port))],
+        new() { User = user, Password = () => password, TlsAuthorities = _certs?.Authorities, Deadline = Deadline },
+        TimeProvider.System);
+
+    /// <summary>Sends a command to one node; an error is returned as its text.</summary>
+    public async Task<string> CallAsync(SeededNode node, params string[] command)
+    {
+        var reply = await Keys.SendToAsync(new("127.0.0.1", node.Port), new RespCommand(command), default);
+        return reply.Items is { } items ? string.Join(' ', items.Select(item => item.Text)) : reply.Text ?? "";
+    }
+
+    /// <summary>Repeats a command on the first node until it answers OK.</summary>
+    public Task ChangeAsync(params string[] command) =>
+        Eventually.Equals(string.Join(' ', command), "OK", () => CallAsync(Running.First(), command), Deadline);
+
+    /// <summary>A request to the API port, or for /write and /query to the InfluxDB port. Status 0 is no answer.</summary>
+    public async Task<HttpReply> SendAsync(string target, string? body = null, int turn = 0)
+    {
+        var nodes = Running.ToList();
+        var node = nodes[turn % nodes.Count];
+        var url = (target.StartsWith("/v1", StringComparison.Ordinal) ? node.Api : node.Influx) + target;
+        using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, Secured(url));
+        request.Content = body is null ? null : new StringContent(body);
+        request.Headers.Authorization = _certs is null ? null : new("Bearer", Password);
+        try
+        {
+            using var response = await _http.SendAsync(request);
+            return new((int)response.StatusCode, await response.Content.ReadAsStringAsync(), []);
+        }
+        catch (HttpRequestException error)
+        {
+            return new(0, error.Message, []);
+        }
+    }
+
+    /// <summary>Repeats an idempotent request until it succeeds.</summary>
+    public Task<HttpReply> InsistAsync(string target, string? body = null) => Eventually.See(
+        target, "success", () => SendAsync(target, body), reply => reply.Status is >= 200 and < 300, Deadline);
+
+    public Task<HttpReply> QueryAsync(string statement) => Eventually.See(
+        statement, "no error", () => SendAsync($"/query?db=d&epoch=s&q={Uri.EscapeDataString(statement)}", ""),
+        reply => reply.Status == 200 && !reply.Body.Contains("\"error\"", StringComparison.Ordinal), Deadline);
+
+    public async Task<List<SeededNode>> PrimariesAsync() => await TopologyAsync() is var topology
+        ? [.. Running.Where(node => topology.Nodes.Any(
+            member => member.Endpoints.RespPort == node.Port && topology.SlotCountOf(member.Id) > 0))]
+        : [];
+
+    /// <summary>Kills the primary with SIGKILL, and returns it and the time once another has taken over.</summary>
+    public async Task<(SeededNode Node, long KilledMs)> KillPrimaryAsync()
+    {
+        var primary = (await Eventually.See("primary", "one", PrimariesAsync, all => all.Count > 0, Deadline))[0];
+        primary.Dispose();
+        var killedMs = WriteHistory.NowMs;
+        await Eventually.See("failover", "a new primary", PrimariesAsync, all => all.Count > 0, Deadline);
+        return (primary, killedMs);
+    }
+
+    /// <summary>Starts another node and moves half of the slots to it.</summary>
+    public async Task AddPrimaryAsync()
+    {
+        await ChangeAsync("CONFIG", "SET", "placement", "manual");
+        await SeededNodes.StartAsync(_nodes[_size]);
+        await SettleAsync();
+        (await Tool.RunAsync("env", [
+            .. Environment, Tool.Trefoil, "cluster", "reshard", "--to", _nodes[_size].Address, "--slots", "8192",
+            "--slots-per-job", "4096", .. Options])).Ok();
+    }
+
+    /// <summary>Waits until all nodes are members and ready, and every shard has all its copies.</summary>
+    public async Task SettleAsync()
+    {
+        var (count, copies) = (Running.Count(), Math.Min(3, _size));
+        await Eventually.See("placement", $"{count} nodes and {copies} copies", TopologyAsync, topology =>
+            topology.Nodes.Count == count
+            && topology.Shards.Where(shard => shard.ReplicaSet.Count == copies)
+                .Sum(shard => topology.SlotCountOf(shard.Primary)) == HashSlot.Count
+            && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).All(range => range.Serving >= copies), Deadline);
+        await Eventually.See("Raft", $"{copies} voters", () => CallAsync(Running.First(), "INFO", "raft"),
+            info => Regex.Match(info, "raft_voters:.+").Value.Split(',').Length >= copies, Deadline);
+        foreach (var node in Running)
+        {
+            await Eventually.See("readiness", "200", () => ReadinessAsync(node), status => status == 200, Deadline);
+        }
+    }
+
+    /// <summary>SIGKILL for all nodes, and their disks are deleted.</summary>
+    public void Destroy() => Running.ToList().ForEach(node => node.Destroy());
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var node in _nodes.All.Where(node => node.Log.Length > 0))
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine(
+                $"--- {node.Address}\n{string.Join('\n', node.Log.Split('\n').TakeLast(30))}");
+        }
+
+        await Keys.DisposeAsync();
+        _http.Dispose();
+        _nodes.Dispose();
+    }
+
+    private Uri Secured(string url) => new(_certs is null ? url : url.Insert("http".Length, "s"));
+
+    private async Task<int> ReadinessAsync(SeededNode node)
+    {
+        using var response = await _http.GetAsync(Secured(node.Api + "/readyz"));
+        return (int)response.StatusCode;
+    }
+
+    private async Task<Topology> TopologyAsync()
+    {
+        var reply = await Keys.SendToAsync(
+            new("127.0.0.1", Running.First().Port), new RespCommand("TREFOIL.TOPOLOGY", "0"), default);
+        return !reply.IsError && Topology.TryDecode(reply.Bytes.GetValueOrDefault().Span, out var topology)
+            ? topology
+            : Topology.Empty;
+    }
+}
