@@ -21,7 +21,8 @@ internal sealed class ChangeSorter(PointLayout layout, string scratch, long maxB
     private static readonly EqualityComparer<(int Part, SeriesName Name)> SameSeries =
         EqualityComparer<(int Part, SeriesName Name)>.Create(
             static (left, right) => left.Part == right.Part && SeriesName.Compare(left.Name, right.Name) == 0,
-            static series => HashCode.Combine(series.Part, series.Name.Database, series.Name.Policy, SeriesKey.IdOf(series.Name.Key)));
+            static series => HashCode.Combine(
+                series.Part, series.Name.Database, series.Name.Policy, SeriesKey.IdOf(series.Name.Key)));
 
     private readonly Dictionary<(int Part, SeriesName Name), List<PointValue>> _series = new(SameSeries);
     private readonly Dictionary<(string Name, FieldType Type), Field> _fields = [];
@@ -49,7 +50,8 @@ internal sealed class ChangeSorter(PointLayout layout, string scratch, long maxB
         {
             var full = _runs[^FanIn..];
             _runs.RemoveRange(_runs.Count - FanIn, FanIn);
-            await WriteRunAsync(PointMerge.Of(full.Select(run => SortedRun.Read(run.Path))), full[0].Level + 1, cancellation);
+            await WriteRunAsync(
+                PointMerge.Of(full.Select(run => SortedRun.Read(run.Path))), full[0].Level + 1, cancellation);
         }
     }
 
@@ -155,7 +157,8 @@ internal sealed class ChangeSorter(PointLayout layout, string scratch, long maxB
         CollectionsMarshal.SetCount(values, start + shape.Length);
         for (var i = 0; i < shape.Length; i++)
         {
-            var (field, bits) = (shape[i].Field, BinaryPrimitives.ReadUInt64LittleEndian(point.Values[(i * sizeof(ulong))..]));
+            var (field, bits) =
+                (shape[i].Field, BinaryPrimitives.ReadUInt64LittleEndian(point.Values[(i * sizeof(ulong))..]));
             var text = field.Type == FieldType.Text ? point.Texts.Slice(next, (int)bits).ToArray() : null;
             values[start + shape[i].Rank] = new(point.Time, field, text is null ? bits : 0, text, version);
             next += text?.Length ?? 0;

@@ -39,7 +39,8 @@ internal sealed class MergedSchema
             {
                 var policies = records.OfType<SchemaRecord.KeepPolicy>().Select(keep => keep.Settings).ToList();
                 var preferred = records.OfType<SchemaRecord.PreferPolicy>().FirstOrDefault()?.Policy;
-                return new DatabaseSettings(records.Key, policies.Find(policy => policy.Name == preferred)?.Name ?? "", policies);
+                return new DatabaseSettings(
+                    records.Key, policies.Find(policy => policy.Name == preferred)?.Name ?? "", policies);
             }),
     ];
 }

@@ -68,7 +68,8 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         await using var last = snapshot.Begin(SchemaPart);
         foreach (var record in schema.Records)
         {
-            await last.AddAsync(BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, [record])), 0, cancellation);
+            await last.AddAsync(
+                BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, [record])), 0, cancellation);
         }
 
         await last.CompleteAsync(BackupMessage.Write(scan.Layout.Write), cancellation);
@@ -94,14 +95,15 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         var (visible, digest) = (new VisiblePoints(schema), new PointDigest(schema, source.HorizonMs));
         await RestoreSchemaAsync(schema, visible.Fields, cancellation);
         await using var sender = new PointSender(_nodes, source.Restored, cancellation);
-        await foreach (var (_, record) in PointMerge.Of([ReadPointsAsync(source, layout, cancellation), .. changes.Streams()]))
+        await foreach (
+            var (_, record) in PointMerge.Of([ReadPointsAsync(source, layout, cancellation), .. changes.Streams()]))
         {
             cancellation.ThrowIfCancellationRequested();
             if (visible.Filter(record) is { } policy)
             {
                 digest.Add(record, policy);
                 var cutoffNs = Expiry.CutoffOf(policy.DurationNs, NowNs);
-                record.Values.RemoveAll(value => value.TimeNs < cutoffNs);
+                record.Values.RemoveRange(0, record.Values.TakeWhile(value => value.TimeNs < cutoffNs).Count());
                 await sender.AddAsync(record);
             }
         }
@@ -142,7 +144,8 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         }
     }
 
-    private static async Task<(PointLayout, MergedSchema)> ReadSchemaAsync(IRestoreSource source, CancellationToken cancellation)
+    private static async Task<(PointLayout, MergedSchema)> ReadSchemaAsync(
+        IRestoreSource source, CancellationToken cancellation)
     {
         if (source.Parts.FirstOrDefault(part => part.Name == SchemaPart) is not { } part
             || !BackupMessage.TryRead(part.Note.Span, PointLayout.Read, out var layout)
@@ -172,13 +175,15 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
             {
                 await foreach (var bytes in source.ReadAsync(part, cancellation))
                 {
-                    yield return record.TryRead(bytes.Span) ? new(number, record) : throw Unreadable($"The part {part.Name}");
+                    yield return record.TryRead(bytes.Span) ? new(number, record) : throw Unreadable(
+                        $"The part {part.Name}");
                 }
             }
         }
     }
 
-    private async Task RestoreSchemaAsync(MergedSchema schema, IEnumerable<SchemaRecord> fields, CancellationToken cancellation)
+    private async Task RestoreSchemaAsync(
+        MergedSchema schema, IEnumerable<SchemaRecord> fields, CancellationToken cancellation)
     {
         _nodes.Forget();
         foreach (var database in schema.Databases())
@@ -188,7 +193,8 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
 
         foreach (var some in fields.Chunk(FieldsPerCall))
         {
-            await _nodes.RestoreAsync("fields", BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, some)), cancellation);
+            await _nodes.RestoreAsync(
+                "fields", BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, some)), cancellation);
         }
     }
 }

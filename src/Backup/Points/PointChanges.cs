@@ -10,7 +10,8 @@ internal static class PointChanges
     private static readonly EqualityComparer<byte[]> SameChange = EqualityComparer<byte[]>.Create(
         static (left, right) => BodyOf(left).SequenceEqual(BodyOf(right)), static record => (int)Hash64.Of(BodyOf(record)));
 
-    public static async Task<ChangeBatch> ReadAsync(PointNodes nodes, ReadOnlyMemory<byte> stored, CancellationToken cancellation)
+    public static async Task<ChangeBatch> ReadAsync(
+        PointNodes nodes, ReadOnlyMemory<byte> stored, CancellationToken cancellation)
     {
         PointCursor cursor = new();
         if (!stored.IsEmpty && !BackupMessage.TryRead<PointCursor>(stored.Span, PointCursor.Read, out cursor))
@@ -27,7 +28,8 @@ internal static class PointChanges
         answers.ForEach(answer => cursor.Add(answer.Node.Id, answer.Answer.Page));
         if (stored.IsEmpty && !cursor.TryStart(map))
         {
-            throw new BackupFailure("Too few owners of a shard of points answer to begin archiving. Start the missing nodes.")
+            throw new BackupFailure(
+                "Too few owners of a shard of points answer to begin archiving. Start the missing nodes.")
             {
                 IsTransient = true,
             };
@@ -43,7 +45,8 @@ internal static class PointChanges
             pages.Exists(page => page.HasMore), gap);
     }
 
-    private static ReadOnlySpan<byte> BodyOf(byte[]? record) => record.AsSpan(Math.Min(ChangeRecord.BodyAt, record!.Length));
+    private static ReadOnlySpan<byte> BodyOf(byte[]? record) =>
+        record.AsSpan(Math.Min(ChangeRecord.BodyAt, record!.Length));
 
     private static ReadOnlyMemory<byte> Request(ulong? lsn) => BackupMessage.Write(writer =>
     {

@@ -47,11 +47,13 @@ internal sealed class PointCursor
 
     public void Add(NodeId node, ChangePage page)
     {
-        var sinceMs = ThroughMs == 0 ? page.ThroughMs + 1 : Math.Max(page.LostUntilMs, _nodes.GetValueOrDefault(node).SinceMs);
+        var sinceMs = ThroughMs == 0 ? page.ThroughMs + 1 : Math.Max(
+            page.LostUntilMs, _nodes.GetValueOrDefault(node).SinceMs);
         _nodes[node] = new(page.Lsn, sinceMs, page.ThroughMs);
     }
 
-    public void ForgetExcept(IEnumerable<NodeId> members) => _nodes.Keys.Except(members).ToList().ForEach(node => _nodes.Remove(node));
+    public void ForgetExcept(IEnumerable<NodeId> members) =>
+        _nodes.Keys.Except(members).ToList().ForEach(node => _nodes.Remove(node));
 
     /// <summary>Begins after the first pages; false if too few owners of a shard sent one.</summary>
     public bool TryStart(OwnerMap map)
@@ -70,8 +72,10 @@ internal sealed class PointCursor
         ThroughMs = Math.Max(toMs, map.Shards.Min(shard => Known(shard).Where(node => node.SinceMs <= toMs)
             .Select(node => node.ThroughMs).OrderDescending().ElementAtOrDefault(shard.Needed - 1)));
         return toMs == fromMs ? null
-            : new(fromMs, toMs, "too many owners of a shard of points restarted or overflowed their backlog before it was read");
+            : new(
+                fromMs, toMs, "too many owners of a shard of points restarted or overflowed their backlog before it was read");
     }
 
-    private IEnumerable<NodeCursor> Known(ShardOwners shard) => shard.Nodes.Where(_nodes.ContainsKey).Select(node => _nodes[node]);
+    private IEnumerable<NodeCursor> Known(ShardOwners shard) =>
+        shard.Nodes.Where(_nodes.ContainsKey).Select(node => _nodes[node]);
 }

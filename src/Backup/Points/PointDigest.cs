@@ -19,7 +19,8 @@ internal sealed class PointDigest
         _horizonNs = Math.Clamp(horizonMs, 0, long.MaxValue / 1_000_000) * 1_000_000;
         foreach (var database in schema.Databases())
         {
-            var sorted = database with { Policies = [.. database.Policies.OrderBy(policy => policy.Name, StringComparer.Ordinal)] };
+            var sorted =
+                database with { Policies = [.. database.Policies.OrderBy(policy => policy.Name, StringComparer.Ordinal)] };
             _hash += Hash64.Of(BackupMessage.Write(sorted.Write).Span);
         }
     }

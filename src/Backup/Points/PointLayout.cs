@@ -26,7 +26,8 @@ internal sealed record PointLayout(ShardPlacement? Placement, IReadOnlyList<long
         new(placement, [.. BoundBits.Select(bits => nowNs >> bits << bits).Distinct()]);
 
     public static PointLayout Read(ref ByteReader reader) =>
-        new(PlacementCodec.Read(ref reader), BackupMessage.ReadAll(ref reader, static (ref reader) => (long)reader.UInt64()));
+        new(
+            PlacementCodec.Read(ref reader), BackupMessage.ReadAll(ref reader, static (ref reader) => (long)reader.UInt64()));
 
     public void Write(ByteWriter writer)
     {
@@ -49,12 +50,14 @@ internal sealed record PointLayout(ShardPlacement? Placement, IReadOnlyList<long
         return ((Placement?.ShardOf(measurement, series, timeNs) ?? 0) * Periods) + period;
     }
 
-    public string NameOf(int part) => string.Create(CultureInfo.InvariantCulture, $"shard-{part / Periods:D5}-{part % Periods}");
+    public string NameOf(int part) =>
+        string.Create(CultureInfo.InvariantCulture, $"shard-{part / Periods:D5}-{part % Periods}");
 
     public ExportRequest FirstPageOf(int part)
     {
         var (shard, period) = Math.DivRem(part, Periods);
-        var (fromNs, toNs) = (period == 0 ? long.MinValue : Bounds[period - 1], period == Bounds.Count ? long.MaxValue : Bounds[period] - 1);
+        var (fromNs, toNs) =
+            (period == 0 ? long.MinValue : Bounds[period - 1], period == Bounds.Count ? long.MaxValue : Bounds[period] - 1);
         return new(Placement, shard, fromNs, toNs, null);
     }
 }

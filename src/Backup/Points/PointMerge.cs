@@ -41,8 +41,12 @@ internal static class PointMerge
                         }
                     }
 
+                    if (heads.Count > 1)
+                    {
+                        Resolve(merged.Values, 0, laterWins: false);
+                    }
+
                     heads.RemoveAll(head => head.HasEnded || (head.IsFresh && head.CompareTo(part, name) != 0));
-                    Resolve(merged.Values, 0, laterWins: false);
                     yield return new(part, merged);
                 }
             }

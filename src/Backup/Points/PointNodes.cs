@@ -23,7 +23,8 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
 
     public static bool IsOff(BackupFailure failure) => failure.Status == NotFound;
 
-    public static OwnerMap Newest(IEnumerable<OwnerMap> maps) => maps.MaxBy(map => (map.Version, map.Placement is not null))!;
+    public static OwnerMap Newest(IEnumerable<OwnerMap> maps) =>
+        maps.MaxBy(map => (map.Version, map.Placement is not null))!;
 
     /// <summary>POSTs to <c>/v1/</c> and a path. The failure is transient if the answer takes too long.</summary>
     public async Task<T> CallAsync<T>(
@@ -35,9 +36,11 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
         try
         {
-            return BackupMessage.TryRead(await link.CallAsync(node, "/v1/" + path, body, either.Token), read, out var answer)
+            return BackupMessage.TryRead(
+                await link.CallAsync(node, "/v1/" + path, body, either.Token), read, out var answer)
                 ? answer
-                : throw new BackupFailure($"{address} sent an unreadable answer to {path}. Use the node's version of trefoil.");
+                : throw new BackupFailure(
+                    $"{address} sent an unreadable answer to {path}. Use the node's version of trefoil.");
         }
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {
@@ -51,7 +54,8 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
         CancellationToken cancellation)
     {
         var calls = topology.Nodes
-            .Select(node => (node, CallAsync(node, path, body(node.Id), read, node.IsAway ? ForAway : ForAll, cancellation)))
+            .Select(
+                node => (node, CallAsync(node, path, body(node.Id), read, node.IsAway ? ForAway : ForAll, cancellation)))
             .ToList();
         await Task.WhenAll(calls.Select(call => (Task)call.Item2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (answers, failures) = (new List<(NodeRecord, T)>(), new List<BackupFailure>());
@@ -67,7 +71,7 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
             }
         }
 
-        // A dead node may have had points. If the topology says that it had none, the model is off.
+        // The model is off if a node says so, no other is merely busy, and the topology has no shards.
         var mayBeOn = topology.Placement is not null || failures.TrueForAll(failure => failure.IsTransient)
             || failures.Exists(failure => failure is { IsTransient: true, Status: > 0 });
         return answers.Count > 0 ? answers : throw failures.MinBy(failure => failure.IsTransient != mayBeOn)!;
@@ -81,7 +85,8 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
             return known;
         }
 
-        var answers = await AskAllAsync(topology, "backup/points/map", _ => BackupMessage.Write(), OwnerMap.Read, cancellation);
+        var answers = await AskAllAsync(
+            topology, "backup/points/map", _ => BackupMessage.Write(), OwnerMap.Read, cancellation);
         return _serving = new(Newest(answers.Select(answer => answer.Answer)), [.. answers.Select(answer => answer.Node)]);
     }
 
@@ -107,7 +112,8 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
             var node = nodes[(Interlocked.Increment(ref _turn) & int.MaxValue) % nodes.Count];
             try
             {
-                return await CallAsync(node, "restore/points/" + call, body, static (ref _) => true, Patience, cancellation);
+                return await CallAsync(
+                    node, "restore/points/" + call, body, static (ref _) => true, Patience, cancellation);
             }
             catch (BackupFailure)
             {

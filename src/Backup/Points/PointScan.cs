@@ -12,8 +12,8 @@ internal sealed class PointScan(PointNodes nodes, PointLayout layout)
 {
     private const int ShardsAtOnce = 3;
 
-    /// <summary>After a restart, a node reads all its points before it can compare them.</summary>
-    private static readonly TimeSpan CatchUpPatience = TimeSpan.FromMinutes(5);
+    /// <summary>After a restart, a node reads all its points before it can compare them. A retry keeps the progress.</summary>
+    private static readonly TimeSpan CatchUpPatience = 2 * PointNodes.Patience;
 
     private readonly ConcurrentDictionary<NodeId, Lazy<Task<HashSet<int>>>> _caughtUp = [];
 
@@ -62,7 +62,8 @@ internal sealed class PointScan(PointNodes nodes, PointLayout layout)
             var (map, serving) = await nodes.ServingAsync(topology, ended);
             if (map.Placement != layout.Placement)
             {
-                throw new BackupFailure("The cluster divided its points into shards while they were read. Run the command again.");
+                throw new BackupFailure(
+                    "The cluster divided its points into shards while they were read. Run the command again.");
             }
 
             var (owners, reason) = (map.Shards[request.Shard], "");

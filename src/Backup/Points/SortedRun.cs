@@ -12,7 +12,8 @@ internal static class SortedRun
 
     public static async Task WriteAsync(string path, IAsyncEnumerable<PlacedRecord> records, CancellationToken cancellation)
     {
-        await using var file = new BinaryWriter(new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None, BufferBytes));
+        await using var file = new BinaryWriter(
+            new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None, BufferBytes));
         var (piece, writer) = (new SeriesRecord(), new ByteWriter());
         await foreach (var (part, record) in records.WithCancellation(cancellation))
         {

@@ -57,7 +57,8 @@ internal sealed class VisiblePoints
             foreach (var drop in _relevant.Where(drop => drop.Version >= oldest && drop.FromNs <= toNs && drop.ToNs >= fromNs
                 && drop.Series.Where?.Holds(series) != false))
             {
-                values.RemoveAll(value => value.Version <= drop.Version && value.TimeNs >= drop.FromNs && value.TimeNs <= drop.ToNs);
+                values.RemoveAll(
+                    value => value.Version <= drop.Version && value.TimeNs >= drop.FromNs && value.TimeNs <= drop.ToNs);
             }
         }
 

@@ -79,7 +79,8 @@ internal sealed class PointBackupCalls(
         {
             if (!BackupMessage.TryRead(bytes.Span, body, out var request))
             {
-                throw BackupRefusal.Malformed("the body is not a request of this version: use the node's version of trefoil");
+                throw BackupRefusal.Malformed(
+                    "the body is not a request of this version: use the node's version of trefoil");
             }
 
             lock (_gate)

@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Model;
@@ -17,7 +16,8 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
     /// <summary>The database and the policy as texts, then a <see cref="PointBatch"/>.</summary>
     public static (string Database, string Policy, PointBatch Batch) ReadWrite(ref ByteReader reader)
     {
-        var (database, policy, batch) = (reader.Text(CatalogRecord.MaxName), reader.Text(CatalogRecord.MaxName), new PointBatch());
+        var (database, policy, batch) =
+            (reader.Text(CatalogRecord.MaxName), reader.Text(CatalogRecord.MaxName), new PointBatch());
         if (!batch.TryLoad(reader.Raw(reader.Remaining)) || batch.Count == 0)
         {
             reader.Fail();

@@ -26,7 +26,8 @@ public sealed class PointBackupTests
         await source.RunAsync(
             "CREATE DATABASE db; CREATE RETENTION POLICY \"a day\" ON db DURATION 1d REPLICATION 2; CREATE DATABASE bare; "
             + "DROP RETENTION POLICY autogen ON bare");
-        await source.WriteAsync("m,t=\uFF5E f=-0.5,i=-7i,u=9u,b=true,s=\"é\" -5\nm,t=😀 s=\"\" 9223372036854775806\nm i=1i 0");
+        await source.WriteAsync(
+            "m,t=\uFF5E f=-0.5,i=-7i,u=9u,b=true,s=\"é\" -5\nm,t=😀 s=\"\" 9223372036854775806\nm i=1i 0");
         await source.WriteAsync(string.Join('\n', Enumerable.Range(0, 5000).Select(i => $"n,t={i % 2} v={i}i {i * i}")));
         await source.WriteAsync($"m f=1 {nowNs}\nm f=2 {nowNs - 86_100_000_000_000}", "db=db&rp=a+day");
 
@@ -196,7 +197,8 @@ public sealed class PointBackupTests
         {
             foreach (var body in (byte[][])[[], [2], [1, 2, 65], [1, 1, 100, 1, 112, 0, 0], [1, .. Enumerable.Repeat((byte)255, 40)]])
             {
-                var refusal = await Assert.ThrowsAsync<BackupFailure>(() => on.Link.CallAsync(node, "/v1/" + path, body, Ended));
+                var refusal = await Assert.ThrowsAsync<BackupFailure>(
+                    () => on.Link.CallAsync(node, "/v1/" + path, body, Ended));
                 Assert.True(refusal.Status == 400, refusal.Message);
             }
         }
@@ -224,7 +226,8 @@ public sealed class PointBackupTests
         public async Task<T> RetryAsync<T>(Func<Topology, Task<T>> step, CancellationToken cancellation) =>
             await (retries ? link.RetryAsync(step, cancellation) : step(await link.TopologyAsync(cancellation)));
 
-        public async Task<byte[]> CallAsync(NodeRecord node, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation)
+        public async Task<byte[]> CallAsync(
+            NodeRecord node, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation)
         {
             if (path.EndsWith("/export", StringComparison.Ordinal) && BackupMessage.TryRead(body.Span, ExportRequest.Read, out var request))
             {

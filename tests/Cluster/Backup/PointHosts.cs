@@ -59,7 +59,8 @@ internal sealed class PointHosts : IAsyncDisposable
     {
         var hosts = new PointHosts(3, isOn: true);
         var file = Path.Combine(hosts._directory, "cluster.toml");
-        var text = new StringBuilder($"shard_count = 3\nreplication_factor = 3\nreplication_mode = \"Quorum\"\nsharding_strategy = {strategy}\n");
+        var text = new StringBuilder(
+            $"shard_count = 3\nreplication_factor = 3\nreplication_mode = \"Quorum\"\nsharding_strategy = {strategy}\n");
         foreach (var (node, config) in hosts._configs.Index())
         {
             hosts._configs[node] = config with { ClusterFile = file, NodeId = $"n{node}" };
@@ -85,7 +86,8 @@ internal sealed class PointHosts : IAsyncDisposable
     public static async Task<long> MarkAsync()
     {
         var mark = ModelHarness.NowMs;
-        await Eventually.See("marking", "a later time", () => Task.FromResult(ModelHarness.NowMs), now => now > mark, Within);
+        await Eventually.See(
+            "marking", "a later time", () => Task.FromResult(ModelHarness.NowMs), now => now > mark, Within);
         return mark;
     }
 
@@ -95,11 +97,13 @@ internal sealed class PointHosts : IAsyncDisposable
         Assert.True(_hosts[node] is not null, failure?.Message);
     }
 
-    public async Task StopAsync(int node) => await (Interlocked.Exchange(ref _hosts[node], null)?.DisposeAsync() ?? default);
+    public async Task StopAsync(int node) =>
+        await (Interlocked.Exchange(ref _hosts[node], null)?.DisposeAsync() ?? default);
 
     public int NodeAt(int apiPort) => Array.FindIndex(_configs, config => config.ApiPort == apiPort);
 
-    public void LoseHints(int node) => Directory.Delete(Path.Combine(_configs[node].DataDir, "wal/hints-ts"), recursive: true);
+    public void LoseHints(int node) =>
+        Directory.Delete(Path.Combine(_configs[node].DataDir, "wal/hints-ts"), recursive: true);
 
     /// <summary>Through the last node, as are queries.</summary>
     public async Task WriteAsync(string points, string target = "db=db", int status = 204)
@@ -110,11 +114,13 @@ internal sealed class PointHosts : IAsyncDisposable
 
     public async Task<string> AskAsync(string query)
     {
-        using var answer = await _http.PostAsync(Url("/query?db=db&epoch=ns"), new FormUrlEncodedContent([new("q", query)]), Ended);
+        using var answer = await _http.PostAsync(
+            Url("/query?db=db&epoch=ns"), new FormUrlEncodedContent([new("q", query)]), Ended);
         return await answer.Content.ReadAsStringAsync(Ended);
     }
 
-    public async Task RunAsync(string statements) => Assert.DoesNotContain("\"error\"", await AskAsync(statements), StringComparison.Ordinal);
+    public async Task RunAsync(string statements) =>
+        Assert.DoesNotContain("\"error\"", await AskAsync(statements), StringComparison.Ordinal);
 
     /// <summary>Restores, and checks that the cluster then has the digest that the restore predicts.</summary>
     public async Task<long> RestoreAsync(ModelHarness backup, long? untilMs = null)
