@@ -32,7 +32,7 @@ public sealed class ArchitectureTests
         ["Node"] = ["Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Gateway"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries", "Wire"],
         ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
-        ["Backup"] = ["Assertions", "KeyValue", "Primitives", "Security", "Sharding", "Storage", "TimeSeries"],
+        ["Backup"] = ["Assertions", "KeyValue", "Primitives", "Sharding", "Storage", "TimeSeries"],
         ["Cli"] = ["Assertions", "Backup", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 
