@@ -105,7 +105,8 @@ internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBa
             {
                 var request = KeyMessages.Request();
                 request.Node(KeyCallNames.ShardOf(primary));
-                return (long)KeyMessages.NumberIn(await link.AskAsync(primary, KeyCallNames.Count, request, cancellation));
+                return (long)KeyMessages.NumberIn(
+                    await link.AskAsync(primary, KeyCallNames.Count, request, cancellation));
             }))).Sum(),
             cancellation);
     }

@@ -19,7 +19,7 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
     private const int MaxReasonBytes = 1024;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan LongestPatience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan LongestPatience = TimeSpan.FromSeconds(30);
 
     /// <summary>Grows while a shard times out: one record can be hundreds of MiB.</summary>
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _patience = [];
@@ -38,7 +38,8 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
 
         var batch = await link.RetryAsync(current => ReadAsync(current, null, nowMs, cancellation), cancellation);
         var fromMs = before?.Places.Select(place => place.ThroughMs).DefaultIfEmpty().Min();
-        return fromMs is null ? batch : batch with { Gap = new ArchiveGap(fromMs.Value, NowMs, "the cluster has a new id") };
+        return fromMs is null ? batch
+            : batch with { Gap = new ArchiveGap(fromMs.Value, NowMs, "the cluster has a new id") };
     }
 
     private static Cursor Parse(ReadOnlySpan<byte> bytes)
@@ -65,7 +66,7 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         return new Step(place, answer[^reader.Remaining..], hasMore, gap);
     }
 
-    /// <summary>A shard that has no slots any more cannot be read: what it did last is known only from who took them.</summary>
+    /// <summary>A shard without slots cannot be read: its last writes are known only from their new owner.</summary>
     private Step Ended(LogPlace place)
     {
         var record = new ChangeRecord(place);
@@ -73,7 +74,8 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         return new Step(place with { HasSlots = false }, place.HasSlots ? record.Written : default, IsIdle: true);
     }
 
-    private async Task<ChangeBatch> ReadAsync(Topology topology, Cursor? before, long nowMs, CancellationToken cancellation)
+    private async Task<ChangeBatch> ReadAsync(
+        Topology topology, Cursor? before, long nowMs, CancellationToken cancellation)
     {
         var known = (before?.Places ?? []).DistinctBy(place => place.Shard).ToDictionary(place => place.Shard);
         var primaries = topology.Primaries().ToArray();
@@ -82,13 +84,15 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         {
             var shard = KeyCallNames.ShardOf(primary);
             var place = known.GetValueOrDefault(shard) ?? new LogPlace(
-                shard, LogStart.Beginning, Version: before?.Version ?? topology.Version, ThroughMs: before?.ReadMs ?? nowMs);
+                shard, LogStart.Beginning, Version: before?.Version ?? topology.Version,
+                ThroughMs: before?.ReadMs ?? nowMs);
             try
             {
                 var asked = before is null ? place with { Start = LogStart.Now } : place;
                 return await AskAsync(topology, primary, asked, maxBytes, cancellation);
             }
-            catch (BackupFailure failure) when (failure.IsTransient && (before is not null || !topology.HasSlots(primary)))
+            catch (BackupFailure failure) when (
+                failure.IsTransient && (before is not null || !topology.HasSlots(primary)))
             {
                 // A node that refuses is alive, and will soon give the rest of its log.
                 return topology.HasSlots(primary) ? new Step(place with { HasSlots = true })
@@ -132,7 +136,7 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {
             _patience[primary.Id] = patience * 2 < LongestPatience ? patience * 2 : LongestPatience;
-            throw new BackupFailure($"{primary.Endpoints.Host}:{primary.Endpoints.ApiPort} does not answer.", error) { IsTransient = true };
+            throw new BackupFailure($"Node {primary.Id} does not answer.", error) { IsTransient = true };
         }
     }
 

@@ -33,7 +33,8 @@ internal static class KeyMessages
         return number;
     }
 
-    public static IEnumerable<NodeRecord> Primaries(this Topology topology) => topology.Nodes.Where(node => node.IsPrimary);
+    public static IEnumerable<NodeRecord> Primaries(this Topology topology) =>
+        topology.Nodes.Where(node => node.IsPrimary);
 
     public static NodeRecord? PrimaryOf(this Topology topology, NodeId shard) =>
         topology.Primaries().FirstOrDefault(node => KeyCallNames.ShardOf(node) == shard);
@@ -47,7 +48,8 @@ internal static class KeyMessages
     {
         if (!isWellFormed)
         {
-            throw new BackupFailure("A node sent keys in a form that this program cannot read. Use the node's version of trefoil.");
+            throw new BackupFailure(
+                "A node sent keys in a form that this program cannot read. Use the node's version of trefoil.");
         }
     }
 
@@ -56,7 +58,7 @@ internal static class KeyMessages
         if (!isWellFormed)
         {
             throw new BackupFailure(
-                "The repository has keys in a form that this program cannot read. Use the version of trefoil that wrote them.");
+                "The repository has keys in a form that this program cannot read. Use the trefoil that wrote them.");
         }
     }
 }

@@ -19,7 +19,8 @@ internal sealed class KeyTally(long? horizonMs)
     private UInt128 _contents;
     private ModelDigest _digest;
 
-    public static ModelDigest Sum(ModelDigest left, ModelDigest right) => new(left.Items + right.Items, left.Hash + right.Hash);
+    public static ModelDigest Sum(ModelDigest left, ModelDigest right) =>
+        new(left.Items + right.Items, left.Hash + right.Hash);
 
     /// <summary>Returns how many keys begin in the record.</summary>
     public int Add(ReadOnlySpan<byte> record)

@@ -24,7 +24,7 @@ internal sealed class PartExport(
     /// <summary>Of the keys that clients see.</summary>
     public ModelDigest Digest { get; private set; }
 
-    /// <summary>Copies each slot from its owner, and then from those who import it, so that no moving key is missed.</summary>
+    /// <summary>Copies each slot from its owner and then from its importers, so that no moving key is missed.</summary>
     public async Task CopyServedAsync()
     {
         for (var slot = slots.Start; slot <= slots.End;)
@@ -51,7 +51,8 @@ internal sealed class PartExport(
             {
                 var end = Array.IndexOf(isCopied, true, at) is >= 0 and var copied ? copied : slots.Count;
                 var wanted = new SlotRange(slots.Start + at, slots.Start + end - 1);
-                var next = await link.RetryAsync(topology => CopyOtherAsync(topology, shard, wanted, silent), cancellation);
+                var next = await link.RetryAsync(
+                    topology => CopyOtherAsync(topology, shard, wanted, silent), cancellation);
                 at = Array.IndexOf(isCopied, false, next - slots.Start);
             }
         }
@@ -72,7 +73,8 @@ internal sealed class PartExport(
         return new Header(section, importers, file, bytes, answer[^reader.Remaining..]);
     }
 
-    private static BackupFailure Moved(int slot) => new($"Slot {slot} keeps moving while it is copied.") { IsTransient = true };
+    private static BackupFailure Moved(int slot) =>
+        new($"Slot {slot} keeps moving while it is copied.") { IsTransient = true };
 
     /// <summary>Returns the next slot.</summary>
     private async Task<int> CopyServedAsync(Topology topology, int slot)
@@ -170,7 +172,8 @@ internal sealed class PartExport(
                 _record.Clear();
                 _record.Byte(PartNote.Version);
                 _record.Raw(record.Span);
-                await part.AddAsync(_record.WrittenMemory, mustOwn || section.Role == SlotRole.Importer ? keys : 0, cancellation);
+                await part.AddAsync(
+                    _record.WrittenMemory, mustOwn || section.Role == SlotRole.Importer ? keys : 0, cancellation);
             }
 
             (at, records) = (at + sizeof(uint) + record.Length, records + 1);

@@ -5,7 +5,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>One shard's share of a slot: its copy in the backup, and its records between two places in the changes.</summary>
+/// <summary>One shard's share of a slot: its copy in the backup, and its changes between two places.</summary>
 internal readonly record struct SlotSource(int Shard, PartRun? Run, long From = 0, long To = long.MaxValue);
 
 /// <summary>Says which records make each slot at the restore point.</summary>

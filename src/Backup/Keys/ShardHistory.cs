@@ -128,7 +128,9 @@ internal sealed class ShardHistory(int number)
         else if (effects.Failed)
         {
             KeyMessages.RequireStored(EpochRecord.TryRead(record, out _, out var begun));
-            epoch = Math.Max(epoch, begun);
+
+            // Epoch 0 only marks a copy as unlike all others.
+            epoch = begun == 0 ? epoch : begun;
         }
         else if (Slots[effects.Slot].Lacks(effects.Slot, epoch, lsn))
         {

@@ -74,7 +74,8 @@ internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long>
             $"Slot {slot} has no owner. Assign all slots, as 'redis-cli --cluster fix' does, and restore again.")
         { IsTransient = true };
         var end = first + 1;
-        while (end < _records.Count && topology.Owns(owner.Id, _records[end].Slot) && StartOf(end + 1) - start <= MaxRequestBytes)
+        while (end < _records.Count && topology.Owns(owner.Id, _records[end].Slot)
+            && StartOf(end + 1) - start <= MaxRequestBytes)
         {
             end++;
         }

@@ -83,13 +83,15 @@ internal sealed class SlotSpill(string path, int memoryBytes) : IDisposable
 
         try
         {
-            _file ??= File.OpenHandle(path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, FileOptions.DeleteOnClose);
+            _file ??= File.OpenHandle(
+                path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, FileOptions.DeleteOnClose);
             RandomAccess.Write(_file, blocks, start);
             _buffered = 0;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new BackupFailure($"The temporary file {path} cannot be written: {error.Message} Make room there.", error);
+            throw new BackupFailure(
+                $"The temporary file {path} cannot be written: {error.Message} Make room there.", error);
         }
     }
 }

@@ -47,7 +47,8 @@ internal sealed record LogPlace(
         writer.Node(Shard);
         writer.Byte((byte)Start);
         writer.Cluster(Epoch.Cluster);
-        foreach (var number in (ReadOnlySpan<ulong>)[Epoch.Epoch, Epoch.FirstLsn, Lsn, Version, (ulong)ThroughMs, (ulong)Run])
+        foreach (var number in (ReadOnlySpan<ulong>)
+            [Epoch.Epoch, Epoch.FirstLsn, Lsn, Version, (ulong)ThroughMs, (ulong)Run])
         {
             writer.Varint(number);
         }

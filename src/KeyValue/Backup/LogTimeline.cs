@@ -128,7 +128,8 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
         lock (_lock)
         {
             return Math.Max(
-                place.Lsn < _marks[0].Lsn ? _marks[0].Ms : 0, _dropped?.Version > place.Version ? _changes.Peek().TimeMs : 0);
+                place.Lsn < _marks[0].Lsn ? _marks[0].Ms : 0,
+                _dropped?.Version > place.Version ? _changes.Peek().TimeMs : 0);
         }
     }
 

@@ -23,7 +23,8 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
         KeyCalls.Require(reader.Ended);
         _ = new KeyTerm(server, shard);
         var (view, answer) = (server.View, KeyCalls.Answer());
-        answer.Varint((ulong)Enumerable.Range(0, HashSlot.Count).Where(view.Serves).Sum(slot => (long)server.Store.CountIn(slot)));
+        answer.Varint((ulong)Enumerable.Range(0, HashSlot.Count).Where(view.Serves)
+            .Sum(slot => (long)server.Store.CountIn(slot)));
         return answer.WrittenMemory;
     }
 

@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
-using Trefoil.Primitives;
 using Trefoil.Storage;
 
 namespace Trefoil.Node.Backup;
@@ -81,7 +80,8 @@ internal sealed class KeyFeed : IDisposable
     private static (LogPlace Place, ulong Version, ulong Shards, int MaxBytes) Parse(ReadOnlySpan<byte> request)
     {
         var reader = KeyCalls.Open(request);
-        var (place, version, shards, bytes) = (LogPlace.Read(ref reader), reader.Varint(), reader.Varint(), reader.Varint());
+        var (place, version, shards, bytes) =
+            (LogPlace.Read(ref reader), reader.Varint(), reader.Varint(), reader.Varint());
         KeyCalls.Require(reader.Ended && bytes > 0);
         return (place, version, shards, (int)Math.Min(bytes, MaxAnswerBytes));
     }
@@ -102,12 +102,16 @@ internal sealed class KeyFeed : IDisposable
                 return (null, "");
             case LogStart.Beginning:
                 var cluster = _server.View.Topology.ClusterId;
-                var first = _log.History.Entries.FirstOrDefault(epoch => epoch.Cluster == cluster && epoch.Epoch > asked.Version);
+                var first = _log.History.Entries.FirstOrDefault(
+                    epoch => epoch.Cluster == cluster && epoch.Epoch > asked.Version);
+                var before = first.FirstLsn - 1;
                 return first.FirstLsn == 0 ? (null, "its log began before the archiver could read it")
-                    : (asked with { Start = LogStart.After, Epoch = term.EpochAt(first.FirstLsn - 1), Lsn = first.FirstLsn - 1 }, null);
+                    : (asked with { Start = LogStart.After, Epoch = term.EpochAt(before), Lsn = before }, null);
             default:
-                var isRenumbered = !_log.IsWritten && _server.Replication.Status is null && asked.Run != _server.StartedMs;
-                return !isRenumbered && asked.Lsn <= _log.LastLsn && term.EpochAt(asked.Lsn) == asked.Epoch ? (asked, null)
+                var isRenumbered = !_log.IsWritten && _server.Replication.Status is null
+                    && asked.Run != _server.StartedMs;
+                return !isRenumbered && asked.Lsn <= _log.LastLsn && term.EpochAt(asked.Lsn) == asked.Epoch
+                    ? (asked, null)
                     : (null, "it has lost writes that were archived, in a forced failover or a restart");
         }
     }
@@ -141,8 +145,8 @@ internal sealed class KeyFeed : IDisposable
 
         nowMs = Math.Min(nowMs, changes.TryPeek(out var waiting) ? waiting.TimeMs : nowMs);
         var throughMs = Math.Max(place.ThroughMs, Math.Min(nowMs, _timeline.TimeOf(next).Ms) - 1);
-        var reached = place with { Epoch = term.EpochAt(next - 1), Lsn = next - 1, Version = version, ThroughMs = throughMs };
-        return (reached, record, next <= last);
+        var reached = place with { Epoch = term.EpochAt(next - 1), Lsn = next - 1, Version = version };
+        return (reached with { ThroughMs = throughMs }, record, next <= last);
 
         void Add(ulong lsn, ReadOnlySpan<byte> bytes)
         {

@@ -79,7 +79,8 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
             KeyCalls.Require(again.Type != EntryType.String || !types.ContainsKey(again.Key));
         }
 
-        var growth = effects == 1 && reader.Kind == EffectKind.ClearSlot ? 0 : record.Length + ((long)effects * BytesPerEffect);
+        var growth = effects == 1 && reader.Kind == EffectKind.ClearSlot ? 0
+            : record.Length + ((long)effects * BytesPerEffect);
         return new Checked(record, reader.Slot, collections, growth);
     }
 
