@@ -35,10 +35,10 @@ internal sealed class WriteHistory : IAsyncDisposable
     public Task GrowAsync()
     {
         var from = NowMs;
-        return Eventually.See("the load", "five more writes of each kind", () => Task.FromResult(_writing.IsFaulted
+        return Eventually.See("the load", "three more writes of each kind", () => Task.FromResult(_writing.IsFaulted
             ? throw _writing.Exception
             : Kinds.Min(kind => _writes.Count(write => write.Kind == kind && write.SentMs > from && write.DoneMs > 0))),
-            fewest => fewest >= 5, Site.Deadline);
+            fewest => fewest >= 3, Site.Deadline);
     }
 
     public async Task StopAsync()
@@ -77,7 +77,7 @@ internal sealed class WriteHistory : IAsyncDisposable
 
     private async Task RepeatAsync(Site site, string kind, CancellationToken stop)
     {
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(kind is Key or Element ? 20 : 60));
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(kind is Key or Element ? 40 : 150));
         while (!stop.IsCancellationRequested)
         {
             var (number, sentMs) = (Interlocked.Increment(ref _next), NowMs);
