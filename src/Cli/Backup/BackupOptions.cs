@@ -38,7 +38,7 @@ internal static partial class BackupOptions
 
     public static Option<TimeSpan?> Duration(string name, string description) => Parsed<TimeSpan>(
         name, "DURATION", "a duration such as 90s, 5m, 12h or 7d",
-        text => Durations.Parse(text) is (> 0 and var ns, null) ? TimeSpan.FromTicks(ns / TimeSpan.NanosecondsPerTick) : null,
+        text => Durations.Parse(text) is ( > 0 and var ns, null) ? TimeSpan.FromTicks(ns / TimeSpan.NanosecondsPerTick) : null,
         description);
 
     public static Option<int?> Count(string name, int most, string description) => Parsed<int>(
