@@ -104,20 +104,24 @@ class Run:
     seconds: float
     peak_mib: float
     output: bytes
+    steps: dict[bytes, float]  # When each line of progress appeared.
 
 
 def run(program: str, *arguments: str) -> Run:
     began, peak = time.monotonic(), 0.0
+    steps: dict[bytes, float] = {}
     with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
         with subprocess.Popen([program, "backup", *arguments, "-o", "json"], stdout=output, stderr=errors) as process:
             while process.poll() is None:
                 peak = max(peak, peak_mib(process.pid))
+                for line in os.pread(errors.fileno(), 1 << 16, 0).splitlines():
+                    steps.setdefault(line, time.monotonic() - began)
                 time.sleep(0.02)
         output.seek(0)
         errors.seek(0)
         if process.returncode != 0:
             sys.exit(f"backup {arguments[0]}: {errors.read().decode()}")
-        return Run(time.monotonic() - began, peak, output.read())
+        return Run(time.monotonic() - began, peak, output.read(), steps)
 
 
 def size_mib(folder: str) -> float:
@@ -152,9 +156,12 @@ def measure(program: str, model: Model, count: int, idle_mib: float) -> tuple[Fi
         restored = next(each for each in json.loads(restore.output)["models"] if each["name"] == model.name)["items"]
         if restored < count:
             sys.exit(f"{model.name}: {restored} of {count} were restored")
+        writes, compares = (restore.steps.get(f"{step} {model.name}".encode(), restore.seconds)
+                            for step in ("restoring", "comparing"))
         return {
             "items": count, "load s": load_seconds, "backup s": first.seconds, "second backup s": second.seconds,
             "restore s": restore.seconds, "restore/load": restore.seconds / load_seconds,
+            "of it writing s": compares - writes,
             "stored MiB": stored, "added by the second MiB": size_mib(folder) - stored,
         }, {
             "backup: command": max(first.peak_mib, second.peak_mib, idle_mib) - idle_mib,
