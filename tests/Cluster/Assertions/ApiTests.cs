@@ -73,8 +73,8 @@ public sealed class ApiTests
         Assert.Contains("\"openapi\": \"3.1.0\"", await node.SendAsync("GET", "/openapi.json", null), StringComparison.Ordinal);
         Assert.Contains("<title>Trefoil</title>", await node.SendAsync("GET", "/ui", null), StringComparison.Ordinal);
         Assert.Contains("unknown_route", await node.SendAsync("GET", "/ui/nothing.js", null), StringComparison.Ordinal);
-        Assert.Contains("malformed_request", await node.SendAsync("POST", "/v1/backup/assertions/read", "?"), StringComparison.Ordinal);
-        Assert.Contains("unknown_route", await node.SendAsync("POST", "/v1/restore/nothing", "?"), StringComparison.Ordinal);
+        Assert.Contains("malformed_request", await node.SendAsync("POST", "/v1/backup/assertions/read", [0xff]), StringComparison.Ordinal);
+        Assert.Contains("unknown_route", await node.SendAsync("POST", "/v1/restore/nothing", [0xff]), StringComparison.Ordinal);
         Assert.DoesNotContain(AssertionApi.Routes, route => !node.Asked.Exists(asked => asked.Method == route.Method
             && Regex.IsMatch(asked.Path, "^" + Regex.Escape(route.Pattern).Replace("\\{id}", "[^/]+", StringComparison.Ordinal).Replace("\\{path}", ".+", StringComparison.Ordinal) + "$")));
     }
