@@ -4,7 +4,7 @@
 rule_files:
   - alerts.yml
 
-evaluation_interval: 5m
+evaluation_interval: 1m
 
 tests:
   - interval: 1m
