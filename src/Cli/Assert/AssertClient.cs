@@ -144,5 +144,5 @@ internal sealed class AssertClient : IDisposable
             : Strange($"status {(int)response.StatusCode} without an error message"));
 
     private CliFailure Unreachable(Exception error) => ServerAccess.Explain(Shown, (error.InnerException ?? error).Message) ?? CliFailure.Unreachable(
-        $"cannot connect to {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Check that a node with assertions runs there, or set --url.");
+        $"cannot connect to {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Check that a node runs there, or set --url.");
 }
