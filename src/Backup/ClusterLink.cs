@@ -95,8 +95,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
     }
 
     /// <summary>A single node is reached as the user named it: it may advertise another port, or be in a container.</summary>
-    private HostPort AddressOf(NodeRecord node) =>
-        node.Id == _alone ? seed : new(node.Endpoints.Host, node.Endpoints.ApiPort);
+    private HostPort AddressOf(NodeRecord node) => node.Id == _alone ? seed : node.ApiAddress();
 
     private async Task LearnAsync(HostPort member, CancellationToken cancellation)
     {

@@ -91,19 +91,8 @@ internal sealed class ClaimCensus(IClusterLink link, TimeProvider time, Topology
     private async Task<T> CallAsync<T>(
         NodeRecord node, string call, ReadOnlyMemory<byte> request, Func<ReadOnlyMemory<byte>, T?> read,
         TimeSpan patience, CancellationToken cancellation)
-        where T : class
-    {
-        var address = new HostPort(node.Endpoints.Host, node.Endpoints.ApiPort);
-        using var deadline = new CancellationTokenSource(patience, time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        try
-        {
-            return read(await link.CallAsync(node, "/v1/backup/" + call, request, ended.Token)) ?? throw new BackupFailure(
-                $"{address} sent an answer that this program cannot read. Use the node's version of trefoil.");
-        }
-        catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
-        {
-            throw new BackupFailure($"{address} does not answer within {patience.TotalSeconds} s.", error) { IsTransient = true };
-        }
-    }
+        where T : class =>
+        read(await link.CallWithinAsync(node, "/v1/backup/" + call, request, patience, time, cancellation))
+        ?? throw new BackupFailure(
+            $"{node.ApiAddress()} sent an answer that this program cannot read. Use the node's version of trefoil.");
 }

@@ -31,21 +31,9 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
         NodeRecord node, string path, ReadOnlyMemory<byte> body, BodyReader<T> read, TimeSpan within,
         CancellationToken cancellation)
     {
-        var address = new HostPort(node.Endpoints.Host, node.Endpoints.ApiPort);
-        using var deadline = new CancellationTokenSource(within, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
-        try
-        {
-            return BackupMessage.TryRead(
-                await link.CallAsync(node, "/v1/" + path, body, either.Token), read, out var answer)
-                ? answer
-                : throw new BackupFailure(
-                    $"{address} sent an unreadable answer to {path}. Use the node's version of trefoil.");
-        }
-        catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
-        {
-            throw new BackupFailure($"{address} does not answer.", error) { IsTransient = true };
-        }
+        var bytes = await link.CallWithinAsync(node, "/v1/" + path, body, within, time, cancellation);
+        return BackupMessage.TryRead(bytes, read, out var answer) ? answer : throw new BackupFailure(
+            $"{node.ApiAddress()} sent an unreadable answer to {path}. Use the node's version of trefoil.");
     }
 
     /// <summary>The answers of all nodes that give one; at least one.</summary>
