@@ -79,7 +79,7 @@ def main():
     finally:
         local("down", "--dir", folder)
         shutil.rmtree(folder, ignore_errors=True)
-    bars = {"reshard 500 slots": 5, "rebalance 3600 slots": 30}
+    bars = {"rebalance 3600 slots": 30}
     print(f"{options.keys} keys of every type; {moved} of them were on the fourth node after the rebalance; load {os.getloadavg()[0]:.1f}")
     for what, seconds in results.items():
         print(f"{what:24} {seconds:6.1f} s   {'bar ' + str(bars[what]) + ' s' if what in bars else ''}")

@@ -52,9 +52,7 @@ services:
   gateway:
     <<: *server
     command: [gateway]
-    environment:
-      <<: *cluster
-      DOTNET_TieredPGO: 1
+    environment: *cluster
     healthcheck:
       test: [CMD, trefoil, health, --gateway]
 

@@ -103,6 +103,8 @@ internal static class Tool
             start.Environment.Remove(name);
         }
 
+        // Nodes in tests live for seconds, too short for profile-guided compilation to repay its cost.
+        start.Environment.TryAdd("DOTNET_TieredPGO", "0");
         return Process.Start(start)!;
     }
 }

@@ -28,7 +28,6 @@ spec:
           args: [gateway]
           {{- include "trefoil.container" . | nindent 10 }}
           env:
-            - {name: DOTNET_TieredPGO, value: "1"}
             {{- include "trefoil.env" (list . .Values.gateway.settings) | nindent 12 }}
           ports:
             - {name: redis, containerPort: 6379}
