@@ -49,15 +49,14 @@ internal static class ReadyKeys
     {
         var client = blocked.Client;
         using var reply = new RespWriter { Protocol = client.Output.Protocol };
-        var log = client.Context.Store.Log;
-        log?.Enter();
+        table.BeginRecord();
         try
         {
             blocked.Taking.Take(table, key, entry, reply, nowMs);
         }
         finally
         {
-            log?.Exit();
+            table.EndRecord();
         }
 
         var (bytes, lsn) = (reply.Written.ToArray(), table.LastLsn);

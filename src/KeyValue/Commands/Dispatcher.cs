@@ -250,21 +250,24 @@ internal sealed class Dispatcher
     /// <summary>What a command changes is one record of the log, so that a crash keeps all of it or nothing.</summary>
     private static void Handle(CommandContext context, CommandSpec spec)
     {
-        var log = spec.Has(CommandFlags.Write) ? context.Store.Log : null;
-        log?.Enter();
+        if (!spec.Has(CommandFlags.Write))
+        {
+            spec.Handler!(context);
+            return;
+        }
+
+        var table = context.Store.Table(context.Slot);
+        table.BeginRecord();
         try
         {
             spec.Handler!(context);
         }
         finally
         {
-            log?.Exit();
+            table.EndRecord();
         }
 
-        if (log is not null)
-        {
-            context.Client.WrittenLsn = context.Store.Table(context.Slot).LastLsn;
-        }
+        context.Client.WrittenLsn = table.LastLsn;
     }
 
     private CommandSpec? Find(CommandContext context)

@@ -14,10 +14,16 @@ namespace Trefoil.KeyValue.Effects;
 internal sealed class EffectWriter
 {
     private const int KeptBytes = 1 << 20;
-    private const ushort AllSlots = ushort.MaxValue;
+
+    [ThreadStatic]
+    private static EffectWriter? _spare;
+
     private ByteWriter _bytes = new(512);
     private int _slot;
     private (int At, int Length) _key;
+
+    /// <summary>The record that says that every slot lost its keys.</summary>
+    public static ReadOnlySpan<byte> ClearAll => [0xff, 0xff];
 
     /// <summary>True if nothing was written since <see cref="Clear"/>.</summary>
     public bool IsEmpty => _bytes.Length == 0;
@@ -27,6 +33,15 @@ internal sealed class EffectWriter
 
     /// <summary>The record; valid until the next write.</summary>
     public ReadOnlySpan<byte> Written => _bytes.Written;
+
+    /// <summary>An empty writer, usually the one that this thread used last.</summary>
+    public static EffectWriter Rent()
+    {
+        ref var spare = ref _spare;
+        var writer = spare ?? new EffectWriter();
+        spare = null;
+        return writer;
+    }
 
     /// <summary>Begins an effect; its arguments follow.</summary>
     public void Begin(int slot, EffectKind kind, ReadOnlySpan<byte> key)
@@ -57,8 +72,12 @@ internal sealed class EffectWriter
 
     public void Bytes(ReadOnlySpan<byte> value) => _bytes.Bytes(value);
 
-    /// <summary>Every slot lost its keys.</summary>
-    public void ClearAll() => _bytes.UInt16(AllSlots);
+    /// <summary>Empties it and keeps it for this thread's next record.</summary>
+    public void Return()
+    {
+        Clear();
+        _spare = this;
+    }
 
     /// <summary>Ready for the next record.</summary>
     public void Clear()

@@ -155,6 +155,18 @@ internal sealed partial class KeyLog
         }
     }
 
+    /// <summary>As <see cref="BeginEpoch"/>, followed in the same group by the record that clears all slots, whose LSN is the next one.</summary>
+    public ulong BeginEmptyEpoch(ClusterId cluster, ulong epoch)
+    {
+        lock (_gate)
+        {
+            AwaitRoom();
+            var lsn = BeginEpoch(cluster, epoch);
+            Append(EffectWriter.ClearAll);
+            return lsn;
+        }
+    }
+
     /// <summary>Asked before the record is applied.</summary>
     /// <exception cref="InvalidOperationException">It is not the next one, or this log does not follow.</exception>
     public void CheckNext(ulong lsn)
@@ -178,20 +190,6 @@ internal sealed partial class KeyLog
             }
 
             Append(record);
-        }
-    }
-
-    /// <summary>
-    /// Appends a record that was made elsewhere among those that are recorded here, and returns its LSN. The caller holds its slot's lock and has made it
-    /// true; this node does not follow.
-    /// </summary>
-    public ulong AppendImported(ReadOnlySpan<byte> record)
-    {
-        lock (_gate)
-        {
-            AwaitRoom();
-            Append(record);
-            return LastLsn;
         }
     }
 

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
 using Trefoil.Replication;
 using Trefoil.Storage;
 
@@ -7,7 +6,7 @@ namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>The append-only log of what commands changed: one record per command, numbered by LSN.</summary>
 /// <remarks>
-/// <code>Enter → effects → Exit (a record, in memory) → Commit (one write for all of a round) → ReleasedLsn → replies leave</code>
+/// <code>effects (outside the gate) → Record (in memory) → Commit (one write for all of a round) → ReleasedLsn → replies leave</code>
 /// The gate is taken under a slot's lock, never the other way round. Whoever runs commands writes to the file and never waits for the
 /// disk: syncs, rolls and trims are <see cref="WalTask"/>s of the log's thread (<see cref="KeyLogThread"/>). While a segment is rolled records
 /// wait in memory and replies with them. Without a file (<c>appendonly no</c>) records are only numbered.
@@ -21,16 +20,12 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     private ulong _nextLsn = wal?.NextLsn ?? nextLsn;
     private ulong _handed;
     private ulong _released;
-    private int _depth;
     private bool _rolling;
     private bool _busy;
     private ulong _syncTo;
     private ulong _trimTo;
     private (ulong Lsn, long Size) _begun;
     private TaskCompletionSource _nextRelease = NewSource();
-
-    /// <summary>The record being written; between <see cref="Enter"/> and <see cref="Exit"/>.</summary>
-    public EffectWriter Effects { get; } = new();
 
     /// <summary>Whether records go to a file (<c>appendonly</c>).</summary>
     public bool IsWritten => wal is not null;
@@ -92,36 +87,14 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>Opens the record of a command, or joins the one that is open; the caller holds the slot's lock. Returns the record's LSN.</summary>
-    public ulong Enter()
+    /// <summary>Appends a finished record and returns its LSN. The caller holds the locks of the slots that it changes.</summary>
+    public ulong Record(ReadOnlySpan<byte> record)
     {
-        Monitor.Enter(_gate);
-        if (_depth++ == 0 && _rolling)
+        lock (_gate)
         {
             AwaitRoom();
-        }
-
-        if (Effects.Length > SplitBytes)
-        {
-            AppendRecord();
-        }
-
-        return _nextLsn;
-    }
-
-    /// <summary>Closes what <see cref="Enter"/> opened; the outermost one appends the record if there was an effect.</summary>
-    public void Exit()
-    {
-        try
-        {
-            if (--_depth == 0 && !Effects.IsEmpty)
-            {
-                AppendRecord();
-            }
-        }
-        finally
-        {
-            Monitor.Exit(_gate);
+            Append(record);
+            return LastLsn;
         }
     }
 
@@ -280,12 +253,6 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    private void AppendRecord()
-    {
-        Append(Effects.Written);
-        Effects.Clear();
-    }
-
     private void Append(ReadOnlySpan<byte> record)
     {
         wal?.Append(record);
@@ -317,8 +284,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
             Timeline?.Written(handed);
         }
 
+        // In this order: a thread that finds nothing to commit must also find its replies released, or nobody would wake it.
+        Volatile.Write(ref _released, Math.Min(_acked, wal is not null && Policy == SyncPolicy.Always ? wal.DurableLsn : handed));
         Volatile.Write(ref _handed, handed);
-        Volatile.Write(ref _released, Math.Min(_acked, wal is not null && Policy == SyncPolicy.Always ? wal.DurableLsn : _handed));
     }
 
     private void TellReleased()

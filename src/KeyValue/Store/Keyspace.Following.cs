@@ -7,6 +7,9 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>A store that another node's records are applied to.</summary>
 public sealed partial class Keyspace
 {
+    /// <summary>Held to create a table, and with all slots' locks, so that no table appears beside the locked ones.</summary>
+    private readonly Lock _creating = new();
+
     /// <summary>
     /// Another node's records are applied here, and nothing else changes anything: keys do not expire, they only hide. Constant while somebody
     /// holds a slot's lock.
@@ -36,10 +39,8 @@ public sealed partial class Keyspace
         }
 
         var tables = LockAll();
-        Log.Enter();
-        var lsn = Log.BeginEpoch(cluster, epoch);
-        Clear(tables);
-        Log.Exit();
+        var lsn = Log.BeginEmptyEpoch(cluster, epoch);
+        Clear(tables, lsn + 1);
         Unlock(tables);
         return lsn;
     }
@@ -128,6 +129,21 @@ public sealed partial class Keyspace
     /// <summary>In slot order. For <see cref="Unlock"/> only: the array is lent, since one of this size would be the large object heap's each time.</summary>
     private ArraySegment<SlotTable> LockAll()
     {
+        while (true)
+        {
+            var tables = LockExisting();
+            _creating.Enter();
+            if (tables.Count == _tableCount)
+            {
+                return tables;
+            }
+
+            Unlock(tables);
+        }
+    }
+
+    private ArraySegment<SlotTable> LockExisting()
+    {
         var tables = ArrayPool<SlotTable>.Shared.Rent(HashSlot.Count);
         var count = 0;
         for (var slot = 0; slot < HashSlot.Count; slot++)
@@ -142,8 +158,9 @@ public sealed partial class Keyspace
         return new ArraySegment<SlotTable>(tables, 0, count);
     }
 
-    private static void Unlock(ArraySegment<SlotTable> tables)
+    private void Unlock(ArraySegment<SlotTable> tables)
     {
+        _creating.Exit();
         foreach (var table in tables)
         {
             Monitor.Exit(table);

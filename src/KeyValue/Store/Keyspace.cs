@@ -99,7 +99,7 @@ public sealed partial class Keyspace
         var leads = !IsFollowing;
         if (leads)
         {
-            Clear(tables);
+            Clear(tables, Log?.Record(EffectWriter.ClearAll) ?? 0);
         }
 
         Unlock(tables);
@@ -145,18 +145,14 @@ public sealed partial class Keyspace
         return !effect.Failed;
     }
 
-    private void Clear(ArraySegment<SlotTable> tables)
+    private void Clear(ArraySegment<SlotTable> tables, ulong lsn)
     {
         _flushes++;
-        var lsn = Log?.Enter() ?? 0;
-        Log?.Effects.ClearAll();
         foreach (var table in tables)
         {
             table.Clear();
             table.LastLsn = lsn;
         }
-
-        Log?.Exit();
     }
 
     private void ClearBefore(ulong lsn)
@@ -175,14 +171,16 @@ public sealed partial class Keyspace
 
     private SlotTable CreateTable(int slot)
     {
-        var created = new SlotTable(this, slot);
-        if (Interlocked.CompareExchange(ref _tables[slot], created, null) is { } other)
+        lock (_creating)
         {
-            return other;
-        }
+            if (_tables[slot] is not { } table)
+            {
+                Volatile.Write(ref _tables[slot], table = new SlotTable(this, slot));
+                _tableCount++;
+            }
 
-        Interlocked.Increment(ref _tableCount);
-        return created;
+            return table;
+        }
     }
 
     /// <summary>Read without locks: each number is right, their sum is of no single instant.</summary>

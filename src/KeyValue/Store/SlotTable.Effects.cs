@@ -159,14 +159,7 @@ public sealed partial class SlotTable
     private EffectWriter? Begin(EffectKind kind, ReadOnlySpan<byte> key)
     {
         Changed(key);
-        if (_owner.Log is not { IsFollowing: false } log || _isImporting)
-        {
-            return null;
-        }
-
-        LastLsn = log.Enter();
-        log.Effects.Begin(_slot, kind, key);
-        return log.Effects;
+        return BeginEffect(kind, key);
     }
 
     /// <summary>Tells those who watch the key or wait for it.</summary>
@@ -179,6 +172,4 @@ public sealed partial class SlotTable
 
         _waits?.Changed(key);
     }
-
-    private void End() => _owner.Log!.Exit();
 }

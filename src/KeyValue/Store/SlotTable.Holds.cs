@@ -78,16 +78,14 @@ public sealed partial class SlotTable
             return false;
         }
 
-        LastLsn = _owner.Log!.AppendImported(record);
+        LastLsn = _owner.Log!.Record(record);
         return true;
     }
 
     private void RecordClear()
     {
-        if (_owner.Log is { IsFollowing: false } log && !_isImporting)
+        if (BeginEffect(EffectKind.ClearSlot, default) is not null)
         {
-            LastLsn = log.Enter();
-            log.Effects.Begin(_slot, EffectKind.ClearSlot, default);
             End();
         }
     }

@@ -26,7 +26,7 @@ public sealed partial class SlotTable
     public int Count => _index.Count;
 
     /// <summary>Heap bytes of this object.</summary>
-    internal const int ObjectSize = 152;
+    internal const int ObjectSize = 160;
 
     /// <summary>Heap bytes of keys, values, the index and the queue of expiries: all that goes when the keys go.</summary>
     public long Bytes

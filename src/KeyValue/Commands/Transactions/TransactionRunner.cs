@@ -280,8 +280,7 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
     /// <summary>The commands with keys up to the next one without, or to one that is deferred: one record of the log.</summary>
     private void RunSegment(CommandContext context, TransactionRun run, SlotTable table, int term)
     {
-        var log = run.Writes ? context.Store.Log : null;
-        log?.Enter();
+        table.BeginRecord();
         try
         {
             do
@@ -292,8 +291,8 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         }
         finally
         {
-            log?.Exit();
-            context.Client.WrittenLsn = log is null ? context.Client.WrittenLsn : table.LastLsn;
+            table.EndRecord();
+            context.Client.WrittenLsn = run.Writes ? table.LastLsn : context.Client.WrittenLsn;
         }
 
         if (run.IsDone)

@@ -70,13 +70,13 @@ internal sealed class KeyBook
         var table = Keys.Table(HashSlot.Of([(byte)tag]));
         lock (table)
         {
-            Log.Enter();
+            table.BeginRecord();
             for (var effects = 1 + random.Below(3); effects > 0; effects--)
             {
                 Effect(table, Key(random, tag), Key(random, tag), random);
             }
 
-            Log.Exit();
+            table.EndRecord();
         }
     }
 

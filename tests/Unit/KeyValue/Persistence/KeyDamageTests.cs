@@ -120,9 +120,9 @@ public class KeyDamageTests
     public void A_record_of_a_newer_version_is_refused_and_not_skipped()
     {
         var book = KeyBook.Open(new MemoryDisk());
-        book.Log.Enter();
-        book.Log.Effects.Begin(7, (Trefoil.KeyValue.Effects.EffectKind)255, "key"u8);
-        book.Log.Exit();
+        var record = new Trefoil.KeyValue.Effects.EffectWriter();
+        record.Begin(7, (Trefoil.KeyValue.Effects.EffectKind)255, "key"u8);
+        book.Log.Record(record.Written);
         book.Log.Commit();
 
         var refusal = Assert.IsType<KeyStorageResult.Refused>(KeyBook.TryOpen(book.Disk, out _, SyncPolicy.No)).Refusal;
@@ -141,13 +141,13 @@ public class KeyDamageTests
         {
             var log = keys.Log = new KeyLog(wal, 1) { SplitBytes = 100 };
             var table = keys.Table(HashSlot.Of("{x}"u8));
-            log.Enter();
+            table.BeginRecord();
             for (var i = 0; i < 20; i++)
             {
                 table.SetString(Encoding.ASCII.GetBytes($"{{x}}{i}"), "a value of some length"u8, KeyedValue.NoExpiry);
             }
 
-            log.Exit();
+            table.EndRecord();
             log.Commit();
             Assert.InRange(log.LastLsn, 5UL, 10UL);
             Assert.Equal(log.LastLsn, table.LastLsn);

@@ -1,0 +1,55 @@
+using Trefoil.KeyValue.Effects;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>Collects effects into a record under the slot's lock alone. The log's lock is taken only to append it.</summary>
+public sealed partial class SlotTable
+{
+    private EffectWriter? _record;
+    private byte _openRecords;
+
+    /// <summary>
+    /// The effects up to <see cref="EndRecord"/> are one record; otherwise each is one. The caller holds the slot's lock
+    /// until then. Calls may nest.
+    /// </summary>
+    internal void BeginRecord() => _openRecords++;
+
+    /// <summary>Appends the record if there was an effect, which sets <see cref="LastLsn"/>.</summary>
+    internal void EndRecord()
+    {
+        _openRecords--;
+        End();
+    }
+
+    private EffectWriter? BeginEffect(EffectKind kind, ReadOnlySpan<byte> key)
+    {
+        if (_owner.Log is not { IsFollowing: false } log || _isImporting)
+        {
+            return null;
+        }
+
+        if (_record?.Length > log.SplitBytes)
+        {
+            Append(_record);
+        }
+
+        var record = _record ??= EffectWriter.Rent();
+        record.Begin(_slot, kind, key);
+        return record;
+    }
+
+    private void End()
+    {
+        if (_openRecords == 0 && _record is { } record)
+        {
+            Append(record);
+        }
+    }
+
+    private void Append(EffectWriter record)
+    {
+        _record = null;
+        LastLsn = _owner.Log!.Record(record.Written);
+        record.Return();
+    }
+}
