@@ -12,6 +12,7 @@ internal sealed class Timings
     ];
 
     private readonly TimingBucket[] _buckets = new TimingBucket[BoundNanos.Length + 1];
+    private volatile Timings[] _parts = [];
 
     /// <summary>Records a duration <paramref name="count"/> times. From any thread.</summary>
     public void Record(TimeSpan took, int count = 1)
@@ -30,8 +31,28 @@ internal sealed class Timings
         bucket.Count++;
     }
 
+    /// <summary>A histogram for another writer, which <see cref="Read"/> includes. One caller at a time.</summary>
+    public Timings AddPart()
+    {
+        _parts = [.. _parts, new Timings()];
+        return _parts[^1];
+    }
+
     /// <summary>A copy of the buckets. They are not cumulative.</summary>
-    public TimingBucket[] Read() => [.. _buckets];
+    public TimingBucket[] Read()
+    {
+        TimingBucket[] sum = [.. _buckets];
+        foreach (var part in _parts)
+        {
+            for (var i = 0; i < sum.Length; i++)
+            {
+                sum[i].Count += part._buckets[i].Count;
+                sum[i].Nanos += part._buckets[i].Nanos;
+            }
+        }
+
+        return sum;
+    }
 
     /// <summary>Interpolates within a bucket, as Prometheus does. Null if the buckets are empty.</summary>
     public static double? QuantileSeconds(IReadOnlyList<long> counts, double quantile)

@@ -63,6 +63,9 @@ public sealed class CommandContext
 
     internal long StartedTicks { get; set; }
 
+    /// <summary>Where commands are counted; held only during <see cref="CommandLoop.Run"/>.</summary>
+    internal StatisticsShard Shard { get; set; } = null!;
+
     internal ValueTask? Deferred { get; set; }
 
     /// <summary>Writes the reply of deferred work that is done.</summary>

@@ -10,7 +10,7 @@ internal static class CommandRows
 
     private static readonly Lazy<CommandSpec[]> Rows = new(Read);
 
-    /// <summary>All rows, sorted by name (ordinal), names unique. Read once: every server takes copies, since it counts the calls in them.</summary>
+    /// <summary>All rows, sorted by name (ordinal), names unique. Read once: every server takes copies, to bind its handlers.</summary>
     public static CommandSpec[] All => Rows.Value;
 
     private static CommandSpec[] Read()

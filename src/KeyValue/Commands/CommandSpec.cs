@@ -56,9 +56,6 @@ public sealed class CommandSpec
 
     internal NameIndex? SubcommandIndex { get; set; }
 
-    /// <summary>Served calls and the ticks they took, for INFO commandstats.</summary>
-    internal CommandStatistics Statistics { get; private set; } = new();
-
     /// <summary>It changes keys, or would be sent to replicas all the same: Redis has a flag for that (may_replicate), but COMMAND does not show it.</summary>
     internal bool IsReplicated => Has(CommandFlags.Write) || Name is "publish" or "spublish" or "pfcount";
 
@@ -67,11 +64,6 @@ public sealed class CommandSpec
 
     public bool Has(CommandFlags flag) => (Flags & flag) != 0;
 
-    /// <summary>This row for another server: no calls counted yet.</summary>
-    internal CommandSpec Uncounted()
-    {
-        var copy = (CommandSpec)MemberwiseClone();
-        copy.Statistics = new CommandStatistics();
-        return copy;
-    }
+    /// <summary>This row for another table, which binds its own handlers.</summary>
+    internal CommandSpec Copy() => (CommandSpec)MemberwiseClone();
 }

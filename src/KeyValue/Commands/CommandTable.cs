@@ -36,7 +36,7 @@ public sealed class CommandTable
     {
         ArgumentNullException.ThrowIfNull(bindings);
         var handlers = bindings.ToDictionary(binding => binding.Name, binding => binding.Handler, StringComparer.Ordinal);
-        var rows = Array.ConvertAll(CommandRows.All, row => row.Uncounted());
+        var rows = Array.ConvertAll(CommandRows.All, row => row.Copy());
         var unknown = handlers.Keys.Except(rows.Select(row => row.Name)).ToList();
         if (unknown.Count > 0)
         {

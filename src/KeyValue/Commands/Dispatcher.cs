@@ -46,7 +46,7 @@ internal sealed class Dispatcher
             }
 
             AbortTransaction(context, spec, mark);
-            _server.Statistics.Rejected(spec, context.Reply, mark);
+            _server.Statistics.Rejected(context, spec, mark);
             EndAsking(context, spec);
             return;
         }
@@ -82,7 +82,7 @@ internal sealed class Dispatcher
         }
         else
         {
-            _server.Statistics.Rejected(spec, context.Reply, mark);
+            _server.Statistics.Rejected(context, spec, mark);
         }
 
         context.StartedTicks = now;
@@ -190,7 +190,7 @@ internal sealed class Dispatcher
         var mark = context.Reply.Length;
         if (_server.Guard.Refuse(context, spec))
         {
-            _server.Statistics.Rejected(spec, context.Reply, mark);
+            _server.Statistics.Rejected(context, spec, mark);
             return;
         }
 
@@ -208,7 +208,7 @@ internal sealed class Dispatcher
 
     private void Note(CommandContext context, CommandSpec spec, int mark, long ticks)
     {
-        _server.Statistics.Ran(spec, context.Reply, mark, ticks);
+        _server.Statistics.Ran(context, spec, mark, ticks);
         if (spec.IsAudited)
         {
             AdminAudit.Record(context, spec);

@@ -56,6 +56,19 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     /// </remarks>
     public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
+        var shard = client.Context.Shard = server.Statistics.Hold();
+        try
+        {
+            return RunAll(buffer, ref start, end, slice);
+        }
+        finally
+        {
+            shard.Release();
+        }
+    }
+
+    private LoopState RunAll(byte[] buffer, ref int start, int end, int slice)
+    {
         var (context, began) = (client.Context, start);
         var nowMs = server.NowMs;
         context.NowMs = nowMs;

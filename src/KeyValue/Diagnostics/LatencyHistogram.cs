@@ -5,7 +5,7 @@ namespace Trefoil.KeyValue.Diagnostics;
 /// <summary>How long the calls of one command took: counts per range of nanoseconds, two significant digits, up to a second.</summary>
 /// <remarks>
 /// The layout of an HDR histogram (Tene): ranges double in width every 128 counters, so each is at most a hundredth of its value wide.
-/// Recording is an addition to one of 3072 numbers. Written by the I/O thread; readers may see it a moment late.
+/// Recording is an addition to one of 3072 numbers. One writer at a time; readers take a copy with <see cref="Add"/>.
 /// </remarks>
 internal sealed class LatencyHistogram
 {
@@ -14,15 +14,19 @@ internal sealed class LatencyHistogram
     private const int SubBuckets = 2 * Half;
     private const long Highest = 1_000_000_000;
     private const int Buckets = 23;
-    private readonly int[] _counts = new int[(Buckets + 1) * Half];
+    private readonly long[] _counts = new long[(Buckets + 1) * Half];
 
     /// <summary>Recorded calls.</summary>
-    public long Total { get; private set; }
+    public long Total => _counts.Sum();
 
-    public void Record(long nanoseconds)
+    public void Record(long nanoseconds) => _counts[IndexOf((ulong)Math.Clamp(nanoseconds, 1, Highest))]++;
+
+    public void Add(LatencyHistogram other)
     {
-        _counts[IndexOf((ulong)Math.Clamp(nanoseconds, 1, Highest))]++;
-        Total++;
+        for (var i = 0; i < _counts.Length; i++)
+        {
+            _counts[i] += other._counts[i];
+        }
     }
 
     /// <summary>The upper end, in nanoseconds, of the range below which this part (0..100) of the calls stayed.</summary>
@@ -45,9 +49,9 @@ internal sealed class LatencyHistogram
     /// <summary>Cumulative counts at doubling times from 1 µs: (microseconds, calls up to then), only where something was added.</summary>
     public IEnumerable<(long Micros, long Calls)> Doubling()
     {
-        var (seen, told) = (0L, 0L);
+        var (seen, told, total) = (0L, 0L, Total);
         var level = 1024UL;
-        for (var i = 0; i < _counts.Length && told < Total; i++)
+        for (var i = 0; i < _counts.Length && told < total; i++)
         {
             seen += _counts[i];
             if (i < IndexOf(level))

@@ -1,24 +1,46 @@
 using Trefoil.Http;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Diagnostics;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Server;
 
-/// <summary>Counters for INFO. Written by the I/O thread; readers may see them a moment late.</summary>
+/// <summary>Counters for INFO. Any thread may write them; readers may see them a moment late.</summary>
 public sealed class ServerStatistics(TimeProvider time)
 {
     /// <summary>Different error codes counted apart; the rest only in the total.</summary>
     private const int MaxErrorCodes = 128;
 
+    // Fields, because the operators of a counter apply only to variables.
+    internal Counter Connections = new();
+    internal Counter RejectedConnections = new();
+    internal Counter InputBytes = new();
+    internal Counter OutputBytes = new();
+    internal Counter OutputLimitDisconnections = new();
+    internal Counter QueryBufferLimitDisconnections = new();
+    internal Counter ReadsProcessed = new();
+    internal Counter WritesProcessed = new();
+
+    /// <summary>Connections closed because a command failed inside.</summary>
+    internal Counter Faults = new();
+
+    /// <summary>The shard that this thread held last, which is probably free and in its cache.</summary>
+    [ThreadStatic]
+    private static int _lastShard;
+
     /// <summary>A clock finer than a nanosecond is read as one of a nanosecond; coarser ones (Windows: 100 ns) as what they are.</summary>
     private readonly long _nanosecondsPerTick = Math.Max(1, 1_000_000_000 / time.TimestampFrequency);
 
     private readonly SortedDictionary<string, long> _errors = new(StringComparer.Ordinal);
+    private readonly Lock _lock = new();
     private (long Commands, long Input, long Output) _sampled;
     private long _sampledMs;
     private long _droppedPublishes;
 
-    internal long Commands { get; private set; }
+    /// <summary>As many as threads have run commands at the same time.</summary>
+    private volatile StatisticsShard[] _shards = [];
+
+    internal long Commands => _shards.Sum(shard => shard.Calls);
 
     /// <summary>Of commands on keys and channels, so without health checks and administration. Never reset.</summary>
     internal Timings Durations { get; } = new();
@@ -29,36 +51,17 @@ public sealed class ServerStatistics(TimeProvider time)
     /// <summary>Whether it is recorded how long each call took (latency-tracking).</summary>
     internal bool TracksLatency { get; set; } = true;
 
-    internal long Connections { get; set; }
-
-    internal long RejectedConnections { get; set; }
-
-    internal long InputBytes { get; set; }
-
-    internal long OutputBytes { get; set; }
-
     internal long ErrorReplies { get; private set; }
-
-    internal long OutputLimitDisconnections { get; set; }
-
-    internal long QueryBufferLimitDisconnections { get; set; }
 
     /// <summary>Published messages that did not reach another node: it could not be reached, or read too slowly.</summary>
     internal long DroppedPublishes => Volatile.Read(ref _droppedPublishes);
-
-    /// <summary>Connections closed because a command failed inside.</summary>
-    internal long Faults { get; set; }
-
-    internal long ReadsProcessed { get; set; }
-
-    internal long WritesProcessed { get; set; }
 
     /// <summary>Error replies by their first word.</summary>
     internal IReadOnlyList<KeyValuePair<string, long>> Errors
     {
         get
         {
-            lock (_errors)
+            lock (_lock)
             {
                 return [.. _errors];
             }
@@ -68,32 +71,64 @@ public sealed class ServerStatistics(TimeProvider time)
     /// <summary>From any thread.</summary>
     internal void Dropped(int publishes) => Interlocked.Add(ref _droppedPublishes, publishes);
 
-    internal void Ran(CommandSpec spec, RespWriter reply, int mark, long ticks)
+    /// <summary>A shard that only the caller writes until it releases it.</summary>
+    internal StatisticsShard Hold()
     {
-        Commands++;
-        spec.Statistics.Ran(ticks, TracksLatency ? _nanosecondsPerTick : 0);
-        if (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly | CommandFlags.PubSub) && !spec.Has(CommandFlags.Admin))
+        var (shards, last) = (_shards, _lastShard);
+        return last < shards.Length && shards[last].TryHold() ? shards[last] : HoldAnother();
+    }
+
+    /// <summary>The sums of a command over all shards, without its histogram.</summary>
+    internal CommandStatistics Of(CommandSpec spec)
+    {
+        var sum = default(CommandStatistics);
+        foreach (var shard in _shards)
         {
-            Durations.RecordUnshared(ticks * _nanosecondsPerTick);
+            var part = shard[spec];
+            sum.Calls += part.Calls;
+            sum.Ticks += part.Ticks;
+            sum.Rejected += part.Rejected;
+            sum.Failed += part.Failed;
         }
 
-        if (IsError(reply, mark))
+        return sum;
+    }
+
+    /// <summary>A copy of a command's histogram over all shards; null if no call was recorded.</summary>
+    internal LatencyHistogram? LatenciesOf(CommandSpec spec)
+    {
+        LatencyHistogram? sum = null;
+        foreach (var shard in _shards)
         {
-            spec.Statistics.Failed++;
-            CountError(reply.Written[mark..]);
+            if (shard[spec].Latencies is { } part)
+            {
+                (sum ??= new LatencyHistogram()).Add(part);
+            }
+        }
+
+        return sum is { Total: > 0 } ? sum : null;
+    }
+
+    internal void Ran(CommandContext context, CommandSpec spec, int mark, long ticks)
+    {
+        context.Shard.Ran(spec, ticks, _nanosecondsPerTick, TracksLatency);
+        if (IsError(context.Reply, mark))
+        {
+            context.Shard[spec].Failed++;
+            CountError(context.Reply.Written[mark..]);
         }
     }
 
-    internal void Rejected(CommandSpec? spec, RespWriter reply, int mark)
+    internal void Rejected(CommandContext context, CommandSpec? spec, int mark)
     {
         if (spec is not null)
         {
-            spec.Statistics.Rejected++;
+            context.Shard[spec].Rejected++;
         }
 
-        if (IsError(reply, mark))
+        if (IsError(context.Reply, mark))
         {
-            CountError(reply.Written[mark..]);
+            CountError(context.Reply.Written[mark..]);
         }
     }
 
@@ -113,21 +148,49 @@ public sealed class ServerStatistics(TimeProvider time)
             return;
         }
 
-        CommandsPerSecond = (Commands - _sampled.Commands) * 1000 / elapsed;
-        InputPerSecond = (InputBytes - _sampled.Input) / 1.024 / elapsed;
-        OutputPerSecond = (OutputBytes - _sampled.Output) / 1.024 / elapsed;
-        _sampled = (Commands, InputBytes, OutputBytes);
-        _sampledMs = nowMs;
+        lock (_lock)
+        {
+            var now = (Commands, Input: InputBytes.Value, Output: OutputBytes.Value);
+            CommandsPerSecond = (now.Commands - _sampled.Commands) * 1000 / elapsed;
+            InputPerSecond = (now.Input - _sampled.Input) / 1.024 / elapsed;
+            OutputPerSecond = (now.Output - _sampled.Output) / 1.024 / elapsed;
+            (_sampled, _sampledMs) = (now, nowMs);
+        }
     }
 
     internal void Reset()
     {
-        Commands = Connections = RejectedConnections = InputBytes = OutputBytes = ErrorReplies = 0;
-        OutputLimitDisconnections = QueryBufferLimitDisconnections = ReadsProcessed = WritesProcessed = 0;
-        _sampled = default;
-        lock (_errors)
+        Counter[] counters =
+        [
+            Connections, RejectedConnections, InputBytes, OutputBytes, OutputLimitDisconnections,
+            QueryBufferLimitDisconnections, ReadsProcessed, WritesProcessed,
+        ];
+        lock (_lock)
         {
+            Array.ForEach(counters, counter => counter.Reset());
+            Array.ForEach(_shards, shard => shard.Reset());
+            (_sampled, ErrorReplies) = (default, 0);
             _errors.Clear();
+        }
+    }
+
+    private StatisticsShard HoldAnother()
+    {
+        lock (_lock)
+        {
+            for (var i = 0; ; i++)
+            {
+                if (i == _shards.Length)
+                {
+                    _shards = [.. _shards, new StatisticsShard(Durations.AddPart())];
+                }
+
+                if (_shards[i].TryHold())
+                {
+                    _lastShard = i;
+                    return _shards[i];
+                }
+            }
         }
     }
 
@@ -135,11 +198,11 @@ public sealed class ServerStatistics(TimeProvider time)
 
     private void CountError(ReadOnlySpan<byte> reply)
     {
-        ErrorReplies++;
         var end = reply.IndexOfAny((byte)' ', (byte)'\r');
         var code = System.Text.Encoding.Latin1.GetString(reply[1..Math.Clamp(end, 1, 32)]);
-        lock (_errors)
+        lock (_lock)
         {
+            ErrorReplies++;
             if (_errors.TryGetValue(code, out var count) || _errors.Count < MaxErrorCodes)
             {
                 _errors[code] = count + 1;

@@ -23,13 +23,14 @@ internal static class KeyMetrics
         metrics.Gauge(Prefix + "_clients", "Connections to the RESP port.", () => keys()?.Clients.Count);
         metrics.Counter(
             Prefix + "_rejected_connections_total", "Connections refused by the RESP port.",
-            () => keys()?.Statistics.RejectedConnections);
+            () => keys()?.Statistics.RejectedConnections.Value);
         metrics.Counter(
             "trefoil_commands_total", "Commands run. Except for get and set, a command is absent until its first call.",
             ["command"],
             () => from spec in keys()?.Table.All ?? []
-                  where spec.Statistics.Calls > 0 || spec.Name is "get" or "set"
-                  select new Reading(spec.Statistics.Calls, spec.Name));
+                  let calls = keys()?.Statistics.Of(spec).Calls ?? 0
+                  where calls > 0 || spec.Name is "get" or "set"
+                  select new Reading(calls, spec.Name));
         metrics.Counter(
             "trefoil_command_errors_total", "Error replies other than redirects.", () => Errors(areRedirects: false));
         metrics.Counter("trefoil_command_redirects_total", "MOVED and ASK replies.", () => Errors(areRedirects: true));

@@ -159,11 +159,6 @@ internal static class ConfigCommands
         context.Server.Statistics.Reset();
         context.Server.Store.ResetStatistics();
         context.Server.Memory.ResetStatistics();
-        foreach (var spec in context.Server.Table.All)
-        {
-            spec.Statistics.Reset();
-        }
-
         context.Reply.Ok();
     }
 }

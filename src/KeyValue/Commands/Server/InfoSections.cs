@@ -80,14 +80,14 @@ internal static class InfoSections
     public static void Statistics(InfoText text, KeyValueServer server)
     {
         var statistics = server.Statistics;
-        text.Add("total_connections_received", statistics.Connections);
+        text.Add("total_connections_received", statistics.Connections.Value);
         text.Add("total_commands_processed", statistics.Commands);
         text.Add("instantaneous_ops_per_sec", statistics.CommandsPerSecond);
-        text.Add("total_net_input_bytes", statistics.InputBytes);
-        text.Add("total_net_output_bytes", statistics.OutputBytes);
+        text.Add("total_net_input_bytes", statistics.InputBytes.Value);
+        text.Add("total_net_output_bytes", statistics.OutputBytes.Value);
         text.Add("instantaneous_input_kbps", statistics.InputPerSecond.ToString("F2", CultureInfo.InvariantCulture));
         text.Add("instantaneous_output_kbps", statistics.OutputPerSecond.ToString("F2", CultureInfo.InvariantCulture));
-        text.Add("rejected_connections", statistics.RejectedConnections);
+        text.Add("rejected_connections", statistics.RejectedConnections.Value);
         text.Add("expired_keys", server.Store.ExpiredCount);
         text.Add("evicted_keys", server.Store.EvictedCount);
         text.Add("evicted_clients", 0);
@@ -100,12 +100,12 @@ internal static class InfoSections
         text.Add("pubsubshard_channels", server.PubSub.Count(SubscriptionKind.Shard));
         text.Add("cluster_publishes_dropped", statistics.DroppedPublishes);
         text.Add("tracking_total_keys", 0);
-        text.Add("unexpected_error_replies", statistics.Faults);
+        text.Add("unexpected_error_replies", statistics.Faults.Value);
         text.Add("total_error_replies", statistics.ErrorReplies);
-        text.Add("total_reads_processed", statistics.ReadsProcessed);
-        text.Add("total_writes_processed", statistics.WritesProcessed);
-        text.Add("client_query_buffer_limit_disconnections", statistics.QueryBufferLimitDisconnections);
-        text.Add("client_output_buffer_limit_disconnections", statistics.OutputLimitDisconnections);
+        text.Add("total_reads_processed", statistics.ReadsProcessed.Value);
+        text.Add("total_writes_processed", statistics.WritesProcessed.Value);
+        text.Add("client_query_buffer_limit_disconnections", statistics.QueryBufferLimitDisconnections.Value);
+        text.Add("client_output_buffer_limit_disconnections", statistics.OutputLimitDisconnections.Value);
     }
 
     public static void Cpu(InfoText text, KeyValueServer server)
@@ -125,7 +125,7 @@ internal static class InfoSections
     {
         foreach (var spec in server.Table.All)
         {
-            var statistics = spec.Statistics;
+            var statistics = server.Statistics.Of(spec);
             if (statistics.Calls + statistics.Rejected + statistics.Failed == 0)
             {
                 continue;
@@ -151,7 +151,7 @@ internal static class InfoSections
     {
         foreach (var spec in server.Table.All)
         {
-            if (spec.Statistics.Latencies is { Total: > 0 } latencies)
+            if (server.Statistics.LatenciesOf(spec) is { } latencies)
             {
                 text.Add($"latency_percentiles_usec_{spec.Name}", string.Join(',', server.Settings.LatencyPercentiles.Select(
                     percentile => string.Create(CultureInfo.InvariantCulture, $"p{ConfigEffects.ShowPercentile(percentile)}={latencies.Percentile(percentile) / 1000.0:F3}"))));

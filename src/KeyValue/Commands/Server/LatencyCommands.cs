@@ -90,15 +90,20 @@ internal static class LatencyCommands
             }
         }
 
-        specs.RemoveAll(spec => spec.Statistics.Latencies is null or { Total: 0 });
-        context.Reply.Map(specs.Count);
+        var (mark, count) = (context.Reply.Length, 0);
         foreach (var spec in specs)
         {
-            var steps = spec.Statistics.Latencies!.Doubling().ToList();
+            if (context.Server.Statistics.LatenciesOf(spec) is not { } latencies)
+            {
+                continue;
+            }
+
+            count++;
+            var steps = latencies.Doubling().ToList();
             context.Reply.Bulk(spec.Name);
             context.Reply.Map(2);
             context.Reply.Bulk("calls"u8);
-            context.Reply.Integer(spec.Statistics.Latencies.Total);
+            context.Reply.Integer(latencies.Total);
             context.Reply.Bulk("histogram_usec"u8);
             context.Reply.Map(steps.Count);
             foreach (var (micros, calls) in steps)
@@ -107,6 +112,8 @@ internal static class LatencyCommands
                 context.Reply.Integer(calls);
             }
         }
+
+        context.Reply.MapAt(mark, count);
     }
 
     private static CommandSpec? Find(CommandContext context, int index)

@@ -77,7 +77,7 @@ public sealed class PubSubTests
             Assert.Equal($"*[$message,$c,${message}]", await good.ReplyAsync());
         }
 
-        Assert.Equal(1, service.Server.Statistics.OutputLimitDisconnections);
+        Assert.Equal(1, service.Server.Statistics.OutputLimitDisconnections.Value);
         Assert.Equal(":1", await publisher.CallAsync("PUBLISH", "c", "m"));
         Assert.Equal("*[$c,:1]", await publisher.CallAsync("PUBSUB", "NUMSUB", "c"));
     }
@@ -102,7 +102,7 @@ public sealed class PubSubTests
         }
 
         await Eventually.True("cut", () => service.Server.Clients.Count == 2, Deadline);
-        Assert.Equal(1, service.Server.Statistics.OutputLimitDisconnections);
+        Assert.Equal(1, service.Server.Statistics.OutputLimitDisconnections.Value);
     }
 
     [Theory]

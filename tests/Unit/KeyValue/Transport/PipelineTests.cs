@@ -41,7 +41,7 @@ public sealed class PipelineTests
 
         await Assert.ThrowsAsync<System.Net.Sockets.SocketException>(() => EchoAsync(client, 1000));
 
-        Assert.Equal(1, service.Server.Statistics.QueryBufferLimitDisconnections);
+        Assert.Equal(1, service.Server.Statistics.QueryBufferLimitDisconnections.Value);
     }
 
     [Theory]
