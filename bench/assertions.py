@@ -2,7 +2,7 @@
 import argparse, gc, itertools, json, os, random, selectors, shutil, signal, subprocess, sys, tempfile, threading, time
 
 from http_link import Link, request
-from kv import free_port
+from servers import free_port
 
 LENSES = ["recency", "confidence", "consensus", "vote", "authority", "skeptic", "layered", "all"]
 LAUNCHED = "artifacts/launcher/current/trefoil"

@@ -1,7 +1,7 @@
 """Memory per key and time to restart, redis-server and Trefoil in turn. bench/README.md says how to read it."""
 import argparse, json, os, shutil, signal, socket, statistics, subprocess, sys, tempfile, time
 
-from kv import call, free_port
+from servers import call, free_port
 
 
 def arguments():

@@ -1,7 +1,8 @@
 """redis-server and Trefoil as caches of one size on one Zipf trace: hit ratio per policy. bench/README.md says how to read it."""
-import argparse, itertools, json, os, random, shutil, socket, subprocess, sys, tempfile, time
+import argparse, contextlib, itertools, json, os, random, socket, subprocess, sys, time
 
-from kv import call, start
+from servers import Setup, call, serve
+from sizing import LAUNCHED
 
 BAR = 3.0  # points that Trefoil may be worse
 
@@ -16,7 +17,6 @@ def arguments():
     parser.add_argument("--size", type=int, default=128, help="bytes of a value")
     parser.add_argument("--shift", type=float, default=0.25, help="part of the keys whose popularity changes at the half: a trace that ages")
     parser.add_argument("--seed", type=int, default=1)
-    parser.set_defaults(log="off", trefoil="")
     return parser.parse_args()
 
 
@@ -91,12 +91,11 @@ def run(options, caches, policy, memories):
 
 def main():
     options = arguments()
-    folder = tempfile.mkdtemp(prefix="trefoil-bench-")
-    servers, rows = [], []
+    rows = []
     memory = options.memory << 20
     subprocess.run(["./trefoil", "--version"], capture_output=True)  # builds on first use
-    try:
-        servers = start(options, folder)
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(serve("redis", Setup().redis, "redis-server")), stack.enter_context(serve("trefoil", Setup().trefoil, LAUNCHED))]
         caches = [Cache(server, b"v" * options.size) for server in servers]
         print(f"{options.requests} requests for {options.keys} keys, Zipf {options.skew}, {options.size} bytes, maxmemory {options.memory} MiB\n")
         print(f"{'policy':16} {'at equal':10} {'redis keys':>10} {'hits %':>7} {'ours keys':>10} {'hits %':>7} {'points':>7}", flush=True)
@@ -108,10 +107,6 @@ def main():
             same = run(options, caches, policy, [memory, int(per_key * equal[0]["keys"])])
             show("keys", same)
             rows += [{"equal": "memory", **row} for row in equal] + [{"equal": "keys", **row} for row in same]
-    finally:
-        for server in servers:
-            server.stop()
-        shutil.rmtree(folder, ignore_errors=True)
     os.makedirs("bench/results", exist_ok=True)
     path = time.strftime("bench/results/eviction-%Y%m%d-%H%M%S.json")
     with open(path, "w") as out:

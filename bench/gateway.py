@@ -2,7 +2,7 @@
 import argparse, itertools, json, os, shutil, socket, subprocess, sys, tempfile, time
 
 from http_link import Link
-from kv import free_port
+from servers import free_port
 
 LAUNCHED = "artifacts/launcher/current/trefoil"
 BAR_US = 150

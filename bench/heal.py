@@ -3,7 +3,7 @@ import argparse, json, os, re, shutil, signal, subprocess, sys, tempfile, time, 
 
 from assertions import LAUNCHED, assertion, ingest
 from http_link import Link
-from kv import call
+from servers import call
 
 SECONDS_BAR, BYTES_BAR = 2, 5
 LIMIT = 120  # seconds for each thing that is awaited

@@ -1,7 +1,7 @@
 """How long redis-cli needs to move slots between local nodes. bench/README.md says how to read it."""
 import argparse, binascii, json, os, re, shutil, socket, subprocess, sys, tempfile, time
 
-from kv import call
+from servers import call
 
 
 def arguments():

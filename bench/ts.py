@@ -1,7 +1,7 @@
 """Time series on one node, influxd and Trefoil in turn: durable ingest, disk, aggregates, restart. bench/README.md says how to read it."""
 import argparse, http.client, itertools, json, os, random, shutil, signal, statistics, subprocess, sys, tempfile, threading, time, urllib.parse
 
-from kv import free_port
+from servers import free_port
 
 LAUNCHED = "artifacts/launcher/current/trefoil"
 HOSTS, STEP_NS, START_NS = 100, 10 * 10**9, 1_700_000_000 * 10**9

@@ -1,7 +1,7 @@
 """Time series on one node and on three that all keep every point, in turn: durable ingest per copy. bench/README.md says how to read it."""
 import argparse, itertools, json, os, shutil, signal, statistics, subprocess, sys, tempfile, time
 
-from kv import all_free
+from servers import all_free
 from ts import LAUNCHED, Server, Trefoil, batches, ingest
 
 NODES, SHARDS, BAR = 3, 12, 0.6

@@ -1,7 +1,7 @@
 """Time series on three nodes beside one: what it costs to ask others for the points. bench/README.md says how to read it."""
 import argparse, json, os, shutil, subprocess, sys, tempfile, time
 
-from kv import all_free
+from servers import all_free
 from ts import LAUNCHED, QUESTIONS, Trefoil, ask_all, batches, ingest, numbers
 
 SHARDS = 12
