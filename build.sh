@@ -30,6 +30,7 @@ usage: ./build.sh COMMAND
 
 'check', 'interop', 'soak' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
 'interop' and 'soak' also need helm, docker-compose and weed, which they install with micromamba if they are not on PATH.
+'bench kv' installs Valkey and Redis with micromamba, and Garnet as a .NET tool, in artifacts/peers.
 'pack' and 'dist' need npm, for the dashboard.
 Exit codes: 0 ok, 1 failed, 2 usage, or something is not installed.
 EOF

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# redis-server and Trefoil in turn under redis-benchmark; see bench/README.md. Usage: bench/kv.sh [ROUNDS] [SIZES] [PIPELINES] [TESTS]
+# The key-value engine beside Valkey, Redis and Garnet; see bench/README.md. Options: bench/kv.sh --help
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 exec python3 bench/kv.py "$@"

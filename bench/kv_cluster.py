@@ -1,0 +1,126 @@
+"""Three managed nodes at quorum: replicated writes beside Valkey, a long fill, and the CPU of an idle node."""
+import itertools
+import time
+from argparse import Namespace
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from threading import Event
+
+from kv_load import drive, in_order, many, scaled, sets
+from kv_programs import Programs
+from kv_report import Result, Row
+from kv_throughput import ROUNDS, compare, judge
+from servers import Server, Setup, call, cpu_seconds, expect, info, memory
+from sizing import MIB, Node, cluster, wait
+
+FILL_KEYS, FILL_SECONDS, CATCH_UP_SECONDS = 20_000_000, 180, 15
+IDLE_BAR = 1  # Percent of a core.
+IDLE_WAIT, IDLE_SECONDS = 10, 10
+
+
+def primary_port(nodes: list[Node]) -> int:
+    """Waits for one."""
+    found: list[int] = []
+
+    def is_found() -> bool:
+        found.extend(node.ports["resp"] for node in nodes
+                     if info(node.ports["resp"], "replication").get("role") == "master")
+        return bool(found)
+
+    wait("a primary", is_found)
+    return found[0]
+
+
+def as_server(nodes: list[Node]) -> Server:
+    return Server("trefoil", primary_port(nodes), [node.process.pid for node in nodes])
+
+
+def online_replicas(server: Server) -> int:
+    return call(server.port, "info", "replication").count("state=online")
+
+
+def valkey_with_replicas(programs: Programs, stack: ExitStack) -> Server:
+    primary = stack.enter_context(programs.start("valkey", Setup("everysec")))
+    name = call(primary.port, "cluster", "myid")
+    for _ in range(2):
+        replica = stack.enter_context(programs.start("valkey", Setup("everysec"), slots=False))
+        expect("OK", replica.port, "cluster", "meet", "127.0.0.1", str(primary.port), str(primary.port + 1))
+        wait("a replica of Valkey", lambda: call(replica.port, "cluster", "replicate", name) == "OK")
+        primary.pids += replica.pids
+    wait("the replicas of Valkey", lambda: online_replicas(primary) == 2)
+    return primary
+
+
+def replicated(options: Namespace, programs: Programs) -> Result:
+    with ExitStack() as stack:
+        nodes = stack.enter_context(cluster(options.program))
+        for node in nodes:
+            expect("OK", node.ports["resp"], "config", "set", "save", "")
+        servers = [as_server(nodes), valkey_with_replicas(programs, stack)]
+        runs = compare(servers, [("SET", 16)], 64, options.rounds or ROUNDS, options.scale, 1.5)["SET", 16]
+        online = {server.name: online_replicas(server) for server in servers}
+    return Result([*judge("SET -P 16 -d 64", runs, 1.0), Row("  replicas online at the end", dict(online))], dict(runs))
+
+
+def watch_elections(ports: list[int], done: Event) -> tuple[dict[int, int], dict[int, int]]:
+    """Raft terms and epochs of the shard, each with the second in which it was first seen. An election begins one."""
+    terms: dict[int, int] = {}
+    epochs: dict[int, int] = {}
+    began = time.monotonic()
+    while True:
+        is_last = done.is_set()
+        for port in ports:
+            for seen, section, name in ((terms, "raft", "raft_term"), (epochs, "replication", "replication_epoch")):
+                if value := info(port, section).get(name):
+                    seen.setdefault(int(value), round(time.monotonic() - began))
+        if is_last:
+            return terms, epochs
+        done.wait(1)
+
+
+def keys_on_all(ports: list[int], expected: int) -> int:
+    until = time.monotonic() + CATCH_UP_SECONDS
+    while True:
+        least = min(int(size) if size.isdigit() else 0 for size in (call(port, "dbsize") for port in ports))
+        if least >= expected or time.monotonic() > until:
+            return least
+        time.sleep(0.2)
+
+
+def quorum(options: Namespace, _: Programs) -> Result:
+    count, done = scaled(FILL_KEYS, options.scale), Event()
+    with cluster(options.program) as nodes, ThreadPoolExecutor(1) as pool:
+        server, ports = as_server(nodes), [node.ports["resp"] for node in nodes]
+        watching = pool.submit(watch_elections, ports, done)
+        clients, began = many(sets(64, in_order(count, 100))), time.monotonic()
+        until: float = began + FILL_SECONDS * max(1, options.scale)
+        try:
+            longest = drive(server, clients, lambda: time.monotonic() > until, lambda: primary_port(nodes))
+            seconds, stored = time.monotonic() - began, keys_on_all(ports, count)
+        finally:
+            done.set()
+        (terms, epochs), peak = watching.result(), max(memory(pid, "VmHWM") for pid in server.pids)
+    elections = {"Raft": max(terms) - min(terms), "primary": len(epochs) - 1}
+    faults = Counter(itertools.chain.from_iterable(client.faults for client in clients))
+    return Result([
+        Row("keys on every node", {"trefoil": stored}, None, str(count), stored == count),
+        *(Row(f"{kind} elections", {"trefoil": held}, None, "0", held == 0) for kind, held in elections.items()),
+        Row("clients dropped or refused", {"trefoil": faults.total()}, None, "0", not faults),
+        Row("duration, s", {"trefoil": seconds}),
+        Row("longest request, ms", {"trefoil": longest}),
+        Row("peak resident size of a node, MiB", {"trefoil": peak / MIB}),
+    ], {"terms": terms, "epochs": epochs, "faults": dict(faults.most_common(10))})
+
+
+def idle(options: Namespace, _: Programs) -> Result:
+    seconds = max(1, IDLE_SECONDS * options.scale)
+    with cluster(options.program) as nodes:
+        time.sleep(max(1, IDLE_WAIT * options.scale))  # The JIT compiler is busy at first.
+        before = {node.process.pid: cpu_seconds([node.process.pid]) for node in nodes}
+        time.sleep(seconds)
+        percents = [(cpu_seconds([pid]) - used) / seconds * 100 for pid, used in before.items()]
+    return Result([
+        Row("the busiest, % of a core", {"trefoil": max(percents)}, None, f"<= {IDLE_BAR}", max(percents) <= IDLE_BAR),
+        Row("mean of the three", {"trefoil": sum(percents) / 3}),
+    ], {"percents": percents})
