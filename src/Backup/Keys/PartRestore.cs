@@ -107,12 +107,16 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, SlotS
 
             if (index > 0)
             {
-                var moved = new List<object>();
-                table.Collect(0, int.MaxValue, moved);
-                table.Clear();
-                foreach (var entry in moved.Where(entry => !result.Contains(KeyedValue.KeyOf(entry), long.MinValue)))
+                foreach (var entry in table.DetachAll())
                 {
-                    result.Load(entry, clock: null);
+                    if (result.Contains(entry.Key, long.MinValue))
+                    {
+                        Garbage.Retire(entry);
+                    }
+                    else
+                    {
+                        result.Load(entry, clock: null);
+                    }
                 }
             }
         }

@@ -17,11 +17,11 @@ internal sealed class ListTaking(bool fromHead, long? count = null) : Taking
         reply.Bulk(key);
         if (count is { } many)
         {
-            ListPops.Take(table, reply, entry.List!, many, fromHead);
+            ListPops.Take(table, reply, entry.List!.Value, many, fromHead);
         }
         else
         {
-            ListPops.TakeOne(table, reply, entry.List!, fromHead);
+            ListPops.TakeOne(table, reply, entry.List!.Value, fromHead);
         }
     }
 }
@@ -37,7 +37,7 @@ internal sealed class MoveTaking(byte[] target, bool fromHead, bool toHead) : Ta
 
     /// <inheritdoc/>
     public override void Take(SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, RespWriter reply, long nowMs) =>
-        ListPops.Move(table, reply, entry.List!, target, fromHead, toHead, nowMs);
+        ListPops.Move(table, reply, entry.List!.Value, target, fromHead, toHead, nowMs);
 
     /// <inheritdoc/>
     public override void Nothing(RespWriter reply) => reply.Null();

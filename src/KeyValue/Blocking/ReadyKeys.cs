@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;
@@ -48,6 +49,7 @@ internal static class ReadyKeys
     private static void Serve(SlotTable table, BlockedPop blocked, byte[] key, KeyEntry entry, long nowMs, int term)
     {
         var client = blocked.Client;
+        using var garbage = Garbage.Defer();
         using var reply = new RespWriter { Protocol = client.Output.Protocol };
         table.BeginRecord();
         try

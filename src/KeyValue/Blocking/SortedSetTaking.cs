@@ -13,7 +13,7 @@ internal sealed class SortedSetTaking(bool lowest, long? count = null) : Taking
     /// <inheritdoc/>
     public override void Take(SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, RespWriter reply, long nowMs)
     {
-        var set = entry.SortedSet!;
+        var set = entry.SortedSet!.Value;
         reply.Array(count is null ? 3 : 2);
         reply.Bulk(key);
         var taken = (int)Math.Min(count ?? 1, set.Count);

@@ -6,6 +6,7 @@ using Trefoil.KeyValue.Commands.Session;
 using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Commands;
 
@@ -199,7 +200,11 @@ internal sealed class Dispatcher
             context.Store.Table(context.Slot).IsUntouched = LeavesNoTrace(context, spec);
         }
 
-        spec.Handler!(context);
+        using (Garbage.Defer())
+        {
+            spec.Handler!(context);
+        }
+
         Tell(context, spec);
         var now = _server.Time.GetTimestamp();
         Note(context, spec, mark, now - context.StartedTicks);
@@ -250,6 +255,7 @@ internal sealed class Dispatcher
     /// <summary>What a command changes is one record of the log, so that a crash keeps all of it or nothing.</summary>
     private static void Handle(CommandContext context, CommandSpec spec)
     {
+        using var garbage = Garbage.Defer();
         if (!spec.Has(CommandFlags.Write))
         {
             spec.Handler!(context);

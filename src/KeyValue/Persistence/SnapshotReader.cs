@@ -197,6 +197,10 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
             {
                 keys.Table(slot).Load(entry, clock);
             }
+            else
+            {
+                Garbage.Retire(entry);
+            }
         }
     }
 

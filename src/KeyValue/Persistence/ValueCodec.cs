@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
@@ -31,16 +32,16 @@ internal static class ValueCodec
                 WriteString(writer, entry);
                 break;
             case EntryType.Hash:
-                WriteHash(writer, entry.Hash!);
+                WriteHash(writer, entry.Hash!.Value);
                 break;
             case EntryType.List:
-                WriteList(writer, entry.List!);
+                WriteList(writer, entry.List!.Value);
                 break;
             case EntryType.Set:
-                WriteSet(writer, entry.Set!);
+                WriteSet(writer, entry.Set!.Value);
                 break;
             default:
-                WriteSortedSet(writer, entry.SortedSet!);
+                WriteSortedSet(writer, entry.SortedSet!.Value);
                 break;
         }
     }
@@ -56,9 +57,9 @@ internal static class ValueCodec
     /// <summary>
     /// Reads a body into an entry that carries <paramref name="key"/> and <paramref name="expireAtMs"/> (<see cref="KeyedValue.NoExpiry"/>
     /// for none), ready for <see cref="SlotTable.Restore"/>; null with the reader's failure set if it is malformed, empty, holds something
-    /// twice, or is of a kind that this server does not have.
+    /// twice, or is of a kind that this server does not have. The caller owns the entry.
     /// </summary>
-    public static object? ReadBody(scoped ref RdbReader reader, byte type, ReadOnlySpan<byte> key, long expireAtMs)
+    public static Entry? ReadBody(scoped ref RdbReader reader, byte type, ReadOnlySpan<byte> key, long expireAtMs)
     {
         if (!reader.TryBegin(type, out var kind))
         {
@@ -70,27 +71,34 @@ internal static class ValueCodec
             return ReadString(ref reader, key, expireAtMs);
         }
 
-        KeyedValue value = kind switch
+        var entry = kind switch
         {
-            RdbKind.Hash => ReadHash(ref reader, key),
-            RdbKind.List => ReadList(ref reader, key),
-            RdbKind.Set => ReadSet(ref reader, key),
-            _ => ReadSortedSet(ref reader, key),
+            RdbKind.Hash => ReadHash(ref reader, HashValue.Create(key, expireAtMs)),
+            RdbKind.List => ReadList(ref reader, ListValue.Create(key, expireAtMs)),
+            RdbKind.Set => ReadSet(ref reader, SetValue.Create(key, expireAtMs)),
+            _ => ReadSortedSet(ref reader, SortedSetValue.Create(key, expireAtMs)),
         };
         if (reader.Failure is not null)
         {
+            Garbage.Retire(entry);
             return null;
         }
 
-        value.ExpireAtMs = expireAtMs;
-        return value;
+        return entry;
     }
 
     /// <summary>Reads type and body that fill <paramref name="bytes"/> exactly, as a payload without its footer; null as for <see cref="ReadBody"/>.</summary>
-    public static object? Read(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, long expireAtMs)
+    public static Entry? Read(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, long expireAtMs)
     {
         var reader = new RdbReader(bytes);
-        return reader.TryByte(out var type) && ReadBody(ref reader, type, key, expireAtMs) is { } entry && reader.Remaining == 0 ? entry : null;
+        var entry = reader.TryByte(out var type) ? ReadBody(ref reader, type, key, expireAtMs) : null;
+        if (entry is not null && reader.Remaining > 0)
+        {
+            Garbage.Retire(entry.Value);
+            return null;
+        }
+
+        return entry;
     }
 
     private static void WriteString(RdbWriter writer, KeyEntry entry)
@@ -145,7 +153,7 @@ internal static class ValueCodec
         }
     }
 
-    private static byte[]? ReadString(scoped ref RdbReader reader, ReadOnlySpan<byte> key, long expireAtMs)
+    private static Entry? ReadString(scoped ref RdbReader reader, ReadOnlySpan<byte> key, long expireAtMs)
     {
         if (!reader.TryNext(out var text))
         {
@@ -153,13 +161,12 @@ internal static class ValueCodec
         }
 
         return IntegerText.TryParse(text, out var integer)
-            ? StringEntry.Create(key, integer, expireAtMs)
-            : StringEntry.Create(key, text, expireAtMs);
+            ? Entry.Create(key, integer, expireAtMs)
+            : Entry.Create(key, text, expireAtMs);
     }
 
-    private static HashValue ReadHash(scoped ref RdbReader reader, ReadOnlySpan<byte> key)
+    private static Entry ReadHash(scoped ref RdbReader reader, HashValue hash)
     {
-        var hash = new HashValue(key.ToArray());
         while (reader.TryNextField(out var field, out var value))
         {
             if (!hash.Set(field, value))
@@ -173,12 +180,11 @@ internal static class ValueCodec
             reader.Fail("a hash without fields");
         }
 
-        return hash;
+        return hash.Entry;
     }
 
-    private static ListValue ReadList(scoped ref RdbReader reader, ReadOnlySpan<byte> key)
+    private static Entry ReadList(scoped ref RdbReader reader, ListValue list)
     {
-        var list = new ListValue(key.ToArray());
         while (reader.TryNext(out var element))
         {
             list.Insert(list.Count, element);
@@ -189,12 +195,11 @@ internal static class ValueCodec
             reader.Fail("a list without elements");
         }
 
-        return list;
+        return list.Entry;
     }
 
-    private static SetValue ReadSet(scoped ref RdbReader reader, ReadOnlySpan<byte> key)
+    private static Entry ReadSet(scoped ref RdbReader reader, SetValue set)
     {
-        var set = new SetValue(key.ToArray());
         while (reader.TryNext(out var member))
         {
             if (!set.Add(member))
@@ -208,12 +213,11 @@ internal static class ValueCodec
             reader.Fail("a set without members");
         }
 
-        return set;
+        return set.Entry;
     }
 
-    private static SortedSetValue ReadSortedSet(scoped ref RdbReader reader, ReadOnlySpan<byte> key)
+    private static Entry ReadSortedSet(scoped ref RdbReader reader, SortedSetValue set)
     {
-        var set = new SortedSetValue(key.ToArray());
         while (reader.TryNextMember(out var member, out var score))
         {
             if (!set.Set(member, score))
@@ -227,6 +231,6 @@ internal static class ValueCodec
             reader.Fail("a sorted set without members");
         }
 
-        return set;
+        return set.Entry;
     }
 }

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -30,7 +31,7 @@ internal sealed class SlotCopy : IDisposable
 
     private readonly EffectWriter _record = new();
     private readonly RdbWriter _value = new();
-    private readonly List<object> _entries = [];
+    private readonly List<Entry> _entries = [];
 
     /// <summary>Every collection comes element by element, whatever its size: the form that backups store.</summary>
     public bool IsPlain { get; init; }
@@ -68,7 +69,7 @@ internal sealed class SlotCopy : IDisposable
         table.Collect(0, int.MaxValue, _entries);
         if (IsSorted)
         {
-            _entries.Sort(static (left, right) => KeyedValue.KeyOf(left).SequenceCompareTo(KeyedValue.KeyOf(right)));
+            _entries.Sort(static (left, right) => left.Key.SequenceCompareTo(right.Key));
         }
 
         foreach (var entry in _entries)
@@ -107,7 +108,7 @@ internal sealed class SlotCopy : IDisposable
             _record.Number(entry.ExpireAtMs);
             _record.Bytes(text);
         }
-        else if (!IsPlain && entry.As<KeyedValue>()!.Bytes <= RecordBytes)
+        else if (!IsPlain && KeyedValue.BytesOf(entry.Entry) <= RecordBytes)
         {
             WriteWhole(slot, entry, target);
         }
@@ -135,9 +136,9 @@ internal sealed class SlotCopy : IDisposable
     {
         switch (entry.Type)
         {
-            case EntryType.Hash when IsSorted && !entry.Hash!.IsPacked:
-                var fields = new List<HashField>(entry.Hash.Count);
-                entry.Hash.Scan(0, int.MaxValue, fields);
+            case EntryType.Hash when IsSorted && !entry.Hash!.Value.IsPacked:
+                var fields = new List<HashField>(entry.Hash.Value.Count);
+                entry.Hash.Value.Scan(0, int.MaxValue, fields);
                 fields.Sort(static (left, right) => left.Field.AsSpan().SequenceCompareTo(right.Field));
                 foreach (var field in fields)
                 {
@@ -147,9 +148,9 @@ internal sealed class SlotCopy : IDisposable
                 }
 
                 break;
-            case EntryType.Set when IsSorted && !entry.Set!.IsIntegers:
-                var members = new List<byte[]>(entry.Set.Count);
-                entry.Set.Scan(0, int.MaxValue, members);
+            case EntryType.Set when IsSorted && !entry.Set!.Value.IsIntegers:
+                var members = new List<byte[]>(entry.Set.Value.Count);
+                entry.Set.Value.Scan(0, int.MaxValue, members);
                 members.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
                 foreach (var member in members)
                 {

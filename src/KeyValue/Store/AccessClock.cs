@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Store;
 
@@ -46,13 +46,13 @@ internal sealed class AccessClock
     public void AdvanceTo(AccessClock other) => (_seconds, _minutes) = (other._seconds, other._minutes);
 
     /// <summary>Notes an access to the entry of a key.</summary>
-    public void Touch(object entry)
+    public void Touch(Entry entry)
     {
-        var before = KeyedValue.ClockOf(entry);
+        var before = entry.Clock;
         var after = CountsAccesses ? Count(before) : _seconds;
         if (before != after)
         {
-            KeyedValue.SetClock(entry, after);
+            entry.Clock = after;
         }
     }
 

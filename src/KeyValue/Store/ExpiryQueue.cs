@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>A binary heap of (time, hash of the key): 12 bytes per expiry, the earliest on top.</summary>
@@ -14,73 +17,69 @@ internal sealed class ExpiryQueue
     /// <summary>Bytes of a place.</summary>
     public const int PlaceSize = sizeof(long) + sizeof(uint);
 
-    private const int ObjectSize = 40;
+    private const int ObjectSize = 32;
 
-    private long[] _times = new long[4];
-    private uint[] _hashes = new uint[4];
+    private NativeArray<Place> _places;
 
     public int Count { get; private set; }
 
     /// <summary>The earliest time; <see cref="long.MaxValue"/> if empty.</summary>
-    public long NextMs => Count == 0 ? long.MaxValue : _times[0];
+    public long NextMs => Count == 0 ? long.MaxValue : _places[0].AtMs;
 
-    /// <summary>Heap bytes, unused places included.</summary>
-    public long Bytes => ObjectSize + Values.HeapSize.OfArray(_times.Length * sizeof(long)) + Values.HeapSize.OfArray(_hashes.Length * sizeof(uint));
+    /// <summary>Bytes of this object and its places, unused ones included.</summary>
+    public long Bytes => ObjectSize + _places.Bytes;
 
     /// <summary>The hash at a place (0..<see cref="Count"/> − 1), in no order that means anything.</summary>
-    public uint HashAt(int place) => _hashes[place];
+    public uint HashAt(int place) => _places[place].Hash;
 
     public void Enqueue(long atMs, uint hash)
     {
-        if (Count == _times.Length)
+        if (Count == _places.Length)
         {
-            var capacity = Count + Math.Max(4, Count >> 2);
-            Array.Resize(ref _times, capacity);
-            Array.Resize(ref _hashes, capacity);
+            _places.Resize(Count + Math.Max(4, Count >> 2));
         }
 
+        var places = _places.Span;
         var place = Count++;
-        while (place > 0 && _times[(place - 1) >> 1] > atMs)
+        while (place > 0 && places[(place - 1) >> 1].AtMs > atMs)
         {
-            Move((place - 1) >> 1, place);
+            places[place] = places[(place - 1) >> 1];
             place = (place - 1) >> 1;
         }
 
-        _times[place] = atMs;
-        _hashes[place] = hash;
+        places[place] = new Place(atMs, hash);
     }
 
     /// <summary>Removes the earliest place and returns its hash.</summary>
     public uint Dequeue()
     {
-        var hash = _hashes[0];
-        Count--;
-        var (lastTime, lastHash) = (_times[Count], _hashes[Count]);
+        var places = _places.Span;
+        var (hash, last) = (places[0].Hash, places[--Count]);
         var place = 0;
         for (var child = 1; child < Count; child = (2 * place) + 1)
         {
-            if (child + 1 < Count && _times[child + 1] < _times[child])
+            if (child + 1 < Count && places[child + 1].AtMs < places[child].AtMs)
             {
                 child++;
             }
 
-            if (_times[child] >= lastTime)
+            if (places[child].AtMs >= last.AtMs)
             {
                 break;
             }
 
-            Move(child, place);
+            places[place] = places[child];
             place = child;
         }
 
-        _times[place] = lastTime;
-        _hashes[place] = lastHash;
+        places[place] = last;
         return hash;
     }
 
-    private void Move(int from, int to)
-    {
-        _times[to] = _times[from];
-        _hashes[to] = _hashes[from];
-    }
+    public void Free() => _places.Free();
+
+    public void Defragment() => _places.Defragment();
+
+    [StructLayout(LayoutKind.Sequential, Pack = 4)]
+    private readonly record struct Place(long AtMs, uint Hash);
 }

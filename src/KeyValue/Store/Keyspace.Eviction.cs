@@ -18,7 +18,7 @@ public sealed partial class Keyspace
     private long _bytes;
     private int _tableCount;
 
-    /// <summary>Heap bytes of all keys and values, as accounted per slot.</summary>
+    /// <summary>Bytes allocated for all keys and values, as accounted per slot.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Heap bytes of the tables themselves, which stay when their keys go.</summary>

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 
@@ -30,7 +31,7 @@ public sealed partial class Keyspace
     /// </summary>
     internal ulong Scan(ulong cursor, int count, long nowMs, KeyVisitor visit)
     {
-        var found = new List<object>();
+        var found = new List<Entry>();
         var left = count;
         var from = cursor & uint.MaxValue;
         for (var slot = cursor >> 32; slot < HashSlot.Count; slot++, from = 0)
@@ -102,9 +103,9 @@ public sealed partial class Keyspace
     /// <summary>A slot with keys, weighted by how many it has.</summary>
     private SlotTable? RandomTable(Prng random) => Draw(_counts, random) is >= 0 and var slot ? _tables[slot] : null;
 
-    private static void VisitLive(object entry, long nowMs, KeyVisitor visit)
+    private static void VisitLive(Entry entry, long nowMs, KeyVisitor visit)
     {
-        if (KeyedValue.ExpiryOf(entry) > nowMs)
+        if (entry.ExpireAtMs > nowMs)
         {
             visit(new KeyEntry(entry));
         }

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.Primitives;
 
@@ -24,6 +25,9 @@ public sealed partial class Keyspace
         _random = new Prng(seed);
         _eviction = _random.Fork();
     }
+
+    /// <summary>Frees the native memory of a keyspace that nobody can reach any more.</summary>
+    ~Keyspace() => Discard();
 
     /// <summary>Where changes are recorded; null while recovery applies what was recorded before, and in a store that forgets.</summary>
     internal KeyLog? Log { get; set; }
@@ -84,13 +88,25 @@ public sealed partial class Keyspace
     /// <summary>The table of <paramref name="slot"/> (0..16383); also the slot's lock.</summary>
     public SlotTable Table(int slot) => Volatile.Read(ref _tables[slot]) ?? CreateTable(slot);
 
+    /// <summary>Starts loading a slot's table into the processor's cache. It needs no lock.</summary>
+    internal void PrefetchTable(int slot) => Prefetch.Object(_tables[slot], SlotTable.ObjectSize);
+
+    /// <summary>Frees all keys without recording it. Only for a keyspace that no other thread uses.</summary>
+    internal void Discard()
+    {
+        foreach (var table in _tables)
+        {
+            table?.Clear();
+        }
+    }
+
     /// <summary>As <see cref="Table"/>, or null if nothing was ever in the slot.</summary>
     internal SlotTable? ExistingTable(int slot) => Volatile.Read(ref _tables[slot]);
 
     /// <summary>Number of keys in <paramref name="slot"/>, without its lock.</summary>
     public int CountIn(int slot) => _counts[slot];
 
-    /// <summary>Removes every key, as one change. The tables let go of their contents; freeing them is the collector's work, off the hot path.</summary>
+    /// <summary>Removes every key, as one change. The tables let go of their contents; they are freed in the background.</summary>
     /// <returns>False if the store follows, and keeps them: whoever asked was a primary until just now. Asking beforehand does not tell.</returns>
     public bool Clear()
     {

@@ -1,3 +1,6 @@
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Values;
+
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Taking over what another store holds.</summary>
@@ -12,8 +15,26 @@ public sealed partial class SlotTable
         AbortWatches();
         ForgetExpiries();
         _owner.CountChanged(_slot, other._index.Count - _index.Count);
+        Garbage.Retire(_index);
         (_index, _expiries) = (other._index, other._expiries);
         (Bytes, ExpiringCount, LastLsn) = (other.Bytes, other.ExpiringCount, other.LastLsn);
-        _owner.NextExpiryChanged(_slot, _expiries?.NextMs ?? Values.KeyedValue.NoExpiry);
+        _owner.NextExpiryChanged(_slot, _expiries?.NextMs ?? KeyedValue.NoExpiry);
+        other._owner.CountChanged(_slot, -_index.Count);
+        (other._index, other._expiries, other.Bytes, other.ExpiringCount) = (default, null, 0, 0);
+    }
+
+    /// <summary>Empties the table, unrecorded. The caller owns the entries.</summary>
+    internal List<Entry> DetachAll()
+    {
+        var entries = new List<Entry>(Count);
+        foreach (var entry in _index)
+        {
+            entries.Add(entry);
+        }
+
+        _owner.CountChanged(_slot, -Count);
+        _index.Free();
+        Clear();
+        return entries;
     }
 }

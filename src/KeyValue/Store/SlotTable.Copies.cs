@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Store;
 public sealed partial class SlotTable
 {
     /// <summary>Gives what <paramref name="key"/> holds another key, in the place of whatever that held; false if there is no such key.</summary>
-    /// <remarks>A value that is an object only changes its key, so size does not matter. The two keys differ.</remarks>
+    /// <remarks>A collection's contents are not copied, so its size does not matter. The two keys differ.</remarks>
     internal bool Rename(ReadOnlySpan<byte> key, ReadOnlySpan<byte> to, long nowMs)
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);
@@ -18,21 +18,12 @@ public sealed partial class SlotTable
 
         Record(EffectKind.Rename, key, to);
         Changed(to);
-        var entry = found.Entry;
-        var clock = KeyedValue.ClockOf(entry);
+        var clock = found.Entry.Clock;
+        var entry = Rewrap(found.Entry, to, found.Entry.ExpireAtMs);
         Take(found);
-        if (entry is KeyedValue value)
-        {
-            value.Rename(to.ToArray());
-        }
-        else
-        {
-            entry = StringEntry.With((byte[])entry, to, StringEntry.ExpiryOf((byte[])entry));
-        }
-
         var hash = KeyHash.Of(to);
         Put(hash, _index.Find(hash, to), entry);
-        KeyedValue.SetClock(entry, clock);
+        entry.Clock = clock;
         return true;
     }
 
@@ -46,9 +37,7 @@ public sealed partial class SlotTable
         }
 
         Record(EffectKind.Copy, to, key);
-        var copy = found.Entry is KeyedValue value
-            ? (object)value.Copy(to.ToArray())
-            : StringEntry.With((byte[])found.Entry, to, StringEntry.ExpiryOf((byte[])found.Entry));
+        var copy = KeyedValue.Copy(found.Entry, to);
         var hash = KeyHash.Of(to);
         Put(hash, _index.Find(hash, to), copy);
         return true;

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
@@ -55,13 +56,13 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>Takes an entry of a snapshot as it is, in the place of one of the same key; its access clock, if the snapshot had it.</summary>
-    internal void Load(object entry, uint? clock)
+    /// <summary>Takes over an entry of a snapshot as it is, in the place of one of the same key; its access clock, if the snapshot had it.</summary>
+    internal void Load(Entry entry, uint? clock)
     {
-        var key = KeyedValue.KeyOf(entry);
+        var key = entry.Key;
         var hash = KeyHash.Of(key);
         Put(hash, _index.Find(hash, key), entry);
-        KeyedValue.SetClock(entry, clock ?? _owner.Clock.Initial);
+        entry.Clock = clock ?? _owner.Clock.Initial;
     }
 
     private bool ApplyWriteRange(ref EffectReader effect)
@@ -89,7 +90,7 @@ public sealed partial class SlotTable
                 return true;
             case EffectKind.RemoveField:
                 field = effect.Bytes();
-                _ = hash is not null && RemoveField(hash, field);
+                _ = hash is not null && RemoveField(hash.Value, field);
                 return true;
             default:
                 return false;

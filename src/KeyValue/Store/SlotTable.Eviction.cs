@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 
@@ -7,6 +9,9 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>Keys that go because memory is full.</summary>
 public sealed partial class SlotTable
 {
+    [ThreadStatic]
+    private static List<Entry>? _sampled;
+
     /// <summary>Keys removed to make room.</summary>
     public long EvictedCount { get; private set; }
 
@@ -26,14 +31,18 @@ public sealed partial class SlotTable
             return 0;
         }
 
-        // Neighbours in a page are as random as any: pages are sorted by hash.
-        var page = _index.RandomPage(random);
-        var position = random.Below(page.Count);
-        var looked = Math.Min(count, page.Count);
-        for (var i = 0; i < looked; i++)
+        // Neighbours in hash order are as random as any keys. They are distinct, which matters in a small slot.
+        var entries = _sampled ??= [];
+        var looked = Math.Min(count, Count);
+        entries.Clear();
+        if (looked == Count || _index.Collect((uint)random.Next(), looked, entries) == HashIndex.End)
         {
-            Offer(policy, page.Hashes[position], page.Entries[position]!, pool);
-            position = position + 1 == page.Count ? 0 : position + 1;
+            _index.Collect(0, looked, entries);
+        }
+
+        foreach (var entry in CollectionsMarshal.AsSpan(entries)[..looked])
+        {
+            Offer(policy, KeyHash.Of(entry.Key), entry, pool);
         }
 
         return looked;
@@ -42,13 +51,13 @@ public sealed partial class SlotTable
     /// <summary>Removes the key of a candidate, as a recorded removal; false if it is gone, or has been used since and another one is better.</summary>
     internal bool Evict(EvictionPolicy policy, EvictionPool.Candidate candidate, long nextBest)
     {
-        var found = _index.FindFirst(candidate.Hash);
+        var found = _index.FindByHash(candidate.Hash);
         if (!found.Found || _owner.IsFollowing || IsQuiet)
         {
             return false;
         }
 
-        if (policy.IsVolatile() && KeyedValue.ExpiryOf(found.Entry) == KeyedValue.NoExpiry)
+        if (policy.IsVolatile() && found.Entry.ExpireAtMs == KeyedValue.NoExpiry)
         {
             return false;
         }
@@ -78,8 +87,7 @@ public sealed partial class SlotTable
                 return false;
             }
 
-            var page = _index.RandomPage(random);
-            Evict(new HashIndex.Location(page, random.Below(page.Count)));
+            Evict(_index.Find(_index.Random(random).Key));
             return true;
         }
 
@@ -98,27 +106,29 @@ public sealed partial class SlotTable
         var found = _index.Find(KeyHash.Of(key), key);
         if (found.Found)
         {
-            KeyedValue.SetClock(found.Entry, clock);
+            var entry = found.Entry;
+            entry.Clock = clock;
         }
     }
 
     /// <summary>Every key counts as if it had been made now.</summary>
     internal void RestartClocks()
     {
-        var entries = new List<object>(Count);
-        _index.Collect(0, int.MaxValue, entries);
-        entries.ForEach(entry => KeyedValue.SetClock(entry, _owner.Clock.Initial));
+        foreach (var entry in _index)
+        {
+            entry.Clock = _owner.Clock.Initial;
+        }
     }
 
-    /// <summary>Heap bytes of a key, its value, its place in the index and its time; 0 if there is no such key. No use of it, no hit, no miss.</summary>
+    /// <summary>Bytes of a key, its value, its place in the index and its time; 0 if there is no such key. No use of it, no hit, no miss.</summary>
     internal long BytesOf(ReadOnlySpan<byte> key, long nowMs)
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);
         return !found.Found ? 0
-            : KeyedValue.BytesOf(found.Entry) + HashPage.PositionSize + (KeyedValue.ExpiryOf(found.Entry) == KeyedValue.NoExpiry ? 0 : ExpiryQueue.PlaceSize);
+            : KeyedValue.BytesOf(found.Entry) + HashIndex.PositionSize + (found.Entry.ExpireAtMs == KeyedValue.NoExpiry ? 0 : ExpiryQueue.PlaceSize);
     }
 
-    private void Touch(object entry)
+    private void Touch(Entry entry)
     {
         if (!IsUntouched)
         {
@@ -142,7 +152,7 @@ public sealed partial class SlotTable
         var looked = 0;
         for (var i = 0; i < count && RandomExpiring(random) is { Found: true } found; i++)
         {
-            Offer(policy, found.Page!.Hashes[found.Position], found.Entry, pool);
+            Offer(policy, found.Hash, found.Entry, pool);
             looked++;
         }
 
@@ -162,8 +172,8 @@ public sealed partial class SlotTable
 
         for (var attempt = 0; attempt < 3 * ExpiryQueue.SmallestRebuild; attempt++)
         {
-            var found = _index.FindFirst(_expiries.HashAt(random.Below(_expiries.Count)));
-            if (found.Found && KeyedValue.ExpiryOf(found.Entry) != KeyedValue.NoExpiry)
+            var found = _index.FindByHash(_expiries.HashAt(random.Below(_expiries.Count)));
+            if (found.Found && found.Entry.ExpireAtMs != KeyedValue.NoExpiry)
             {
                 return found;
             }
@@ -172,20 +182,20 @@ public sealed partial class SlotTable
         return default;
     }
 
-    private void Offer(EvictionPolicy policy, uint hash, object entry, EvictionPool pool) =>
+    private void Offer(EvictionPolicy policy, uint hash, Entry entry, EvictionPool pool) =>
         pool.Offer(new EvictionPool.Candidate(ScoreOf(policy, entry), _slot, hash));
 
-    private long ScoreOf(EvictionPolicy policy, object entry) => policy switch
+    private long ScoreOf(EvictionPolicy policy, Entry entry) => policy switch
     {
-        EvictionPolicy.VolatileTtl => KeyedValue.NoExpiry - KeyedValue.ExpiryOf(entry),
-        EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu => byte.MaxValue - _owner.Clock.Frequency(KeyedValue.ClockOf(entry)),
-        _ => _owner.Clock.IdleSeconds(KeyedValue.ClockOf(entry)),
+        EvictionPolicy.VolatileTtl => KeyedValue.NoExpiry - entry.ExpireAtMs,
+        EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu => byte.MaxValue - _owner.Clock.Frequency(entry.Clock),
+        _ => _owner.Clock.IdleSeconds(entry.Clock),
     };
 
     private void Evict(HashIndex.Location found)
     {
         EvictedCount++;
-        Record(EffectKind.Remove, KeyedValue.KeyOf(found.Entry));
+        Record(EffectKind.Remove, found.Entry.Key);
         Take(found);
     }
 }

@@ -39,23 +39,16 @@ public sealed partial class SlotTable
         }
 
         Record(EffectKind.SetExpiry, key, expireAtMs);
-        if (found.Entry is KeyedValue value)
+        var (before, clock) = (found.Entry.ExpireAtMs, found.Entry.Clock);
+        if (found.Entry.TrySetExpiry(expireAtMs))
         {
-            var before = value.ExpireAtMs;
-            value.ExpireAtMs = expireAtMs;
             ExpiryChanged(hash, before, expireAtMs);
-            return true;
         }
-
-        var entry = (byte[])found.Entry;
-        var old = StringEntry.ExpiryOf(entry);
-        if (StringEntry.TryOverwriteExpiry(entry, expireAtMs))
+        else
         {
-            ExpiryChanged(hash, old, expireAtMs);
-        }
-        else if (old != expireAtMs)
-        {
-            Put(hash, found, StringEntry.With(entry, StringEntry.KeyOf(entry), expireAtMs));
+            var entry = Rewrap(found.Entry, key, expireAtMs);
+            Put(hash, found, entry);
+            entry.Clock = clock;
         }
 
         return true;
@@ -70,19 +63,13 @@ public sealed partial class SlotTable
         }
 
         var removed = 0;
-        var candidates = new List<object>(1);
         while (removed < limit && _expiries is not null && _expiries.NextMs <= nowMs)
         {
-            candidates.Clear();
-            _index.CollectEqual(_expiries.Dequeue(), candidates);
-            foreach (var entry in candidates)
+            // Keys that share a hash have a place each.
+            if (_index.FindByHash(_expiries.Dequeue(), nowMs) is { Found: true } found)
             {
-                if (KeyedValue.ExpiryOf(entry) <= nowMs)
-                {
-                    var key = KeyedValue.KeyOf(entry);
-                    Expire(_index.Find(KeyHash.Of(key), key));
-                    removed++;
-                }
+                Expire(found);
+                removed++;
             }
         }
 
@@ -93,7 +80,7 @@ public sealed partial class SlotTable
     private void Expire(HashIndex.Location found)
     {
         ExpiredCount++;
-        Record(EffectKind.Remove, KeyedValue.KeyOf(found.Entry));
+        Record(EffectKind.Remove, found.Entry.Key);
         Take(found);
     }
 
@@ -134,6 +121,7 @@ public sealed partial class SlotTable
         if (_expiries is not null)
         {
             Bytes -= _expiries.Bytes;
+            _expiries.Free();
             _expiries = null;
             _owner.NextExpiryChanged(_slot, KeyedValue.NoExpiry);
         }
@@ -150,18 +138,17 @@ public sealed partial class SlotTable
             return;
         }
 
-        var entries = new List<object>(_index.Count);
-        _index.Collect(0, int.MaxValue, entries);
         var fresh = new ExpiryQueue();
-        foreach (var entry in entries)
+        foreach (var entry in _index)
         {
-            var at = KeyedValue.ExpiryOf(entry);
+            var at = entry.ExpireAtMs;
             if (at != KeyedValue.NoExpiry)
             {
-                fresh.Enqueue(at, KeyHash.Of(KeyedValue.KeyOf(entry)));
+                fresh.Enqueue(at, KeyHash.Of(entry.Key));
             }
         }
 
+        _expiries.Free();
         _expiries = fresh;
     }
 }

@@ -8,14 +8,14 @@ public sealed partial class SlotTable
 {
     /// <summary>Sets a field of the hash at <paramref name="key"/>, which is created if the key does not exist; true if the field is new.</summary>
     /// <remarks>The key holds a hash or nothing: the caller has looked.</remarks>
-    internal bool SetField(ReadOnlySpan<byte> key, HashValue? hash, ReadOnlySpan<byte> field, ReadOnlySpan<byte> value)
+    internal bool SetField(ReadOnlySpan<byte> key, HashValue? existing, ReadOnlySpan<byte> field, ReadOnlySpan<byte> value)
     {
         Record(EffectKind.SetField, key, field, value);
-        if (hash is null)
+        if (existing is not { } hash)
         {
-            hash = new HashValue(key.ToArray());
+            hash = HashValue.Create(key);
             hash.Set(field, value);
-            Put(KeyHash.Of(key), default, hash);
+            Put(KeyHash.Of(key), default, hash.Entry);
             return true;
         }
 
@@ -38,7 +38,7 @@ public sealed partial class SlotTable
         Bytes += hash.Bytes - before;
         if (hash.Count == 0)
         {
-            Take(_index.Find(KeyHash.Of(hash.Key), hash.Key));
+            TakeValue(hash.Entry);
         }
 
         return true;

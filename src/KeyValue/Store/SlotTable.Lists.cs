@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
@@ -8,14 +9,14 @@ public sealed partial class SlotTable
 {
     /// <summary>Puts an element at an end of the list at <paramref name="key"/>, which is created if the key does not exist; returns the list.</summary>
     /// <remarks>The key holds a list or nothing: the caller has looked. The element may not lie in the list itself.</remarks>
-    internal ListValue Push(ReadOnlySpan<byte> key, ListValue? list, ReadOnlySpan<byte> element, bool atHead)
+    internal ListValue Push(ReadOnlySpan<byte> key, ListValue? existing, ReadOnlySpan<byte> element, bool atHead)
     {
         Record(atHead ? EffectKind.PushHead : EffectKind.PushTail, key, element);
-        if (list is null)
+        if (existing is not { } list)
         {
-            list = new ListValue(key.ToArray());
+            list = ListValue.Create(key);
             list.Insert(0, element);
-            Put(KeyHash.Of(key), default, list);
+            Put(KeyHash.Of(key), default, list.Entry);
             return list;
         }
 
@@ -54,7 +55,7 @@ public sealed partial class SlotTable
         Record(EffectKind.RemoveElements, list.Key, index, count);
         if (count == list.Count)
         {
-            TakeValue(list);
+            TakeValue(list.Entry);
             return;
         }
 
@@ -76,27 +77,27 @@ public sealed partial class SlotTable
                 return true;
             case EffectKind.RemoveElements:
                 var (first, count) = (effect.Number(), effect.Number());
-                if (list is not null && IsWithin(first, count, list.Count))
+                if (list is not null && IsWithin(first, count, list.Value.Count))
                 {
-                    RemoveElements(list, (int)first, (int)count);
+                    RemoveElements(list.Value, (int)first, (int)count);
                 }
 
                 return true;
             case EffectKind.SetElement:
                 first = effect.Number();
                 var element = effect.Bytes();
-                if (list is not null && IsWithin(first, 1, list.Count))
+                if (list is not null && IsWithin(first, 1, list.Value.Count))
                 {
-                    SetElement(list, (int)first, element);
+                    SetElement(list.Value, (int)first, element);
                 }
 
                 return true;
             case EffectKind.InsertElement:
                 first = effect.Number();
                 element = effect.Bytes();
-                if (list is not null && IsWithin(first, 1, list.Count))
+                if (list is not null && IsWithin(first, 1, list.Value.Count))
                 {
-                    InsertElement(list, (int)first, element);
+                    InsertElement(list.Value, (int)first, element);
                 }
 
                 return true;
@@ -106,7 +107,7 @@ public sealed partial class SlotTable
     }
 
     /// <summary>Removes the key of a value that has become, or is about to become, empty.</summary>
-    private void TakeValue(KeyedValue value) => Take(_index.Find(KeyHash.Of(value.Key), value.Key));
+    private void TakeValue(Entry entry) => Take(_index.Find(entry.Key));
 
     private static bool IsWithin(long first, long count, int all) => first >= 0 && count >= 0 && first <= all && count <= all - first;
 }

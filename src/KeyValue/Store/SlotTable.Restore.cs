@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
@@ -9,18 +10,18 @@ namespace Trefoil.KeyValue.Store;
 public sealed partial class SlotTable
 {
     /// <summary>
-    /// Puts an entry that carries its key and expiry in the place of whatever the key held. <paramref name="typeAndBody"/> is its RDB form
+    /// Takes over an entry that carries its key and expiry, in the place of whatever the key held. <paramref name="typeAndBody"/> is its RDB form
     /// (<see cref="ValueCodec.Read"/>), which is what is recorded; it may be empty while nothing is.
     /// </summary>
-    internal void Restore(object entry, ReadOnlySpan<byte> typeAndBody)
+    internal void Restore(Entry entry, ReadOnlySpan<byte> typeAndBody)
     {
-        var key = KeyedValue.KeyOf(entry);
-        Record(EffectKind.Restore, key, KeyedValue.ExpiryOf(entry), typeAndBody);
+        var key = entry.Key;
+        Record(EffectKind.Restore, key, entry.ExpireAtMs, typeAndBody);
         var hash = KeyHash.Of(key);
         Put(hash, _index.Find(hash, key), entry);
 
         // It is another value, not a newer one of the same: how often the old one was used says nothing.
-        KeyedValue.SetClock(entry, _owner.Clock.Initial);
+        entry.Clock = _owner.Clock.Initial;
     }
 
     /// <summary>
@@ -29,9 +30,7 @@ public sealed partial class SlotTable
     internal void RestoreAll(SlotTable other)
     {
         using var value = new RdbWriter();
-        var entries = new List<object>(other.Count);
-        other._index.Collect(0, int.MaxValue, entries);
-        foreach (var entry in entries)
+        foreach (var entry in other.DetachAll())
         {
             value.Clear();
             value.Byte(ValueCodec.TypeOf(new KeyEntry(entry)));

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 
@@ -9,29 +10,71 @@ public sealed partial class SlotTable
     /// <summary>Copies of up to <paramref name="limit"/> keys, expired ones that nobody met yet included (CLUSTER GETKEYSINSLOT).</summary>
     public List<byte[]> Keys(int limit)
     {
-        var entries = new List<object>(Math.Min(limit, Count));
-        if (limit > 0)
+        var entries = new List<Entry>(Math.Min(limit, Count));
+        lock (this)
         {
             _index.Collect(0, limit, entries);
+            return entries.Take(limit).Select(entry => entry.Key.ToArray()).ToList();
         }
-
-        return entries.Take(limit).Select(entry => KeyedValue.KeyOf(entry).ToArray()).ToList();
     }
 
     /// <summary>
     /// Appends entries from hash <paramref name="from"/> on until <paramref name="found"/> has <paramref name="count"/>; returns the hash to
     /// go on from, 2³² at the end. Expired entries are among them.
     /// </summary>
-    internal ulong Collect(ulong from, int count, List<object> found) => _index.Collect(from, count, found);
+    internal ulong Collect(ulong from, int count, List<Entry> found) => _index.Collect(from, count, found);
 
     /// <summary>All entries, expired ones that nobody met yet included; valid under the lock until the next mutation.</summary>
     internal IEnumerable<KeyEntry> Entries()
     {
-        var entries = new List<object>(Count);
-        _index.Collect(0, int.MaxValue, entries);
-        return entries.Select(entry => new KeyEntry(entry));
+        foreach (var entry in _index)
+        {
+            yield return new KeyEntry(entry);
+        }
     }
 
     /// <summary>A key at random; the table is not empty.</summary>
     internal KeyEntry RandomEntry(Prng random) => new(_index.Random(random));
+
+    /// <summary>Starts loading the bucket of a key's hash into the processor's cache. It needs no lock.</summary>
+    internal void PrefetchBucket(uint hash) => Prefetch(hash, entry: false);
+
+    /// <summary>The same for the entry, once the bucket has arrived.</summary>
+    internal void PrefetchEntry(uint hash) => Prefetch(hash, entry: true);
+
+    /// <summary>Defragments a few keys from a cursor on; lists those whose contents need more steps.</summary>
+    internal ulong Defragment(ulong cursor, Queue<(byte[] Key, ulong Cursor)> unfinished)
+    {
+        if (cursor == 0)
+        {
+            _expiries?.Defragment();
+        }
+
+        return _index.Defragment(cursor, entry =>
+        {
+            if (KeyedValue.Defragment(entry, 0) is not 0 and var next)
+            {
+                unfinished.Enqueue((entry.Key.ToArray(), next));
+            }
+
+            return entry.Defragment();
+        }) % HashIndex.End;
+    }
+
+    /// <inheritdoc cref="KeyedValue.Defragment"/>
+    internal ulong Defragment(ReadOnlySpan<byte> key, ulong cursor) =>
+        _index.Find(key) is { Found: true } found ? KeyedValue.Defragment(found.Entry, cursor) : 0;
+
+    private void Prefetch(uint hash, bool entry)
+    {
+        if (_index.IsFlat)
+        {
+            _index.Prefetch(hash, entry, isLocked: false);
+        }
+        else if (Monitor.TryEnter(this))
+        {
+            _index.Prefetch(hash, entry, isLocked: true);
+            Monitor.Exit(this);
+        }
+    }
 }

@@ -7,18 +7,18 @@ namespace Trefoil.KeyValue.Store;
 public sealed partial class SlotTable
 {
     /// <summary>
-    /// Adds a member to the set at <paramref name="key"/>, which is created (and given to <paramref name="set"/>) if the key does not exist;
+    /// Adds a member to the set at <paramref name="key"/>, which is created (and given to <paramref name="existing"/>) if the key does not exist;
     /// false if the member was there.
     /// </summary>
     /// <remarks>The key holds a set or nothing: the caller has looked.</remarks>
-    internal bool AddMember(ReadOnlySpan<byte> key, ref SetValue? set, ReadOnlySpan<byte> member)
+    internal bool AddMember(ReadOnlySpan<byte> key, ref SetValue? existing, ReadOnlySpan<byte> member)
     {
-        if (set is null)
+        if (existing is not { } set)
         {
             Record(EffectKind.AddMember, key, member);
-            set = new SetValue(key.ToArray());
+            existing = set = SetValue.Create(key);
             set.Add(member);
-            Put(KeyHash.Of(key), default, set);
+            Put(KeyHash.Of(key), default, set.Entry);
             return true;
         }
 
@@ -46,7 +46,7 @@ public sealed partial class SlotTable
         Bytes += set.Bytes - before;
         if (set.Count == 0)
         {
-            TakeValue(set);
+            TakeValue(set.Entry);
         }
 
         return true;
@@ -62,7 +62,7 @@ public sealed partial class SlotTable
                 return true;
             case EffectKind.RemoveMember:
                 var member = effect.Bytes();
-                _ = set is not null && RemoveMember(set, member);
+                _ = set is not null && RemoveMember(set.Value, member);
                 return true;
             default:
                 return false;

@@ -7,18 +7,18 @@ namespace Trefoil.KeyValue.Store;
 public sealed partial class SlotTable
 {
     /// <summary>
-    /// Gives a member of the sorted set at <paramref name="key"/> a score (no NaN); the set is created (and given to <paramref name="set"/>) if
+    /// Gives a member of the sorted set at <paramref name="key"/> a score (no NaN); the set is created (and given to <paramref name="existing"/>) if
     /// the key does not exist. True if the member is new.
     /// </summary>
     /// <remarks>The key holds a sorted set or nothing: the caller has looked. The member may not lie in the set itself.</remarks>
-    internal bool SetScore(ReadOnlySpan<byte> key, ref SortedSetValue? set, ReadOnlySpan<byte> member, double score)
+    internal bool SetScore(ReadOnlySpan<byte> key, ref SortedSetValue? existing, ReadOnlySpan<byte> member, double score)
     {
         Record(EffectKind.SetScore, key, BitConverter.DoubleToInt64Bits(score), member);
-        if (set is null)
+        if (existing is not { } set)
         {
-            set = new SortedSetValue(key.ToArray());
+            existing = set = SortedSetValue.Create(key);
             set.Set(member, score);
-            Put(KeyHash.Of(key), default, set);
+            Put(KeyHash.Of(key), default, set.Entry);
             return true;
         }
 
@@ -41,7 +41,7 @@ public sealed partial class SlotTable
         Bytes += set.Bytes - before;
         if (set.Count == 0)
         {
-            TakeValue(set);
+            TakeValue(set.Entry);
         }
 
         return true;
@@ -58,7 +58,7 @@ public sealed partial class SlotTable
         Record(EffectKind.RemoveRanks, set.Key, rank, count);
         if (count == set.Count)
         {
-            TakeValue(set);
+            TakeValue(set.Entry);
             return;
         }
 
@@ -78,13 +78,13 @@ public sealed partial class SlotTable
                 return true;
             case EffectKind.RemoveScore:
                 var member = effect.Bytes();
-                _ = set is not null && RemoveScore(set, member);
+                _ = set is not null && RemoveScore(set.Value, member);
                 return true;
             case EffectKind.RemoveRanks:
                 var (rank, count) = (effect.Number(), effect.Number());
-                if (set is not null && IsWithin(rank, count, set.Count))
+                if (set is not null && IsWithin(rank, count, set.Value.Count))
                 {
-                    RemoveRanks(set, (int)rank, (int)count);
+                    RemoveRanks(set.Value, (int)rank, (int)count);
                 }
 
                 return true;

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
@@ -11,7 +12,7 @@ public sealed partial class SlotTable
     {
         Record(EffectKind.SetString, key, expireAtMs, value);
         var hash = KeyHash.Of(key);
-        Put(hash, _index.Find(hash, key), StringEntry.Create(key, value, expireAtMs));
+        Put(hash, _index.Find(hash, key), Entry.Create(key, value, expireAtMs));
     }
 
     /// <summary>As <see cref="SetText"/>, for bytes that are no text: what BITOP leaves.</summary>
@@ -19,8 +20,8 @@ public sealed partial class SlotTable
     {
         Record(EffectKind.SetString, key, expireAtMs, value);
         var hash = KeyHash.Of(key);
-        var entry = StringEntry.CreateZeroed(key, value.Length, expireAtMs);
-        value.CopyTo(StringEntry.ValueOf(entry));
+        var entry = Entry.CreateZeroed(key, value.Length, expireAtMs, grows: false);
+        value.CopyTo(entry.Value);
         Put(hash, _index.Find(hash, key), entry);
     }
 
@@ -29,19 +30,19 @@ public sealed partial class SlotTable
     {
         var hash = KeyHash.Of(key);
         var found = Locate(hash, key, nowMs);
-        if (!found.Found || found.Entry is not byte[] entry)
+        if (!found.Found || found.Entry is not { Type: EntryType.String } entry)
         {
             return;
         }
 
-        if (StringEntry.IsInteger(entry))
+        if (entry.IsInteger)
         {
             Span<byte> digits = stackalloc byte[IntegerText.MaxLength];
             var text = new KeyEntry(entry).Text(digits);
-            entry = StringEntry.Create(key, text, StringEntry.ExpiryOf(entry));
+            entry = Entry.Create(key, text, entry.ExpireAtMs);
             Put(hash, found, entry);
         }
 
-        StringEntry.MarkInParts(entry);
+        entry.MarkInParts();
     }
 }

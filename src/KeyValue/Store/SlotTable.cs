@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
@@ -26,9 +27,9 @@ public sealed partial class SlotTable
     public int Count => _index.Count;
 
     /// <summary>Heap bytes of this object.</summary>
-    internal const int ObjectSize = 160;
+    internal const int ObjectSize = 168;
 
-    /// <summary>Heap bytes of keys, values, the index and the queue of expiries: all that goes when the keys go.</summary>
+    /// <summary>Bytes allocated for keys, values, the index and the queue of expiries: all that goes when the keys go.</summary>
     public long Bytes
     {
         get;
@@ -102,17 +103,17 @@ public sealed partial class SlotTable
         var hash = KeyHash.Of(key);
         var found = _index.Find(hash, key);
         Overwriting(found, looked);
-        if (found.Found && found.Entry is byte[] entry)
+        if (found.Found)
         {
-            var before = StringEntry.ExpiryOf(entry);
-            if (StringEntry.TryOverwrite(entry, value, expireAtMs))
+            var before = found.Entry.ExpireAtMs;
+            if (found.Entry.TryOverwrite(value, expireAtMs))
             {
                 ExpiryChanged(hash, before, expireAtMs);
                 return;
             }
         }
 
-        Put(hash, found, StringEntry.Create(key, value, expireAtMs));
+        Put(hash, found, Entry.Create(key, value, expireAtMs));
     }
 
     /// <summary>Makes the key hold this integer, kept as eight bytes.</summary>
@@ -122,13 +123,13 @@ public sealed partial class SlotTable
         var hash = KeyHash.Of(key);
         var found = _index.Find(hash, key);
         Overwriting(found, looked);
-        if (found.Found && found.Entry is byte[] entry && StringEntry.IsInteger(entry) && StringEntry.ExpiryOf(entry) == expireAtMs)
+        if (found.Found && found.Entry is { IsInteger: true } entry && entry.ExpireAtMs == expireAtMs)
         {
-            StringEntry.Overwrite(entry, value);
+            entry.Integer = value;
             return;
         }
 
-        Put(hash, found, StringEntry.Create(key, value, expireAtMs));
+        Put(hash, found, Entry.Create(key, value, expireAtMs));
     }
 
     /// <summary>
@@ -144,23 +145,23 @@ public sealed partial class SlotTable
         {
             result = delta;
             Record(EffectKind.SetInteger, key, KeyedValue.NoExpiry, result);
-            Put(hash, found, StringEntry.Create(key, delta, KeyedValue.NoExpiry));
+            Put(hash, found, Entry.Create(key, delta, KeyedValue.NoExpiry));
             return IncrementOutcome.Done;
         }
 
-        if (found.Entry is not byte[] entry)
+        if (found.Entry is not { Type: EntryType.String } entry)
         {
             return IncrementOutcome.WrongType;
         }
 
         Touch(entry);
         long before;
-        var isInteger = StringEntry.IsInteger(entry);
+        var isInteger = entry.IsInteger;
         if (isInteger)
         {
-            before = StringEntry.IntegerOf(entry);
+            before = entry.Integer;
         }
-        else if (!IntegerText.TryParse(StringEntry.ValueOf(entry), out before))
+        else if (!IntegerText.TryParse(entry.Value, out before))
         {
             return IncrementOutcome.NotInteger;
         }
@@ -171,14 +172,14 @@ public sealed partial class SlotTable
             return IncrementOutcome.Overflow;
         }
 
-        Record(EffectKind.SetInteger, key, StringEntry.ExpiryOf(entry), result);
+        Record(EffectKind.SetInteger, key, entry.ExpireAtMs, result);
         if (isInteger)
         {
-            StringEntry.Overwrite(entry, result);
+            entry.Integer = result;
         }
         else
         {
-            Put(hash, found, StringEntry.Create(key, result, StringEntry.ExpiryOf(entry)));
+            Put(hash, found, Entry.Create(key, result, entry.ExpireAtMs));
         }
 
         return IncrementOutcome.Done;
@@ -193,24 +194,20 @@ public sealed partial class SlotTable
         var hash = KeyHash.Of(key);
         var found = Locate(hash, key, nowMs);
         Span<byte> digits = stackalloc byte[IntegerText.MaxLength];
-        var before = new KeyEntry(found.Found ? found.Entry : null);
+        var entry = found.Found ? found.Entry : default;
+        var before = new KeyEntry(entry);
         var old = before.Exists ? before.Text(digits) : default;
         var length = Math.Max(old.Length, offset + bytes.Length);
-
-        var entry = found.Found ? (byte[])found.Entry : null;
-        var inPlace = entry is not null && !before.IsInteger && (length == old.Length || StringEntry.TryGrow(entry, length));
-        if (!inPlace)
+        if (!before.Exists || before.IsInteger || !entry.TryGrow(length))
         {
             // The first write makes an exact value, as most strings are written once; only a value that grows again gets slack.
-            entry = found.Found
-                ? StringEntry.CreateGrowing(key, length, before.ExpireAtMs)
-                : StringEntry.CreateZeroed(key, length, before.ExpireAtMs);
-            old.CopyTo(StringEntry.ValueOf(entry));
+            entry = Entry.CreateZeroed(key, length, before.ExpireAtMs, grows: before.Exists);
+            old.CopyTo(entry.Value);
             Put(hash, found, entry);
         }
 
-        StringEntry.MarkInParts(entry!);
-        bytes.CopyTo(StringEntry.ValueOf(entry!)[offset..]);
+        entry.MarkInParts();
+        bytes.CopyTo(entry.Value[offset..]);
         Record(EffectKind.WriteRange, key, offset, bytes);
         return length;
     }
@@ -229,7 +226,7 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>Removes all keys. Their memory is the collector's: nothing is walked here.</summary>
+    /// <summary>Removes all keys. They are freed in the background: nothing is walked here.</summary>
     internal void Clear()
     {
         if (_watches is not null)
@@ -238,6 +235,7 @@ public sealed partial class SlotTable
         }
 
         _owner.CountChanged(_slot, -_index.Count);
+        Garbage.Retire(_index);
         _index = default;
         ForgetExpiries();
         Bytes = 0;
@@ -246,7 +244,7 @@ public sealed partial class SlotTable
     private HashIndex.Location Locate(uint hash, ReadOnlySpan<byte> key, long nowMs)
     {
         var found = _index.Find(hash, key);
-        if (found.Found && KeyedValue.ExpiryOf(found.Entry) <= nowMs)
+        if (found.Found && found.Entry.ExpireAtMs <= nowMs)
         {
             // On a replica it hides until its primary says that it is gone, and so it does while the slot changes its owner.
             if (!_owner.IsFollowing && !IsQuiet)
@@ -260,38 +258,53 @@ public sealed partial class SlotTable
         return found;
     }
 
-    /// <summary>Inserts the entry, or puts it in the place of the one that was found.</summary>
-    private void Put(uint hash, HashIndex.Location found, object entry)
+    /// <summary>Takes over the entry: inserts it, or puts it in the place of the one that was found.</summary>
+    private void Put(uint hash, HashIndex.Location found, Entry entry)
     {
         var before = KeyedValue.NoExpiry;
         var clock = _owner.Clock;
         if (found.Found)
         {
-            before = KeyedValue.ExpiryOf(found.Entry);
-            Bytes += KeyedValue.BytesOf(entry) - KeyedValue.BytesOf(found.Entry);
-            KeyedValue.SetClock(entry, clock.CountsAccesses ? KeyedValue.ClockOf(found.Entry) : clock.Initial);
+            var old = found.Entry;
+            before = old.ExpireAtMs;
+            Bytes += KeyedValue.BytesOf(entry) - KeyedValue.BytesOf(old);
+            entry.Clock = clock.CountsAccesses ? old.Clock : clock.Initial;
             found.Entry = entry;
+            Garbage.Retire(old);
         }
         else
         {
             var index = _index.Bytes;
             _index.Insert(hash, entry);
             Bytes += KeyedValue.BytesOf(entry) + _index.Bytes - index;
-            KeyedValue.SetClock(entry, clock.Initial);
+            entry.Clock = clock.Initial;
             _owner.CountChanged(_slot, 1);
         }
 
-        ExpiryChanged(hash, before, KeyedValue.ExpiryOf(entry));
+        ExpiryChanged(hash, before, entry.ExpireAtMs);
     }
 
-    private void Take(HashIndex.Location found)
+    private void Take(HashIndex.Location found) => Garbage.Retire(Detach(found));
+
+    /// <summary>Takes an entry out of the table; the caller owns it.</summary>
+    private Entry Detach(HashIndex.Location found)
     {
         var entry = found.Entry;
         var index = _index.Bytes;
         _index.Remove(found);
         Bytes -= KeyedValue.BytesOf(entry) + index - _index.Bytes;
         _owner.CountChanged(_slot, -1);
-        ExpiryGone(KeyedValue.ExpiryOf(entry));
+        ExpiryGone(entry.ExpireAtMs);
+        return entry;
+    }
+
+    /// <summary>A new entry that takes the value over. The old one stays in the index, to be replaced or taken.</summary>
+    private Entry Rewrap(Entry entry, ReadOnlySpan<byte> key, long expireAtMs)
+    {
+        var moved = entry.With(key, expireAtMs);
+        Bytes -= KeyedValue.BytesOf(entry) - entry.Bytes;
+        entry.Disown();
+        return moved;
     }
 
     private void Tally(bool found)

@@ -1,203 +1,406 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using Trefoil.KeyValue.Memory;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>Finds entries by key: extendible hashing (Fagin et al. 1979) over <see cref="HashPage"/>s, ordered by hash.</summary>
+/// <summary>Finds entries by key: extendible hashing (Fagin et al. 1979) over <see cref="BucketPage"/>s.</summary>
 /// <remarks>
-/// A full page splits in two and the directory doubles when it must, so growing never rehashes the whole table: the longest step is one
-/// page of <see cref="PageLimit"/> entries, plus copying the directory's references. The first bits of the hash choose the page and pages
-/// are sorted inside, so walking the index walks the hashes in ascending order. That order is the whole of SCAN's guarantee: a cursor means
-/// "everything below this hash was returned", and no growth can move an entry across it.
-/// A mutable struct, embedded in its owner to save a dereference on every lookup: never copy it.
+/// The first bits of a hash choose the page, and the next 16 are the tag. A page grows by about a quarter at a time,
+/// and splits once it is 16 KiB, so no step rehashes the whole index. Entries can be walked in hash order, which
+/// gives SCAN its guarantee: a cursor means "every lower hash was returned", and growth moves no entry across it.
+/// This is a mutable struct, embedded in its owner. A copy takes over its memory.
 /// </remarks>
 internal struct HashIndex
 {
-    /// <summary>Entries per page before it splits.</summary>
-    public const int PageLimit = 256;
+    /// <summary>The cursor after the last entry.</summary>
+    public const ulong End = 1UL << 32;
 
-    /// <summary>Directory bits at most; beyond that (4 billion entries, or hashes that collide on purpose) pages grow instead.</summary>
-    private const int DepthLimit = 24;
+    /// <summary>Bytes that an entry takes in the index, on average.</summary>
+    public const int PositionSize = 10;
 
-    private HashPage? _root;
-    private HashPage[]? _directory;
+    private const int SplitBuckets = 256;
+    private const int DepthLimit = 32 - BucketPage.TagBits;
+
+    /// <summary>The only page while there is no directory; default afterwards.</summary>
+    private Page _root;
+    private NativeArray<Page> _directory;
     private int _depth;
 
-    /// <summary>Number of entries.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Heap bytes of the index: pages and directory, without the entries.</summary>
+    /// <summary>Bytes of the pages and the directory, without the entries.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Where an entry sits; void after the next insertion or removal.</summary>
-    public readonly record struct Location(HashPage? Page, int Position)
-    {
-        public bool Found => Page is not null;
+    /// <summary>True if there is no directory. Then prefetching needs no lock.</summary>
+    public readonly bool IsFlat => _depth == 0;
 
-        public object Entry
-        {
-            get => Page!.Entries[Position]!;
-            set => Page!.Entries[Position] = value;
-        }
-    }
-
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly Location Find(uint hash, ReadOnlySpan<byte> key)
     {
-        var page = PageOf(hash);
-        if (page is null)
+        foreach (var word in Candidates(hash))
         {
-            return default;
-        }
-
-        for (var i = page.LowerBound(hash); i < page.Count && page.Hashes[i] == hash; i++)
-        {
-            if (KeyedValue.KeyOf(page.Entries[i]!).SequenceEqual(key))
+            if (word.Entry.Key.SequenceEqual(key))
             {
-                return new Location(page, i);
+                return new Location(word, hash);
             }
         }
 
         return default;
     }
 
-    /// <summary>The first entry with this hash, whatever its key.</summary>
-    public readonly Location FindFirst(uint hash)
+    public readonly Location Find(ReadOnlySpan<byte> key) => Find(KeyHash.Of(key), key);
+
+    /// <summary>An entry whose key has this hash and that expires no later than this.</summary>
+    public readonly Location FindByHash(uint hash, long expiresByMs = KeyedValue.NoExpiry)
     {
-        var page = PageOf(hash);
-        var position = page?.LowerBound(hash) ?? 0;
-        return page is not null && position < page.Count && page.Hashes[position] == hash ? new Location(page, position) : default;
+        foreach (var word in Candidates(hash))
+        {
+            if (word.Entry.ExpireAtMs <= expiresByMs && KeyHash.Of(word.Entry.Key) == hash)
+            {
+                return new Location(word, hash);
+            }
+        }
+
+        return default;
     }
 
     /// <summary>Adds an entry whose key is not in the index yet.</summary>
-    public void Insert(uint hash, object entry)
+    public void Insert(uint hash, Entry entry)
     {
-        var page = PageOf(hash) ?? First();
-        while (page.Count >= PageLimit && page.Depth < DepthLimit)
+        while (PageOf(hash) is var full && full.Count >= full.Buckets.Buckets * (BucketPage.BucketWords - 1))
         {
-            Split(page, hash);
-            page = PageOf(hash)!;
+            if (full.Buckets.Buckets >= SplitBuckets && full.Depth < DepthLimit)
+            {
+                Split(hash);
+            }
+            else
+            {
+                Resize(hash);
+            }
         }
 
-        var before = page.Bytes;
-        page.Insert(hash, entry);
-        Bytes += page.Bytes - before;
+        ref var page = ref FirstCopyOf(hash);
+        page.Buckets.Insert(page.TagOf(hash), entry);
+        page.Count++;
         Count++;
     }
 
+    /// <summary>Takes an entry out without freeing it.</summary>
     public void Remove(Location location)
     {
-        var before = location.Page!.Bytes;
-        location.Page.RemoveAt(location.Position);
-        Bytes += location.Page.Bytes - before;
+        ref var page = ref FirstCopyOf(location.Hash);
+        page.Buckets.Remove(location.Word);
+        page.Count--;
         if (--Count == 0)
         {
-            this = default;
+            Free();
+        }
+        else if (page.Buckets.Buckets > 1 && page.Count < page.Buckets.Buckets * 2)
+        {
+            Resize(location.Hash);
         }
     }
 
     /// <summary>
-    /// Appends to <paramref name="found"/> the entries from hash <paramref name="from"/> on, at least <paramref name="count"/> if there are
-    /// so many (all that share the last one's hash are taken, because a cursor cannot point between them).
-    /// Returns the hash to go on from, which is 2³² at the end.
+    /// Appends the entries from hash <paramref name="from"/> on, until <paramref name="found"/> has
+    /// <paramref name="count"/>. It takes a few more if a cursor cannot point between them. Returns the hash to go on
+    /// from, or <see cref="End"/>.
     /// </summary>
-    public readonly ulong Collect(ulong from, int count, List<object> found)
+    public readonly ulong Collect(ulong from, int count, List<Entry> found)
     {
-        while (from <= uint.MaxValue)
+        Span<BucketPage.Word> words = stackalloc BucketPage.Word[4 * BucketPage.BucketWords];
+        for (; from < End; from = PageAt((uint)from).After(from))
         {
-            var page = PageOf((uint)from);
-            if (page is null)
+            var page = PageAt((uint)from);
+            var lowest = page.TagOf((uint)from);
+            for (var home = page.Buckets.HomeOf(lowest); home < page.Buckets.Buckets; home++)
             {
-                break;
-            }
-
-            var end = (from | (uint.MaxValue >> page.Depth)) + 1;
-            for (var i = page.LowerBound((uint)from); i < page.Count; i++)
-            {
-                if (found.Count >= count && page.Hashes[i] != from - 1)
+                var length = Gather(page.Buckets, home, lowest, ref words);
+                for (var i = 0; i < length; i++)
                 {
-                    return page.Hashes[i];
+                    if (found.Count >= count && (i == 0 || words[i].Tag != words[i - 1].Tag))
+                    {
+                        return page.HashOf(from, words[i].Tag);
+                    }
+
+                    found.Add(words[i].Entry);
                 }
-
-                found.Add(page.Entries[i]!);
-                from = page.Hashes[i] + 1UL;
             }
-
-            from = end;
         }
 
-        return 1UL << 32;
+        return End;
     }
 
-    /// <summary>An entry at random: nearly uniform, since a uniform hash picks the page and the position inside is drawn.</summary>
-    public readonly object Random(Prng random)
-    {
-        var page = RandomPage(random);
-        return page.Entries[random.Below(page.Count)]!;
-    }
+    /// <summary>All entries, in no useful order.</summary>
+    public readonly Enumerator GetEnumerator() => new(this);
 
-    /// <summary>A page that is not empty, drawn by a uniform hash; the index is not empty.</summary>
-    public readonly HashPage RandomPage(Prng random)
+    /// <summary>An entry at random, nearly uniform. The index is not empty.</summary>
+    public readonly Entry Random(Prng random)
     {
         while (true)
         {
-            var page = PageOf((uint)random.Next())!;
-            if (page.Count > 0)
+            var buckets = PageAt((uint)random.Next()).Buckets;
+            if (buckets[random.Below(buckets.Length)].Entry is { Exists: true } entry)
             {
-                return page;
+                return entry;
             }
         }
     }
 
-    /// <summary>Entries with exactly this hash (there is seldom more than one).</summary>
-    public readonly void CollectEqual(uint hash, List<object> found)
+    /// <summary>Needs the lock only if <paramref name="isLocked"/>; without it, only a flat index is helped.</summary>
+    public readonly void Prefetch(uint hash, bool entry, bool isLocked)
+    {
+        var page = isLocked ? PageAt(hash) : new Page { Buckets = _root.Buckets };
+        if (entry)
+        {
+            page.Buckets.PrefetchEntry(page.TagOf(hash));
+        }
+        else
+        {
+            page.Buckets.PrefetchBucket(page.TagOf(hash));
+        }
+    }
+
+    /// <summary>
+    /// Defragments a few entries from a cursor on, and their pages; returns the next cursor. It calls
+    /// <paramref name="move"/> for each entry and stores what that returns.
+    /// </summary>
+    public ulong Defragment(ulong from, Func<Entry, Entry> move)
+    {
+        if (Count == 0)
+        {
+            return End;
+        }
+
+        List<Entry> entries = [];
+        var next = Collect(from, 64, entries);
+        foreach (var entry in entries)
+        {
+            var found = Find(entry.Key);
+            found.Entry = move(entry);
+        }
+
+        for (var at = from; at < next; at = PageAt((uint)at).After(at))
+        {
+            var page = PageOf((uint)at);
+            Store((uint)at, page with { Buckets = page.Buckets.Defragment() });
+        }
+
+        _directory.Defragment();
+        return next;
+    }
+
+    /// <summary>Frees the pages, not the entries, and leaves an empty index.</summary>
+    public void Free()
+    {
+        for (var at = 0UL; at < End; at = PageAt((uint)at).After(at))
+        {
+            PageAt((uint)at).Buckets.Free();
+        }
+
+        _directory.Free();
+        this = default;
+    }
+
+    /// <summary>Buckets for so many entries at a load of about 0.7.</summary>
+    private static int BucketsFor(int count) => (count * 2 / 11) + 1;
+
+    /// <summary>Lists the words of one home from a tag on. The order, by tag, never depends on addresses.</summary>
+    private static int Gather(BucketPage page, int home, uint lowest, ref Span<BucketPage.Word> words)
+    {
+        var length = 0;
+        for (var bucket = home; ; bucket = page.After(bucket))
+        {
+            if (length + BucketPage.BucketWords > words.Length)
+            {
+                words = (BucketPage.Word[])[.. words, .. words];
+            }
+
+            for (var i = 0; i < BucketPage.BucketWords; i++)
+            {
+                var word = page[(bucket * BucketPage.BucketWords) + i];
+                if (word.Entry.Exists && word.Tag >= lowest && page.HomeOf(word.Tag) == home)
+                {
+                    var at = length++;
+                    for (; at > 0 && words[at - 1].Tag > word.Tag; at--)
+                    {
+                        words[at] = words[at - 1];
+                    }
+
+                    words[at] = word;
+                }
+            }
+
+            if (!page.IsFull(bucket))
+            {
+                return length;
+            }
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private readonly BucketPage.Matches Candidates(uint hash)
+    {
+        var page = PageAt(hash);
+        return page.Buckets.Find(page.TagOf(hash));
+    }
+
+    /// <summary>The page of a hash; its count may be out of date.</summary>
+    private readonly Page PageAt(uint hash) => _depth == 0 ? _root : _directory[(int)(hash >> (32 - _depth))];
+
+    private Page PageOf(uint hash) => FirstCopyOf(hash);
+
+    [UnscopedRef]
+    private ref Page FirstCopyOf(uint hash) => ref _depth == 0 ? ref _root : ref CopiesOf(hash, PageAt(hash).Depth)[0];
+
+    /// <summary>The directory positions of the hashes that share their first bits with this one.</summary>
+    private readonly Span<Page> CopiesOf(uint hash, int bits)
+    {
+        var copies = 1 << (_depth - bits);
+        return _directory.Span.Slice((int)(hash >> (32 - _depth)) & -copies, copies);
+    }
+
+    private void Store(uint hash, Page page) =>
+        (_depth == 0 ? new Span<Page>(ref _root) : CopiesOf(hash, page.Depth)).Fill(page);
+
+    private void Resize(uint hash)
     {
         var page = PageOf(hash);
-        for (var i = page?.LowerBound(hash) ?? 0; page is not null && i < page.Count && page.Hashes[i] == hash; i++)
-        {
-            found.Add(page.Entries[i]!);
-        }
+        var resized = page.Buckets.Resize(BucketsFor(page.Count));
+        Bytes += resized.Bytes - page.Buckets.Bytes;
+        Store(hash, page with { Buckets = resized });
     }
 
-    private readonly HashPage? PageOf(uint hash) => _directory is null ? _root : _directory[(int)((ulong)hash >> (32 - _depth))];
-
-    private HashPage First()
+    /// <summary>The tags of the halves need one more bit of each hash, so this reads the page's keys.</summary>
+    private void Split(uint hash)
     {
-        _root = new HashPage(0, HashPage.CapacityFor(1));
-        Bytes += _root.Bytes;
-        return _root;
-    }
-
-    private void Split(HashPage page, uint hash)
-    {
-        if (_directory is null)
-        {
-            _directory = [page];
-            _root = null;
-            Bytes += HeapSize.OfArray(IntPtr.Size);
-        }
-
+        var page = PageOf(hash);
         if (page.Depth == _depth)
         {
             DoubleDirectory();
         }
 
-        var (low, high) = page.Split();
-        Bytes += low.Bytes + high.Bytes - page.Bytes;
-        var span = 1 << (_depth - page.Depth);
-        var first = (int)((ulong)hash >> (32 - _depth)) & ~(span - 1);
-        _directory.AsSpan(first, span / 2).Fill(low);
-        _directory.AsSpan(first + (span / 2), span / 2).Fill(high);
+        Span<uint> hashes = stackalloc uint[page.Buckets.Length];
+        var (bit, high) = (1u << (31 - page.Depth), 0);
+        for (var i = 0; i < hashes.Length; i++)
+        {
+            hashes[i] = page.Buckets[i].Entry is { Exists: true } entry ? KeyHash.Of(entry.Key) : 0;
+            high += (hashes[i] & bit) == 0 ? 0 : 1;
+        }
+
+        Span<Page> halves = [Half(page.Count - high), Half(high)];
+        for (var i = 0; i < hashes.Length; i++)
+        {
+            if (page.Buckets[i].Entry is { Exists: true } entry)
+            {
+                var half = halves[(hashes[i] & bit) == 0 ? 0 : 1];
+                half.Buckets.Insert(half.TagOf(hashes[i]), entry);
+            }
+        }
+
+        Store(hash & ~bit, halves[0]);
+        Store(hash | bit, halves[1]);
+        Bytes += halves[0].Buckets.Bytes + halves[1].Buckets.Bytes - page.Buckets.Bytes;
+        page.Buckets.Free();
+
+        Page Half(int count) => new() { Buckets = new(BucketsFor(count)), Count = count, Depth = page.Depth + 1 };
     }
 
     private void DoubleDirectory()
     {
-        var doubled = new HashPage[_directory!.Length * 2];
-        for (var i = 0; i < doubled.Length; i++)
+        Bytes -= _directory.Bytes;
+        _directory.Resize(2 << _depth);
+        Bytes += _directory.Bytes;
+        for (var i = (2 << _depth) - 1; i >= 0; i--)
         {
-            doubled[i] = _directory[i >> 1];
+            _directory[i] = _depth == 0 ? _root : _directory[i >> 1];
         }
 
-        Bytes += (long)_directory.Length * IntPtr.Size;
-        _directory = doubled;
+        _root = default;
         _depth++;
+    }
+
+    /// <summary>Where an entry is; valid until the next insertion or removal.</summary>
+    internal readonly record struct Location(BucketPage.Word Word, uint Hash)
+    {
+        public bool Found => Word.Exists;
+
+        /// <summary>Only if it was found.</summary>
+        public Entry Entry
+        {
+            get => Word.Entry;
+            set => Word.Replace(value);
+        }
+    }
+
+    /// <summary>Walks the entries; valid until the next insertion or removal.</summary>
+    /// <remarks>
+    /// Each round takes one far-off part of every page. In hash order, entries copied to another index would pile up
+    /// in a few of its buckets.
+    /// </remarks>
+    internal struct Enumerator(HashIndex index)
+    {
+        private readonly int _rounds =
+            index.IsFlat ? (int)BitOperations.RoundUpToPowerOf2((uint)index._root.Buckets.Buckets) : SplitBuckets;
+
+        private BucketPage _page;
+        private ulong _next;
+        private int _round;
+        private int _position;
+        private int _end;
+
+        public Entry Current { get; private set; }
+
+        public bool MoveNext()
+        {
+            do
+            {
+                while (_position == _end)
+                {
+                    if (_round == _rounds)
+                    {
+                        return false;
+                    }
+
+                    NextPart();
+                }
+
+                Current = _page[_position++].Entry;
+            }
+            while (!Current.Exists);
+            return true;
+        }
+
+        private void NextPart()
+        {
+            var page = index.PageAt((uint)_next);
+            var part = (_round * ((_rounds * 5 / 8) | 1)) & (_rounds - 1);
+            (_page, _next) = (page.Buckets, page.After(_next) % End);
+            _position = part * _page.Buckets / _rounds * BucketPage.BucketWords;
+            _end = (part + 1) * _page.Buckets / _rounds * BucketPage.BucketWords;
+            _round += _next == 0 ? 1 : 0;
+        }
+    }
+
+    /// <summary>The entries whose hashes share their first <see cref="Depth"/> bits.</summary>
+    private struct Page
+    {
+        public BucketPage Buckets;
+
+        /// <summary>Kept only in the first of the directory's copies.</summary>
+        public int Count;
+        public int Depth;
+
+        public readonly uint TagOf(uint hash) => (hash << Depth) >> BucketPage.TagBits;
+
+        /// <summary>The first hash after this page, given one in it.</summary>
+        public readonly ulong After(ulong hash) => (hash | (uint.MaxValue >> Depth)) + 1;
+
+        /// <summary>The lowest hash with this tag, given any hash in the page.</summary>
+        public readonly ulong HashOf(ulong hash, uint tag) =>
+            (hash & ~(ulong)(uint.MaxValue >> Depth)) | (tag << (DepthLimit - Depth));
     }
 }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Memory;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Values;
@@ -8,7 +10,7 @@ namespace Trefoil.KeyValue.Values;
 /// which its fields came, which users have come to rely on; a hash that outgrew the packed form never returns to it.
 /// Not thread-safe: the slot's lock covers it. Mutated only by the slot's table, which keeps the accounts.
 /// </remarks>
-internal sealed class HashValue(byte[] key) : KeyedValue(key)
+internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
 {
     /// <summary>Fields at most in the packed form.</summary>
     public const int PackedFields = 512;
@@ -16,27 +18,39 @@ internal sealed class HashValue(byte[] key) : KeyedValue(key)
     /// <summary>Bytes at most of a field or value in the packed form.</summary>
     public const int PackedLength = 64;
 
-    /// <summary>This object and its packed pairs', without their arrays.</summary>
-    private const int ObjectSize = 112;
-
-    private PackedPairs? _packed = new();
-    private HashIndex _index;
-    private long _indexedBytes;
-
     /// <summary>Number of fields.</summary>
-    public int Count => _packed?.Count ?? _index.Count;
+    public int Count => IsPacked ? State.Packed.Count : Members.Count;
 
-    public override EntryType Type => EntryType.Hash;
-
-    public override long Bytes => ObjectSize + HeapSize.OfArray(Key.Length) + (_packed?.Bytes ?? _index.Bytes + _indexedBytes);
+    public long Bytes => entry.Bytes + (IsPacked ? State.Packed.Bytes : State.Indexed.Bytes + Members.Bytes);
 
     /// <summary>True while the packed form holds (OBJECT ENCODING says listpack).</summary>
-    public bool IsPacked => _packed is not null;
+    public bool IsPacked => !State.Indexed.Exists;
 
-    public override HashValue Copy(byte[] key)
+    /// <summary>The fields of a hash that is not packed.</summary>
+    public ref MemberIndex Members => ref State.Indexed.Value;
+
+    public Entry Entry => entry;
+
+    public ReadOnlySpan<byte> Key => entry.Key;
+
+    private ref Header State => ref entry.Header<Header>();
+
+    public static HashValue? Of(Entry entry) => entry.Exists && entry.Type == EntryType.Hash ? new(entry) : null;
+
+    /// <summary>An empty value, which the caller owns.</summary>
+    public static HashValue Create(ReadOnlySpan<byte> key, long expireAtMs = KeyedValue.NoExpiry) =>
+        new(Entry.Create(EntryType.Hash, key, default(Header), expireAtMs));
+
+    public HashValue Copy(ReadOnlySpan<byte> key)
     {
-        var copy = new HashValue(key) { ExpireAtMs = ExpireAtMs };
-        copy._packed = IsPacked ? copy._packed : null;
+        var copy = Create(key, entry.ExpireAtMs);
+        if (IsPacked)
+        {
+            copy.State.Packed = State.Packed.Copy();
+            return copy;
+        }
+
+        copy.Unpack();
         foreach (var field in this)
         {
             copy.Set(field.Field, field.Value);
@@ -48,22 +62,23 @@ internal sealed class HashValue(byte[] key) : KeyedValue(key)
     /// <summary>The value of <paramref name="field"/>, valid until the next mutation.</summary>
     public bool TryGet(ReadOnlySpan<byte> field, out ReadOnlySpan<byte> value)
     {
-        if (_packed is not null)
+        if (IsPacked)
         {
-            return _packed.TryGet(field, out value);
+            return State.Packed.TryGet(field, out value);
         }
 
-        var found = _index.Find(KeyHash.Of(field), field);
-        value = found.Found ? StringEntry.ValueOf((byte[])found.Entry) : default;
+        var found = Members.Index.Find(field);
+        value = found.Found ? found.Entry.Value : default;
         return found.Found;
     }
 
-    /// <summary>Sets a field; true if it is new.</summary>
+    /// <summary>Sets a field; true if it is new. The value may not lie in this hash.</summary>
     public bool Set(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value)
     {
-        if (_packed is not null)
+        if (IsPacked)
         {
-            if (field.Length <= PackedLength && value.Length <= PackedLength && _packed.TrySet(field, value, PackedFields, out var created))
+            if (field.Length <= PackedLength && value.Length <= PackedLength
+                && State.Packed.TrySet(field, value, PackedFields, out var created))
             {
                 return created;
             }
@@ -71,35 +86,19 @@ internal sealed class HashValue(byte[] key) : KeyedValue(key)
             Unpack();
         }
 
-        return SetIndexed(field, value);
+        return Members.Set(field, value);
     }
 
     /// <summary>Removes a field; false if there was none.</summary>
-    public bool Remove(ReadOnlySpan<byte> field)
-    {
-        if (_packed is not null)
-        {
-            return _packed.Remove(field);
-        }
-
-        var found = _index.Find(KeyHash.Of(field), field);
-        if (!found.Found)
-        {
-            return false;
-        }
-
-        _indexedBytes -= SizeOf((byte[])found.Entry);
-        _index.Remove(found);
-        return true;
-    }
+    public bool Remove(ReadOnlySpan<byte> field) =>
+        IsPacked ? State.Packed.Remove(field) : Members.Remove(Members.Index.Find(field));
 
     /// <summary>All fields with their values: in insertion order while packed, else in no order that means anything.</summary>
     public FieldEnumerator GetEnumerator() => new(this);
 
     /// <summary>A field at random, for HRANDFIELD; the hash is not empty.</summary>
-    public HashField Random(Prng random) => _packed is not null
-        ? _packed.At(random.Below(_packed.Count))
-        : HashField.Of((byte[])_index.Random(random));
+    public HashField Random(Prng random) =>
+        IsPacked ? State.Packed.At(random.Below(Count)) : HashField.Of(Members.Index.Random(random));
 
     /// <summary>
     /// Fields from <paramref name="cursor"/> on, at least <paramref name="count"/> if there are so many; a packed hash is returned whole, as
@@ -107,87 +106,84 @@ internal sealed class HashValue(byte[] key) : KeyedValue(key)
     /// </summary>
     public ulong Scan(ulong cursor, int count, List<HashField> found)
     {
-        if (_packed is not null)
+        if (!IsPacked)
         {
-            found.AddRange(_packed.All());
+            return Members.Scan(cursor, count, found, HashField.Of);
+        }
+
+        foreach (var field in this)
+        {
+            found.Add(new HashField(field.Field.ToArray(), field.Value.ToArray()));
+        }
+
+        return 0;
+    }
+
+    /// <inheritdoc cref="KeyedValue.Defragment"/>
+    public ulong Defragment(ulong cursor)
+    {
+        if (IsPacked)
+        {
+            State.Packed.Defragment();
             return 0;
         }
 
-        var entries = new List<object>();
-        var next = _index.Collect(cursor, count, entries);
-        found.AddRange(entries.Select(entry => HashField.Of((byte[])entry)));
-        return next > uint.MaxValue ? 0 : next;
+        State.Indexed = State.Indexed.Defragment();
+        return Members.Defragment(cursor);
     }
 
-    private bool SetIndexed(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value)
+    public void FreeContents()
     {
-        var hash = KeyHash.Of(field);
-        var found = _index.Find(hash, field);
-        if (!found.Found)
+        State.Packed.Free();
+        if (!IsPacked)
         {
-            var added = StringEntry.CreateMember(field, value);
-            _index.Insert(hash, added);
-            _indexedBytes += SizeOf(added);
-            return true;
+            Members.Free();
+            State.Indexed.Free();
         }
-
-        var entry = (byte[])found.Entry;
-        if (!StringEntry.TryOverwrite(entry, value, KeyedValue.NoExpiry))
-        {
-            var replaced = StringEntry.CreateMember(field, value);
-            _indexedBytes += SizeOf(replaced) - SizeOf(entry);
-            found.Entry = replaced;
-        }
-
-        return false;
     }
 
     private void Unpack()
     {
-        var packed = _packed!;
-        _packed = null;
+        var packed = State.Packed;
+        State = new Header { Indexed = new(default) };
         for (var pair = packed.First(); pair.Exists; pair = packed.Next(pair))
         {
-            SetIndexed(packed.FieldOf(pair), packed.ValueOf(pair));
+            Members.Set(packed.FieldOf(pair), packed.ValueOf(pair));
         }
+
+        packed.Free();
     }
 
-    private static long SizeOf(byte[] entry) => HeapSize.OfArray(entry.Length);
-
     /// <summary>Walks the fields; valid until the next mutation.</summary>
-    public ref struct FieldEnumerator
+    public ref struct FieldEnumerator(HashValue hash)
     {
-        private readonly PackedPairs? _packed;
-        private readonly List<object>? _entries;
+        private readonly bool _isPacked = hash.IsPacked;
+        private readonly PackedPairs _packed = hash.State.Packed;
+        private HashIndex.Enumerator _entries = hash.IsPacked ? default : hash.Members.Index.GetEnumerator();
         private PackedPairs.Pair _pair;
-        private int _position = -1;
-
-        public FieldEnumerator(HashValue hash)
-        {
-            _packed = hash._packed;
-            if (_packed is null)
-            {
-                _entries = new List<object>(hash._index.Count);
-                hash._index.Collect(0, int.MaxValue, _entries);
-            }
-        }
 
         /// <summary>The field under the enumerator.</summary>
-        public readonly HashFieldView Current => _packed is null
-            ? HashFieldView.Of((byte[])_entries![_position])
-            : new HashFieldView { Field = _packed.FieldOf(_pair), Value = _packed.ValueOf(_pair) };
+        public readonly HashFieldView Current => _isPacked
+            ? new HashFieldView { Field = _packed.FieldOf(_pair), Value = _packed.ValueOf(_pair) }
+            : HashFieldView.Of(_entries.Current);
 
         /// <summary>Steps to the next field; false at the end.</summary>
         public bool MoveNext()
         {
-            _position++;
-            if (_packed is null)
+            if (!_isPacked)
             {
-                return _position < _entries!.Count;
+                return _entries.MoveNext();
             }
 
-            _pair = _position == 0 ? _packed.First() : _packed.Next(_pair);
+            _pair = _pair.Exists ? _packed.Next(_pair) : _packed.First();
             return _pair.Exists;
         }
+    }
+
+    [StructLayout(LayoutKind.Sequential, Pack = 4)]
+    private struct Header
+    {
+        public Native<MemberIndex> Indexed;
+        public PackedPairs Packed;
     }
 }

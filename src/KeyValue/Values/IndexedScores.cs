@@ -1,67 +1,60 @@
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>The large form of a sorted set: an index by member, an order by score. Both hold the same entries: member, 8 bytes of score.</summary>
-internal sealed class IndexedScores
+internal struct IndexedScores()
 {
-    /// <summary>This object and the tree's.</summary>
-    private const int ObjectSize = 104;
+    /// <summary>For reading.</summary>
+    public MemberIndex Members;
 
-    private readonly ScoreTree _order = new();
-    private HashIndex _index;
-    private long _entryBytes;
+    /// <summary>For reading.</summary>
+    public ScoreTree Order = new();
 
-    public int Count => _index.Count;
+    public readonly int Count => Members.Count;
 
-    public long Bytes => ObjectSize + _index.Bytes + _order.Bytes + _entryBytes;
+    public readonly long Bytes => Members.Bytes + Order.Bytes;
 
-    public ScoreTree Order => _order;
+    public static double ScoreOf(Entry entry) => entry.Header<double>();
 
-    public bool TryGet(ReadOnlySpan<byte> member, out double score)
+    public readonly bool TryGet(ReadOnlySpan<byte> member, out double score)
     {
-        var found = _index.Find(KeyHash.Of(member), member);
-        score = found.Found ? ScoreOf((byte[])found.Entry) : 0;
+        var found = Members.Index.Find(member);
+        score = found.Found ? ScoreOf(found.Entry) : 0;
         return found.Found;
     }
 
     /// <summary>Sets a member's score; true if the member is new.</summary>
     public bool Set(ReadOnlySpan<byte> member, double score)
     {
-        var hash = KeyHash.Of(member);
-        var found = _index.Find(hash, member);
-        if (found.Found)
+        var (hash, bits) = (KeyHash.Of(member), BitConverter.DoubleToInt64Bits(score));
+        var found = Members.Index.Find(hash, member);
+        if (!found.Found)
         {
-            var entry = (byte[])found.Entry;
-            var before = ScoreOf(entry);
-            if (BitConverter.DoubleToInt64Bits(before) != BitConverter.DoubleToInt64Bits(score))
-            {
-                _order.RemoveAt(_order.RankOf(ScoreBound.At(before, member)));
-                StringEntry.Overwrite(entry, BitConverter.DoubleToInt64Bits(score));
-                _order.Insert(score, entry);
-            }
-
-            return false;
+            var added = Entry.Create(member, bits);
+            Members.Add(hash, added);
+            Order.Insert(score, added);
+        }
+        else if (found.Entry.Integer != bits)
+        {
+            Order.RemoveAt(RankOf(found.Entry));
+            found.Entry.Header<double>() = score;
+            Order.Insert(score, found.Entry);
         }
 
-        var added = StringEntry.CreateMember(member, BitConverter.DoubleToInt64Bits(score));
-        _index.Insert(hash, added);
-        _order.Insert(score, added);
-        _entryBytes += SizeOf(added);
-        return true;
+        return !found.Found;
     }
 
     /// <summary>Removes a member; false if there was none.</summary>
     public bool Remove(ReadOnlySpan<byte> member)
     {
-        var found = _index.Find(KeyHash.Of(member), member);
-        if (!found.Found)
+        var found = Members.Index.Find(member);
+        if (found.Found)
         {
-            return false;
+            Order.RemoveAt(RankOf(found.Entry));
         }
 
-        _order.RemoveAt(_order.RankOf(ScoreBound.At(ScoreOf((byte[])found.Entry), member)));
-        _entryBytes -= SizeOf((byte[])found.Entry);
-        _index.Remove(found);
-        return true;
+        return Members.Remove(found);
     }
 
     /// <summary>Removes <paramref name="count"/> members from a rank on.</summary>
@@ -69,24 +62,33 @@ internal sealed class IndexedScores
     {
         for (; count > 0; count--)
         {
-            var member = StringEntry.KeyOf(_order.Leaf(rank, out var position).EntryAt(position));
-            var found = _index.Find(KeyHash.Of(member), member);
-            _order.RemoveAt(rank);
-            _entryBytes -= SizeOf((byte[])found.Entry);
-            _index.Remove(found);
+            var entry = Order.Leaf(rank, out var position).Value.Items[position].Entry;
+            Order.RemoveAt(rank);
+            Members.Remove(Members.Index.Find(entry.Key));
         }
     }
 
-    /// <summary>As <see cref="HashIndex.Collect"/>.</summary>
-    public ulong Collect(ulong from, int count, List<ScoredMember> found)
+    /// <inheritdoc cref="MemberIndex.Scan"/>
+    public readonly ulong Scan(ulong cursor, int count, List<ScoredMember> found) =>
+        Members.Scan(cursor, count, found, static entry => new ScoredMember(entry.Key.ToArray(), ScoreOf(entry)));
+
+    /// <summary>Moves entries, index pages and the arrays of leaves. The few inner nodes stay.</summary>
+    public ulong Defragment(ulong cursor)
     {
-        var entries = new List<object>();
-        var next = _index.Collect(from, count, entries);
-        found.AddRange(entries.Select(entry => new ScoredMember(StringEntry.KeyOf((byte[])entry).ToArray(), ScoreOf((byte[])entry))));
-        return next;
+        var scores = this;
+        return Members.Index.Defragment(cursor, entry =>
+        {
+            ref var leaf = ref scores.Order.Leaf(scores.RankOf(entry), out var position).Value;
+            leaf.Defragment();
+            return leaf.Items[position].Entry = entry.Defragment();
+        }) % HashIndex.End;
     }
 
-    private static double ScoreOf(byte[] entry) => BitConverter.Int64BitsToDouble(StringEntry.IntegerOf(entry));
+    public void Free()
+    {
+        Order.Free();
+        Members.Free();
+    }
 
-    private static long SizeOf(byte[] entry) => HeapSize.OfArray(entry.Length);
+    private readonly int RankOf(Entry entry) => Order.RankOf(ScoreBound.At(ScoreOf(entry), entry.Key));
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
@@ -6,21 +7,27 @@ namespace Trefoil.KeyValue.Values;
 /// <remarks>A mutable struct, embedded in its owner: never copy it. An integer once widened stays so.</remarks>
 internal struct IntegerSet
 {
-    private byte[]? _bytes;
+    private NativeArray<byte> _bytes;
     private int _width;
 
     /// <summary>Number of integers.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Heap bytes of the array.</summary>
-    public readonly long Bytes => _bytes is null ? 0 : HeapSize.OfArray(_bytes.Length);
+    /// <summary>Bytes allocated.</summary>
+    public readonly long Bytes => _bytes.Bytes;
+
+    public readonly IntegerSet Copy() => this with { _bytes = _bytes.Copy() };
+
+    public void Free() => _bytes.Free();
+
+    public void Defragment() => _bytes.Defragment();
 
     /// <summary>The integer at a position, in ascending order.</summary>
     public readonly long this[int position]
     {
         get
         {
-            var at = _bytes.AsSpan(position * _width);
+            var at = _bytes.Span.Slice(position * _width);
             return _width switch
             {
                 sizeof(short) => BinaryPrimitives.ReadInt16LittleEndian(at),
@@ -47,13 +54,13 @@ internal struct IntegerSet
 
         Widen(WidthOf(value));
         var needed = (Count + 1) * _width;
-        if (_bytes is null || needed > _bytes.Length)
+        if (needed > _bytes.Length)
         {
-            Array.Resize(ref _bytes, needed + (Count / 8 * _width));
+            _bytes.Resize(needed + (Count / 8 * _width));
         }
 
         var at = position * _width;
-        _bytes.AsSpan(at, (Count * _width) - at).CopyTo(_bytes.AsSpan(at + _width));
+        _bytes.Span.Slice(at, (Count * _width) - at).CopyTo(_bytes.Span.Slice(at + _width));
         Count++;
         Write(position, value);
         return true;
@@ -69,11 +76,11 @@ internal struct IntegerSet
         }
 
         var at = (position + 1) * _width;
-        _bytes.AsSpan(at, (Count * _width) - at).CopyTo(_bytes.AsSpan(at - _width));
+        _bytes.Span.Slice(at, (Count * _width) - at).CopyTo(_bytes.Span.Slice(at - _width));
         Count--;
-        if (Count * _width < _bytes!.Length / 2)
+        if (Count * _width < _bytes.Length / 2)
         {
-            Array.Resize(ref _bytes, Count * _width);
+            _bytes.Resize(Count * _width);
         }
 
         return true;
@@ -102,7 +109,7 @@ internal struct IntegerSet
 
     private readonly void Write(int position, long value)
     {
-        var at = _bytes.AsSpan(position * _width);
+        var at = _bytes.Span.Slice(position * _width);
         switch (_width)
         {
             case sizeof(short):
@@ -126,10 +133,13 @@ internal struct IntegerSet
 
         var narrow = this;
         _width = width;
-        _bytes = Count == 0 ? null : new byte[Count * width];
+        _bytes = default;
+        _bytes.Resize(Count * width);
         for (var i = 0; i < Count; i++)
         {
             Write(i, narrow[i]);
         }
+
+        narrow.Free();
     }
 }

@@ -1,57 +1,61 @@
-using System.Runtime.CompilerServices;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A value that is an object of its own (hashes, lists, sets, sorted sets): it carries its key and its expiry.</summary>
-/// <remarks>
-/// An entry of an index is either this or a <see cref="StringEntry"/>, which is a bare byte array. Two representations, because most keys
-/// are small strings and an object around each would cost 24 bytes more per key than the bytes themselves.
-/// </remarks>
-internal abstract class KeyedValue(byte[] key)
+/// <summary>A handle to a collection: its <see cref="Memory.Entry"/>, valid while the entry is.</summary>
+internal interface IKeyedValue<TSelf>
+    where TSelf : struct, IKeyedValue<TSelf>
+{
+    /// <summary>Null if there is no entry, or it has another type.</summary>
+    static abstract TSelf? Of(Entry entry);
+
+    Entry Entry { get; }
+
+    /// <summary>Bytes allocated for the entry and the contents.</summary>
+    long Bytes { get; }
+}
+
+/// <summary>What can be done to a key's entry and its contents, whatever its type.</summary>
+internal static class KeyedValue
 {
     public const long NoExpiry = long.MaxValue;
 
-    public byte[] Key { get; private set; } = key;
-
-    /// <summary>Unix milliseconds, or <see cref="NoExpiry"/>.</summary>
-    public long ExpireAtMs { get; set; } = NoExpiry;
-
-    /// <summary>When or how often the key was asked for, 24 bits (<see cref="Store.AccessClock"/>).</summary>
-    public uint Clock { get; set; }
-
-    public abstract EntryType Type { get; }
-
-    /// <summary>Bytes of heap that the value takes, its key included.</summary>
-    public abstract long Bytes { get; }
-
-    /// <summary>The same contents in the same form and with the same expiry under another key; the two share nothing.</summary>
-    public abstract KeyedValue Copy(byte[] key);
-
-    /// <summary>Gives the value another key; only while it is in no index.</summary>
-    public void Rename(byte[] key) => Key = key;
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static ReadOnlySpan<byte> KeyOf(object entry) =>
-        entry.GetType() == typeof(byte[]) ? StringEntry.KeyOf(Unsafe.As<byte[]>(entry)) : Unsafe.As<KeyedValue>(entry).Key;
-
-    public static long ExpiryOf(object entry) =>
-        entry.GetType() == typeof(byte[]) ? StringEntry.ExpiryOf(Unsafe.As<byte[]>(entry)) : Unsafe.As<KeyedValue>(entry).ExpireAtMs;
-
-    public static uint ClockOf(object entry) =>
-        entry.GetType() == typeof(byte[]) ? StringEntry.ClockOf(Unsafe.As<byte[]>(entry)) : Unsafe.As<KeyedValue>(entry).Clock;
-
-    public static void SetClock(object entry, uint clock)
+    public static long BytesOf(Entry entry) => entry.Type switch
     {
-        if (entry.GetType() == typeof(byte[]))
-        {
-            StringEntry.SetClock(Unsafe.As<byte[]>(entry), clock);
-        }
-        else
-        {
-            Unsafe.As<KeyedValue>(entry).Clock = clock;
-        }
+        EntryType.Hash => new HashValue(entry).Bytes,
+        EntryType.List => new ListValue(entry).Bytes,
+        EntryType.Set => new SetValue(entry).Bytes,
+        EntryType.SortedSet => new SortedSetValue(entry).Bytes,
+        _ => entry.Bytes,
+    };
+
+    /// <summary>The same contents, encoding and expiry under another key. The two share nothing.</summary>
+    public static Entry Copy(Entry entry, ReadOnlySpan<byte> key) => entry.Type switch
+    {
+        EntryType.Hash => new HashValue(entry).Copy(key).Entry,
+        EntryType.List => new ListValue(entry).Copy(key).Entry,
+        EntryType.Set => new SetValue(entry).Copy(key).Entry,
+        EntryType.SortedSet => new SortedSetValue(entry).Copy(key).Entry,
+        _ => entry.With(key, entry.ExpireAtMs),
+    };
+
+    /// <summary>Frees the entry and its contents now. <see cref="Garbage"/> decides when that is safe.</summary>
+    public static void Free(Entry entry)
+    {
+        HashValue.Of(entry)?.FreeContents();
+        ListValue.Of(entry)?.FreeContents();
+        SetValue.Of(entry)?.FreeContents();
+        SortedSetValue.Of(entry)?.FreeContents();
+        entry.Free();
     }
 
-    public static long BytesOf(object entry) =>
-        entry is byte[] blob ? HeapSize.OfArray(blob.Length) : Unsafe.As<KeyedValue>(entry).Bytes;
+    /// <summary>Defragments a few of the contents from a cursor on. Returns the next cursor, 0 at the end.</summary>
+    public static ulong Defragment(Entry entry, ulong cursor) => entry.Type switch
+    {
+        EntryType.Hash => new HashValue(entry).Defragment(cursor),
+        EntryType.List => new ListValue(entry).Defragment(cursor),
+        EntryType.Set => new SetValue(entry).Defragment(cursor),
+        EntryType.SortedSet => new SortedSetValue(entry).Defragment(cursor),
+        _ => 0,
+    };
 }

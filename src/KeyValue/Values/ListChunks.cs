@@ -1,18 +1,11 @@
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A part of a long list.</summary>
-internal sealed class ListChunk
-{
-    /// <summary>The elements; a field, because the struct is changed in place.</summary>
-    public PackedStrings Strings;
-}
-
 /// <summary>The chunks of a long list in a ring: adding and removing at either end moves nothing.</summary>
-internal sealed class ListChunks
+internal struct ListChunks
 {
-    private const int ObjectSize = 48;
-
-    private ListChunk[] _ring = new ListChunk[4];
+    private NativeArray<PackedStrings> _ring;
     private int _first;
 
     /// <summary>Number of chunks.</summary>
@@ -21,21 +14,22 @@ internal sealed class ListChunks
     /// <summary>Elements in all chunks; kept by the list.</summary>
     public int Elements { get; set; }
 
-    /// <summary>Heap bytes of the chunks; kept by the list.</summary>
+    /// <summary>Bytes of the chunks; kept by the list.</summary>
     public long ChunkBytes { get; set; }
 
-    /// <summary>Heap bytes of all this.</summary>
-    public long Bytes => ObjectSize + HeapSize.OfArray(_ring.Length * IntPtr.Size) + ChunkBytes;
+    /// <summary>Bytes of the ring and the chunks.</summary>
+    public readonly long Bytes => _ring.Bytes + ChunkBytes;
 
-    /// <summary>The chunk at a position.</summary>
-    public ListChunk this[int position]
-    {
-        get => _ring[(_first + position) & (_ring.Length - 1)];
-        private set => _ring[(_first + position) & (_ring.Length - 1)] = value;
-    }
+    /// <summary>The chunk at a position; valid until the next insertion or removal.</summary>
+    public readonly ref PackedStrings this[int position] => ref _ring[Wrap(_first + position)];
+
+    /// <summary>Frees the ring, not the chunks.</summary>
+    public void Free() => _ring.Free();
+
+    public void Defragment() => _ring.Defragment();
 
     /// <summary>Puts a chunk at a position (0..<see cref="Count"/>): the shorter side moves.</summary>
-    public void Insert(int position, ListChunk chunk)
+    public void Insert(int position, PackedStrings chunk)
     {
         if (Count == _ring.Length)
         {
@@ -45,7 +39,7 @@ internal sealed class ListChunks
         Count++;
         if (position < Count / 2)
         {
-            _first = (_first - 1) & (_ring.Length - 1);
+            _first = Wrap(_first + _ring.Length - 1);
             for (var i = 0; i < position; i++)
             {
                 this[i] = this[i + 1];
@@ -72,8 +66,7 @@ internal sealed class ListChunks
                 this[i] = this[i - 1];
             }
 
-            this[0] = null!;
-            _first = (_first + 1) & (_ring.Length - 1);
+            _first = Wrap(_first + 1);
         }
         else
         {
@@ -81,8 +74,6 @@ internal sealed class ListChunks
             {
                 this[i] = this[i + 1];
             }
-
-            this[Count - 1] = null!;
         }
 
         Count--;
@@ -92,14 +83,18 @@ internal sealed class ListChunks
         }
     }
 
+    private readonly int Wrap(int index) => index < _ring.Length ? index : index - _ring.Length;
+
     private void Resize(int capacity)
     {
-        var ring = new ListChunk[Math.Max(capacity, 4)];
+        NativeArray<PackedStrings> ring = default;
+        ring.Resize(Math.Max(capacity, 4));
         for (var i = 0; i < Count; i++)
         {
             ring[i] = this[i];
         }
 
+        _ring.Free();
         _ring = ring;
         _first = 0;
     }

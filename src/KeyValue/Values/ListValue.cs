@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>A list: packed strings while they fit one chunk, beyond that a ring of chunks.</summary>
@@ -5,27 +8,35 @@ namespace Trefoil.KeyValue.Values;
 /// What Redis' quicklist does, with the same limit (list-max-listpack-size -2: 8 KiB a chunk, a longer element alone in its own): both ends
 /// are reached at once, a position by counting chunks from the nearer end. Not thread-safe: the slot's lock covers it.
 /// </remarks>
-internal sealed class ListValue(byte[] key) : KeyedValue(key)
+internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
 {
     /// <summary>Bytes of a chunk at most, unless one element alone takes more.</summary>
     public const int ChunkBytes = 8192;
 
-    private const int ObjectSize = 56;
-    private const int ChunkSize = 32;
-
-    private PackedStrings _packed;
-    private ListChunks? _chunks;
-
     /// <summary>Number of elements.</summary>
-    public int Count => _chunks?.Elements ?? _packed.Count;
+    public int Count => IsChunked ? Chunks.Elements : State.Packed.Count;
 
-    public override EntryType Type => EntryType.List;
+    public long Bytes => entry.Bytes + (IsChunked ? State.Chunks.Bytes + Chunks.Bytes : State.Packed.Bytes);
 
-    public override long Bytes => ObjectSize + HeapSize.OfArray(Key.Length) + _packed.Bytes + (_chunks?.Bytes ?? 0);
+    private bool IsChunked => State.Chunks.Exists;
 
-    public override ListValue Copy(byte[] key)
+    private ref ListChunks Chunks => ref State.Chunks.Value;
+
+    public Entry Entry => entry;
+
+    public ReadOnlySpan<byte> Key => entry.Key;
+
+    private ref Header State => ref entry.Header<Header>();
+
+    public static ListValue? Of(Entry entry) => entry.Exists && entry.Type == EntryType.List ? new(entry) : null;
+
+    /// <summary>An empty value, which the caller owns.</summary>
+    public static ListValue Create(ReadOnlySpan<byte> key, long expireAtMs = KeyedValue.NoExpiry) =>
+        new(Entry.Create(EntryType.List, key, default(Header), expireAtMs));
+
+    public ListValue Copy(ReadOnlySpan<byte> key)
     {
-        var copy = new ListValue(key) { ExpireAtMs = ExpireAtMs };
+        var copy = Create(key, entry.ExpireAtMs);
         foreach (var element in this)
         {
             copy.Insert(copy.Count, element);
@@ -34,7 +45,7 @@ internal sealed class ListValue(byte[] key) : KeyedValue(key)
         return copy;
     }
 
-    private int ChunkCount => _chunks?.Count ?? 1;
+    private int ChunkCount => IsChunked ? Chunks.Count : 1;
 
     /// <summary>The element at a position (0..<see cref="Count"/> − 1); valid until the next mutation.</summary>
     public ReadOnlySpan<byte> this[int index]
@@ -126,7 +137,7 @@ internal sealed class ListValue(byte[] key) : KeyedValue(key)
         {
             ref var strings = ref Strings(chunk);
             var taken = Math.Min(count, strings.Count - position);
-            if (taken == strings.Count && _chunks is not null)
+            if (taken == strings.Count && IsChunked)
             {
                 RemoveChunk(chunk);
             }
@@ -149,7 +160,43 @@ internal sealed class ListValue(byte[] key) : KeyedValue(key)
     /// <summary>Walks from the element at <paramref name="index"/> towards the tail, or towards the head.</summary>
     public Enumerator From(int index, bool forward) => new(this, index, forward);
 
-    private ref PackedStrings Strings(int chunk) => ref _chunks is null ? ref _packed : ref _chunks[chunk].Strings;
+    /// <inheritdoc cref="KeyedValue.Defragment"/>
+    public ulong Defragment(ulong cursor)
+    {
+        if (IsChunked)
+        {
+            State.Chunks = State.Chunks.Defragment();
+            Chunks.Defragment();
+        }
+
+        var end = Math.Min(cursor + 16, (ulong)ChunkCount);
+        for (; cursor < end; cursor++)
+        {
+            Strings((int)cursor).Defragment();
+        }
+
+        return end % (ulong)ChunkCount;
+    }
+
+    public void FreeContents()
+    {
+        for (var chunk = 0; chunk < ChunkCount; chunk++)
+        {
+            Strings(chunk).Free();
+        }
+
+        if (IsChunked)
+        {
+            Chunks.Free();
+            State.Chunks.Free();
+        }
+    }
+
+    private ref PackedStrings Strings(int chunk)
+    {
+        ref var state = ref State;
+        return ref state.Chunks.Exists ? ref state.Chunks.Value[chunk] : ref state.Packed;
+    }
 
     private bool Fits(int chunk, ReadOnlySpan<byte> element)
     {
@@ -176,38 +223,38 @@ internal sealed class ListValue(byte[] key) : KeyedValue(key)
 
     private void Changed(int elements, long bytes)
     {
-        if (_chunks is not null)
+        if (IsChunked)
         {
-            _chunks.Elements += elements;
-            _chunks.ChunkBytes += bytes;
+            Chunks.Elements += elements;
+            Chunks.ChunkBytes += bytes;
         }
     }
 
     private void AddChunk(int at, PackedStrings strings)
     {
-        if (_chunks is null)
+        if (!IsChunked)
         {
-            _chunks = new ListChunks { Elements = _packed.Count, ChunkBytes = ChunkSize + _packed.Bytes };
-            _chunks.Insert(0, new ListChunk { Strings = _packed });
-            _packed = default;
+            var first = State.Packed;
+            State = new Header { Chunks = new(default) };
+            AddChunk(0, first);
         }
 
-        _chunks.Insert(at, new ListChunk { Strings = strings });
-        Changed(strings.Count, ChunkSize + strings.Bytes);
+        Chunks.Insert(at, strings);
+        Changed(strings.Count, strings.Bytes);
     }
 
     private void RemoveChunk(int at)
     {
-        ref var strings = ref _chunks![at].Strings;
-        if (_chunks.Count == 1)
+        if (Chunks.Count == 1)
         {
-            _chunks = null;
+            FreeContents();
+            State = default;
             return;
         }
 
-        Changed(-strings.Count, -ChunkSize - strings.Bytes);
-
-        _chunks.RemoveAt(at);
+        Changed(-Chunks[at].Count, -Chunks[at].Bytes);
+        Chunks[at].Free();
+        Chunks.RemoveAt(at);
     }
 
     private void Locate(int index, out int chunk, out int position)
@@ -215,26 +262,27 @@ internal sealed class ListValue(byte[] key) : KeyedValue(key)
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count);
         chunk = 0;
         position = index;
-        if (_chunks is null)
+        if (!IsChunked)
         {
             return;
         }
 
-        if (index <= _chunks.Elements / 2)
+        ref var chunks = ref Chunks;
+        if (index <= chunks.Elements / 2)
         {
-            while (position >= _chunks[chunk].Strings.Count)
+            while (position >= chunks[chunk].Count)
             {
-                position -= _chunks[chunk++].Strings.Count;
+                position -= chunks[chunk++].Count;
             }
 
             return;
         }
 
-        chunk = _chunks.Count - 1;
-        var first = _chunks.Elements - _chunks[chunk].Strings.Count;
+        chunk = chunks.Count - 1;
+        var first = chunks.Elements - chunks[chunk].Count;
         while (index < first)
         {
-            first -= _chunks[--chunk].Strings.Count;
+            first -= chunks[--chunk].Count;
         }
 
         position = index - first;
@@ -308,5 +356,12 @@ internal sealed class ListValue(byte[] key) : KeyedValue(key)
             _offset = _list.Strings(_chunk).Previous(_offset);
             return true;
         }
+    }
+
+    [StructLayout(LayoutKind.Sequential, Pack = 4)]
+    private struct Header
+    {
+        public Native<ListChunks> Chunks;
+        public PackedStrings Packed;
     }
 }

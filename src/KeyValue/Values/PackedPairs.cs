@@ -1,38 +1,46 @@
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>Field-value pairs one after the other in one array, found by walking: the small form of a hash.</summary>
 /// <remarks>
 /// <code>[field length 1][value length 1][field][value] ...</code>
 /// Lengths fit a byte because longer texts are not packed. A few dozen short pairs are found faster by walking than through an index, and
-/// take a fifth of the room.
+/// take a fifth of the room. A mutable struct, embedded in its owner.
 /// </remarks>
-internal sealed class PackedPairs
+internal struct PackedPairs
 {
     private const int HeaderSize = 2;
 
-    private byte[] _bytes = [];
+    private NativeArray<byte> _bytes;
     private int _used;
 
     public int Count { get; private set; }
 
-    public long Bytes => HeapSize.OfArray(_bytes.Length);
+    public readonly long Bytes => _bytes.Bytes;
+
+    public readonly PackedPairs Copy() => this with { _bytes = _bytes.Copy() };
+
+    public void Free() => _bytes.Free();
+
+    public void Defragment() => _bytes.Defragment();
 
     /// <summary>Where a pair begins; <see cref="Exists"/> is false past the last.</summary>
     public readonly record struct Pair(int At, bool Exists);
 
-    public Pair First() => new(0, _used > 0);
+    public readonly Pair First() => new(0, _used > 0);
 
-    public Pair Next(Pair pair)
+    public readonly Pair Next(Pair pair)
     {
         var next = pair.At + HeaderSize + _bytes[pair.At] + _bytes[pair.At + 1];
         return new Pair(next, next < _used);
     }
 
-    public ReadOnlySpan<byte> FieldOf(Pair pair) => _bytes.AsSpan(pair.At + HeaderSize, _bytes[pair.At]);
+    public readonly ReadOnlySpan<byte> FieldOf(Pair pair) => _bytes.Span.Slice(pair.At + HeaderSize, _bytes[pair.At]);
 
-    public Span<byte> ValueOf(Pair pair) => _bytes.AsSpan(pair.At + HeaderSize + _bytes[pair.At], _bytes[pair.At + 1]);
+    public readonly Span<byte> ValueOf(Pair pair) => _bytes.Span.Slice(pair.At + HeaderSize + _bytes[pair.At], _bytes[pair.At + 1]);
 
-    public bool TryGet(ReadOnlySpan<byte> field, out ReadOnlySpan<byte> value)
+    public readonly bool TryGet(ReadOnlySpan<byte> field, out ReadOnlySpan<byte> value)
     {
         var pair = Find(field);
         value = pair.Exists ? ValueOf(pair) : default;
@@ -60,8 +68,8 @@ internal sealed class PackedPairs
         Reserve(HeaderSize + field.Length + value.Length);
         _bytes[at] = (byte)field.Length;
         _bytes[at + 1] = (byte)value.Length;
-        field.CopyTo(_bytes.AsSpan(at + HeaderSize));
-        value.CopyTo(_bytes.AsSpan(at + HeaderSize + field.Length));
+        field.CopyTo(_bytes.Span.Slice(at + HeaderSize));
+        value.CopyTo(_bytes.Span.Slice(at + HeaderSize + field.Length));
         Count++;
         return true;
     }
@@ -75,18 +83,18 @@ internal sealed class PackedPairs
         }
 
         var end = Next(pair).At;
-        _bytes.AsSpan(end, _used - end).CopyTo(_bytes.AsSpan(pair.At));
+        _bytes.Span.Slice(end, _used - end).CopyTo(_bytes.Span.Slice(pair.At));
         _used -= end - pair.At;
         Count--;
         if (_used < _bytes.Length / 2)
         {
-            Array.Resize(ref _bytes, _used);
+            _bytes.Resize(_used);
         }
 
         return true;
     }
 
-    public HashField At(int position)
+    public readonly HashField At(int position)
     {
         var pair = First();
         for (; position > 0; position--)
@@ -97,15 +105,7 @@ internal sealed class PackedPairs
         return new HashField(FieldOf(pair).ToArray(), ValueOf(pair).ToArray());
     }
 
-    public IEnumerable<HashField> All()
-    {
-        for (var pair = First(); pair.Exists; pair = Next(pair))
-        {
-            yield return new HashField(FieldOf(pair).ToArray(), ValueOf(pair).ToArray());
-        }
-    }
-
-    private Pair Find(ReadOnlySpan<byte> field)
+    private readonly Pair Find(ReadOnlySpan<byte> field)
     {
         var pair = First();
         while (pair.Exists && !FieldOf(pair).SequenceEqual(field))
@@ -134,11 +134,11 @@ internal sealed class PackedPairs
 
         if (shift != 0)
         {
-            _bytes.AsSpan(end, tail).CopyTo(_bytes.AsSpan(end + shift));
+            _bytes.Span.Slice(end, tail).CopyTo(_bytes.Span.Slice(end + shift));
             _bytes[pair.At + 1] = (byte)length;
         }
 
-        return _bytes.AsSpan(valueAt, length);
+        return _bytes.Span.Slice(valueAt, length);
     }
 
     private void Reserve(int more)
@@ -146,7 +146,7 @@ internal sealed class PackedPairs
         var needed = _used + more;
         if (needed > _bytes.Length)
         {
-            Array.Resize(ref _bytes, needed + (needed >> 3));
+            _bytes.Resize(needed + (needed >> 3));
         }
 
         _used = needed;

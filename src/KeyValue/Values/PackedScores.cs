@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
@@ -12,7 +13,7 @@ internal struct PackedScores
     /// <summary>Lengths that a member can have (0..<see cref="SortedSetValue.PackedLength"/>): what is beyond says how wide the score is.</summary>
     private const int Lengths = SortedSetValue.PackedLength + 1;
 
-    private byte[]? _bytes;
+    private NativeArray<byte> _bytes;
 
     /// <summary>Number of members.</summary>
     public int Count { get; private set; }
@@ -20,19 +21,25 @@ internal struct PackedScores
     /// <summary>Bytes in use, which is also the offset behind the last member.</summary>
     public int End { get; private set; }
 
-    /// <summary>Heap bytes of the array.</summary>
-    public readonly long Bytes => _bytes is null ? 0 : HeapSize.OfArray(_bytes.Length);
+    /// <summary>Bytes allocated.</summary>
+    public readonly long Bytes => _bytes.Bytes;
 
-    public readonly ReadOnlySpan<byte> MemberAt(int offset) => _bytes.AsSpan(offset + HeadOf(offset), _bytes![offset] % Lengths);
+    public readonly PackedScores Copy() => this with { _bytes = _bytes.Copy() };
 
-    public readonly double ScoreAt(int offset) => (_bytes![offset] / Lengths) switch
+    public void Free() => _bytes.Free();
+
+    public void Defragment() => _bytes.Defragment();
+
+    public readonly ReadOnlySpan<byte> MemberAt(int offset) => _bytes.Span.Slice(offset + HeadOf(offset), _bytes[offset] % Lengths);
+
+    public readonly double ScoreAt(int offset) => (_bytes[offset] / Lengths) switch
     {
-        0 => BinaryPrimitives.ReadInt16LittleEndian(_bytes.AsSpan(offset + 1)),
-        1 => BinaryPrimitives.ReadInt32LittleEndian(_bytes.AsSpan(offset + 1)),
-        _ => BinaryPrimitives.ReadDoubleLittleEndian(_bytes.AsSpan(offset + 1)),
+        0 => BinaryPrimitives.ReadInt16LittleEndian(_bytes.Span.Slice(offset + 1)),
+        1 => BinaryPrimitives.ReadInt32LittleEndian(_bytes.Span.Slice(offset + 1)),
+        _ => BinaryPrimitives.ReadDoubleLittleEndian(_bytes.Span.Slice(offset + 1)),
     };
 
-    public readonly int Next(int offset) => offset + HeadOf(offset) + (_bytes![offset] % Lengths);
+    public readonly int Next(int offset) => offset + HeadOf(offset) + (_bytes[offset] % Lengths);
 
     /// <summary>The offset of the member at a rank.</summary>
     public readonly int OffsetOf(int rank)
@@ -81,9 +88,9 @@ internal struct PackedScores
         var size = head + member.Length;
         var tail = End - offset;
         Reserve(size);
-        _bytes.AsSpan(offset, tail).CopyTo(_bytes.AsSpan(offset + size));
-        _bytes![offset] = (byte)(member.Length + (Lengths * width));
-        var place = _bytes.AsSpan(offset + 1);
+        _bytes.Span.Slice(offset, tail).CopyTo(_bytes.Span.Slice(offset + size));
+        _bytes[offset] = (byte)(member.Length + (Lengths * width));
+        var place = _bytes.Span.Slice(offset + 1);
         switch (width)
         {
             case 0:
@@ -97,7 +104,7 @@ internal struct PackedScores
                 break;
         }
 
-        member.CopyTo(_bytes.AsSpan(offset + head));
+        member.CopyTo(_bytes.Span.Slice(offset + head));
         Count++;
     }
 
@@ -110,12 +117,12 @@ internal struct PackedScores
             end = Next(end);
         }
 
-        _bytes.AsSpan(end, End - end).CopyTo(_bytes.AsSpan(offset));
+        _bytes.Span.Slice(end, End - end).CopyTo(_bytes.Span.Slice(offset));
         End -= end - offset;
         Count -= count;
-        if (End < _bytes!.Length / 2)
+        if (End < _bytes.Length / 2)
         {
-            Array.Resize(ref _bytes, End);
+            _bytes.Resize(End);
         }
     }
 
@@ -125,14 +132,14 @@ internal struct PackedScores
 
     private static int SizeOf(int width) => sizeof(short) << width;
 
-    private readonly int HeadOf(int offset) => 1 + SizeOf(_bytes![offset] / Lengths);
+    private readonly int HeadOf(int offset) => 1 + SizeOf(_bytes[offset] / Lengths);
 
     private void Reserve(int more)
     {
         var needed = End + more;
-        if (_bytes is null || needed > _bytes.Length)
+        if (needed > _bytes.Length)
         {
-            Array.Resize(ref _bytes, needed + (End >> 4));
+            _bytes.Resize(needed + (End >> 4));
         }
 
         End = needed;

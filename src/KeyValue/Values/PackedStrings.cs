@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
@@ -15,7 +16,7 @@ internal struct PackedStrings
     /// <summary>Bytes of slack at most; never so many that a full chunk of a list keeps more than this for nothing.</summary>
     private const int SlackLimit = 256;
 
-    private byte[]? _bytes;
+    private NativeArray<byte> _bytes;
 
     /// <summary>Number of strings.</summary>
     public int Count { get; private set; }
@@ -23,8 +24,14 @@ internal struct PackedStrings
     /// <summary>Bytes in use, which is also the offset behind the last string.</summary>
     public int End { get; private set; }
 
-    /// <summary>Heap bytes of the array.</summary>
-    public readonly long Bytes => _bytes is null ? 0 : HeapSize.OfArray(_bytes.Length);
+    /// <summary>Bytes allocated.</summary>
+    public readonly long Bytes => _bytes.Bytes;
+
+    public readonly PackedStrings Copy() => this with { _bytes = _bytes.Copy() };
+
+    public void Free() => _bytes.Free();
+
+    public void Defragment() => _bytes.Defragment();
 
     /// <summary>Bytes that a string of this length takes.</summary>
     public static int SizeOf(int length) => length < LongLength ? length + 2 : checked(length + 2 + (2 * sizeof(int)));
@@ -32,10 +39,10 @@ internal struct PackedStrings
     /// <summary>The string at an offset; valid until the next mutation.</summary>
     public readonly ReadOnlySpan<byte> At(int offset)
     {
-        int length = _bytes![offset];
+        int length = _bytes[offset];
         return length < LongLength
-            ? _bytes.AsSpan(offset + 1, length)
-            : _bytes.AsSpan(offset + 1 + sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(_bytes.AsSpan(offset + 1)));
+            ? _bytes.Span.Slice(offset + 1, length)
+            : _bytes.Span.Slice(offset + 1 + sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(_bytes.Span.Slice(offset + 1)));
     }
 
     /// <summary>The offset of the string behind this one, or <see cref="End"/>.</summary>
@@ -44,8 +51,8 @@ internal struct PackedStrings
     /// <summary>The offset of the string before this offset, which is not 0.</summary>
     public readonly int Previous(int offset)
     {
-        int length = _bytes![offset - 1];
-        return offset - SizeOf(length < LongLength ? length : BinaryPrimitives.ReadInt32LittleEndian(_bytes.AsSpan(offset - 1 - sizeof(int))));
+        int length = _bytes[offset - 1];
+        return offset - SizeOf(length < LongLength ? length : BinaryPrimitives.ReadInt32LittleEndian(_bytes.Span.Slice(offset - 1 - sizeof(int))));
     }
 
     /// <summary>The offset of the string at a position (0..<see cref="Count"/>), walked to from the nearer end.</summary>
@@ -91,8 +98,8 @@ internal struct PackedStrings
         var size = SizeOf(text.Length);
         var tail = End - offset;
         Reserve(size);
-        _bytes.AsSpan(offset, tail).CopyTo(_bytes.AsSpan(offset + size));
-        Write(_bytes.AsSpan(offset, size), text);
+        _bytes.Span.Slice(offset, tail).CopyTo(_bytes.Span.Slice(offset + size));
+        Write(_bytes.Span.Slice(offset, size), text);
         Count++;
     }
 
@@ -105,12 +112,12 @@ internal struct PackedStrings
             end = Next(end);
         }
 
-        _bytes.AsSpan(end, End - end).CopyTo(_bytes.AsSpan(offset));
+        _bytes.Span.Slice(end, End - end).CopyTo(_bytes.Span.Slice(offset));
         End -= end - offset;
         Count -= count;
-        if (End < _bytes!.Length / 2)
+        if (End < _bytes.Length / 2)
         {
-            Array.Resize(ref _bytes, End);
+            _bytes.Resize(End);
         }
     }
 
@@ -119,7 +126,7 @@ internal struct PackedStrings
     {
         if (At(offset).Length == text.Length)
         {
-            Write(_bytes.AsSpan(offset), text);
+            Write(_bytes.Span.Slice(offset), text);
             return;
         }
 
@@ -131,8 +138,10 @@ internal struct PackedStrings
     public PackedStrings Split(int position)
     {
         var offset = OffsetOf(position);
-        var rest = new PackedStrings { _bytes = _bytes.AsSpan(offset, End - offset).ToArray(), End = End - offset, Count = Count - position };
-        _bytes = _bytes.AsSpan(0, offset).ToArray();
+        var rest = new PackedStrings { End = End - offset, Count = Count - position };
+        rest._bytes.Resize(rest.End);
+        _bytes.Span[offset..End].CopyTo(rest._bytes.Span);
+        _bytes.Resize(offset);
         End = offset;
         Count = position;
         return rest;
@@ -163,12 +172,12 @@ internal struct PackedStrings
     private void Reserve(int more)
     {
         var needed = checked(End + more);
-        if (_bytes is null || needed > _bytes.Length)
+        if (needed > _bytes.Length)
         {
             // The first string is given its own size: many lists and sets never get a second. Later a sixteenth more: slack is what a key
             // takes more than in Redis, and moving 8 KiB costs less than it saves.
-            var slack = _bytes is null ? 0 : Math.Min(needed >> 4, SlackLimit);
-            Array.Resize(ref _bytes, Math.Min(needed + slack, Array.MaxLength));
+            var slack = _bytes.Length == 0 ? 0 : Math.Min(needed >> 4, SlackLimit);
+            _bytes.Resize(Math.Min(needed + slack, Array.MaxLength));
         }
 
         End = needed;

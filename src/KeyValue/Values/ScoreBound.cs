@@ -1,3 +1,5 @@
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>A cut through a sorted set: whatever lies before it, by score, by member, or by both.</summary>
@@ -38,6 +40,10 @@ internal readonly ref struct ScoreBound
 
     /// <summary>Behind this member, scores not looked at.</summary>
     public static ScoreBound Above(ReadOnlySpan<byte> member) => new(Kind.AboveMember, 0, member);
+
+    /// <summary>As the overload below, but reads the entry only if the score does not decide.</summary>
+    public bool IsAbove(double score, Entry entry) =>
+        _kind < Kind.BelowMember && score != _score ? score < _score : IsAbove(score, entry.Key);
 
     /// <summary>True if that place of the order lies before the cut.</summary>
     public bool IsAbove(double score, ReadOnlySpan<byte> member) => _kind switch

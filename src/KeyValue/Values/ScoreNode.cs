@@ -1,61 +1,44 @@
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A node of a <see cref="ScoreTree"/>. In a leaf the entries themselves; above, the first entry of each child as its separator.</summary>
-internal sealed class ScoreNode
+/// <summary>A node of a <see cref="ScoreTree"/>. A leaf has entries; an inner node owns a separator per child.</summary>
+/// <remarks>Methods add what they allocate to <c>bytes</c>, and subtract what they free.</remarks>
+internal struct ScoreNode
 {
     private const int Capacity = 64;
 
     /// <summary>Two neighbours are merged when both fit this: room is left, or the next insertion would split them again.</summary>
     private const int MergedCount = Capacity * 3 / 4;
 
-    /// <summary>Heap bytes of a new leaf.</summary>
-    public const int FirstBytes = ObjectSize + (2 * (HeapSize.ArrayOverhead + (SmallestCapacity * 8)));
-
-    private const int ObjectSize = 72;
-    private const int SmallestCapacity = 4;
-
-    private double[] _scores = new double[SmallestCapacity];
-    private byte[][] _entries = new byte[SmallestCapacity][];
-
-    public ScoreNode(bool isLeaf)
-    {
-        if (!isLeaf)
-        {
-            Children = new ScoreNode[Capacity];
-            Sizes = new int[Capacity];
-        }
-    }
+    private NativeArray<Item> _items;
+    private NativeArray<Child> _children;
 
     /// <summary>Entries of a leaf, children of an inner node.</summary>
     public int Count { get; private set; }
 
-    public bool IsLeaf => Children is null;
-
-    /// <summary>The children of an inner node.</summary>
-    public ScoreNode[]? Children { get; }
-
-    /// <summary>How many entries lie below each child.</summary>
-    public int[]? Sizes { get; }
-
     /// <summary>The leaf after this one.</summary>
-    public ScoreNode? After { get; private set; }
+    public Native<ScoreNode> After { get; private set; }
 
     /// <summary>The leaf before this one.</summary>
-    public ScoreNode? Before { get; private set; }
+    public Native<ScoreNode> Before { get; private set; }
 
-    /// <summary>Heap bytes of this node, unused positions included.</summary>
-    public long Bytes => ObjectSize + HeapSize.OfArray(_scores.Length * sizeof(double)) + HeapSize.OfArray(_entries.Length * IntPtr.Size)
-        + (IsLeaf ? 0 : HeapSize.OfArray(Capacity * IntPtr.Size) + HeapSize.OfArray(Capacity * sizeof(int)));
+    public readonly bool IsLeaf => _children.Length == 0;
+
+    public readonly Span<Item> Items => _items.Span[..Count];
+
+    /// <summary>Empty in a leaf.</summary>
+    public readonly Span<Child> Children => IsLeaf ? default : _children.Span[..Count];
 
     /// <summary>Entries below this node.</summary>
-    public int Size
+    private readonly int Size
     {
         get
         {
             var size = IsLeaf ? Count : 0;
-            for (var i = 0; !IsLeaf && i < Count; i++)
+            foreach (var child in Children)
             {
-                size += Sizes![i];
+                size += child.Size;
             }
 
             return size;
@@ -63,27 +46,77 @@ internal sealed class ScoreNode
     }
 
     /// <summary>A new root over two nodes.</summary>
-    public static ScoreNode Above(ScoreNode left, int leftSize, ScoreNode right, ref long bytes)
+    public static Native<ScoreNode> Above(Native<ScoreNode> left, Native<ScoreNode> right, ref long bytes)
     {
-        var root = new ScoreNode(isLeaf: false);
-        bytes += root.Bytes;
-        root.Put(0, left._scores[0], left._entries[0], left, leftSize, ref bytes);
-        root.Put(1, right._scores[0], right._entries[0], right, right.Size, ref bytes);
+        var root = Create(isLeaf: false, ref bytes);
+        root.Value.PutChild(0, left, ref bytes);
+        root.Value.PutChild(1, right, ref bytes);
         return root;
     }
 
-    public double ScoreAt(int position) => _scores[position];
+    /// <summary>Inserts below a node. Returns its new right neighbour if it had to split.</summary>
+    public static Native<ScoreNode> Insert(
+        Native<ScoreNode> self, in ScoreBound bound, Item item, bool isLast, ref long bytes)
+    {
+        ref var node = ref self.Value;
+        Native<ScoreNode> right = default;
+        if (node.IsLeaf)
+        {
+            var position = node.LowerBound(bound);
+            if (node.Count == Capacity)
+            {
+                // Scores often only ascend (times, counters): then full leaves stay full.
+                right = Split(self, isLast && position == Capacity ? Capacity : Capacity / 2, ref bytes);
+            }
 
-    public byte[] EntryAt(int position) => _entries[position];
+            var goesRight = position > node.Count || node.Count == Capacity;
+            (goesRight ? right : self).Value.Put(goesRight ? position - node.Count : position, item, ref bytes);
+            return right;
+        }
+
+        var child = node.ChildFor(bound);
+        node.Children[child].Size++;
+        var split = Insert(node.Children[child].Node, bound, item, isLast && child == node.Count - 1, ref bytes);
+        if (split.Exists)
+        {
+            node.Children[child].Size -= split.Value.Size;
+            if (node.Count == Capacity)
+            {
+                right = Split(self, isLast && child + 1 == Capacity ? Capacity - 1 : Capacity / 2, ref bytes);
+            }
+
+            var goesRight = child + 1 > node.Count;
+            (goesRight ? right : self).Value.PutChild(child + 1 - (goesRight ? node.Count : 0), split, ref bytes);
+        }
+
+        return right;
+    }
+
+    /// <summary>Frees a node, the nodes below it and their separators.</summary>
+    public static void Free(Native<ScoreNode> self, ref long bytes)
+    {
+        ref var node = ref self.Value;
+        while (!node.IsLeaf && node.Count > 0)
+        {
+            Free(node.Children[^1].Node, ref bytes);
+            node.Cut(node.Count - 1, ref bytes);
+        }
+
+        bytes -= self.Bytes + node._items.Bytes + node._children.Bytes;
+        node._items.Free();
+        node._children.Free();
+        self.Free();
+    }
 
     /// <summary>How many entries (or separators) lie before the bound.</summary>
-    public int LowerBound(in ScoreBound bound)
+    public readonly int LowerBound(in ScoreBound bound)
     {
-        var (low, high) = (0, Count);
+        var items = Items;
+        var (low, high) = (0, items.Length);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (bound.IsAbove(_scores[middle], StringEntry.KeyOf(_entries[middle])))
+            if (bound.IsAbove(items[middle].Score, items[middle].Entry))
             {
                 low = middle + 1;
             }
@@ -97,103 +130,85 @@ internal sealed class ScoreNode
     }
 
     /// <summary>The child in which the bound lies.</summary>
-    public int ChildFor(in ScoreBound bound) => Math.Max(0, LowerBound(bound) - 1);
+    public readonly int ChildFor(in ScoreBound bound) => Math.Max(0, LowerBound(bound) - 1);
 
     /// <summary>The child that holds a rank, which becomes the rank inside it.</summary>
-    public int ChildAt(ref int rank)
+    public readonly int ChildAt(ref int rank)
     {
+        var children = Children;
         var child = 0;
-        while (rank >= Sizes![child])
+        while (rank >= children[child].Size)
         {
-            rank -= Sizes[child++];
+            rank -= children[child++].Size;
         }
 
         return child;
     }
 
-    /// <summary>Inserts below this node; the new right neighbour if it had to split. What nodes grow by is added to <paramref name="bytes"/>.</summary>
-    public ScoreNode? Insert(in ScoreBound bound, double score, byte[] entry, bool isLast, ref long bytes)
-    {
-        if (IsLeaf)
-        {
-            var position = LowerBound(bound);
-            if (Count < Capacity)
-            {
-                Put(position, score, entry, null, 0, ref bytes);
-                return null;
-            }
-
-            // Scores often only ascend (times, counters): then full leaves stay full.
-            var right = Split(isLast && position == Count ? Count : Count / 2, ref bytes);
-            var left = position <= Count && right.Count > 0;
-            (left ? this : right).Put(left ? position : position - Count, score, entry, null, 0, ref bytes);
-            return right;
-        }
-
-        var child = ChildFor(bound);
-        Sizes![child]++;
-        var split = Children![child].Insert(bound, score, entry, isLast && child == Count - 1, ref bytes);
-        if (split is null)
-        {
-            return null;
-        }
-
-        var size = split.Size;
-        Sizes[child] -= size;
-        if (Count < Capacity)
-        {
-            Put(child + 1, split._scores[0], split._entries[0], split, size, ref bytes);
-            return null;
-        }
-
-        var neighbour = Split(isLast && child + 1 == Count ? Count - 1 : Count / 2, ref bytes);
-        var into = child + 1 <= Count ? this : neighbour;
-        into.Put(into == this ? child + 1 : child + 1 - Count, split._scores[0], split._entries[0], split, size, ref bytes);
-        return neighbour;
-    }
-
-    /// <summary>Takes the entry at a rank out. What nodes grow by is added to <paramref name="bytes"/>.</summary>
+    /// <summary>Takes the entry at a rank out.</summary>
     public void RemoveAt(int rank, ref long bytes)
     {
         if (IsLeaf)
         {
-            Cut(rank);
+            Cut(rank, ref bytes);
             return;
         }
 
         var child = ChildAt(ref rank);
-        Children![child].RemoveAt(rank, ref bytes);
-        Sizes![child]--;
-        if (Children[child].Count < Capacity / 4)
+        Children[child].Node.Value.RemoveAt(rank, ref bytes);
+        Children[child].Size--;
+        if (Children[child].Node.Value.Count < Capacity / 4)
         {
             _ = TryMerge(child, ref bytes) || TryMerge(child - 1, ref bytes);
         }
     }
 
-    /// <summary>Moves everything from a position on into a new node to the right.</summary>
-    private ScoreNode Split(int from, ref long bytes)
+    /// <summary>Takes a position out. An inner node frees its separator, but not its child.</summary>
+    public void Cut(int position, ref long bytes)
     {
-        var right = new ScoreNode(IsLeaf) { Count = Count - from };
-        bytes += right.Bytes;
-        right.Reserve(right.Count, ref bytes);
-        Array.Copy(_scores, from, right._scores, 0, right.Count);
-        Array.Copy(_entries, from, right._entries, 0, right.Count);
-        Array.Clear(_entries, from, right.Count);
-        if (IsLeaf)
+        if (!IsLeaf)
         {
-            (right.Before, right.After) = (this, After);
-            _ = After is null ? null : After.Before = right;
-            After = right;
-        }
-        else
-        {
-            Array.Copy(Children!, from, right.Children!, 0, right.Count);
-            Array.Copy(Sizes!, from, right.Sizes!, 0, right.Count);
-            Array.Clear(Children!, from, right.Count);
+            bytes -= Items[position].Entry.Bytes;
+            Items[position].Entry.Free();
+            Children[(position + 1)..].CopyTo(Children[position..]);
         }
 
-        Count = from;
+        Items[(position + 1)..].CopyTo(Items[position..]);
+        Count--;
+    }
+
+    public void Defragment() => _items.Defragment();
+
+    private static Native<ScoreNode> Create(bool isLeaf, ref long bytes)
+    {
+        var node = new Native<ScoreNode>(default);
+        node.Value._children.Resize(isLeaf ? 0 : Capacity);
+        bytes += node.Bytes + node.Value._children.Bytes;
+        return node;
+    }
+
+    /// <summary>Moves everything from a position on into a new node to the right.</summary>
+    private static Native<ScoreNode> Split(Native<ScoreNode> self, int from, ref long bytes)
+    {
+        ref var node = ref self.Value;
+        var right = Create(node.IsLeaf, ref bytes);
+        right.Value.TakeTail(ref node, from, ref bytes);
+        if (node.IsLeaf)
+        {
+            Link(right, node.After);
+            Link(self, right);
+        }
+
         return right;
+    }
+
+    private static void Link(Native<ScoreNode> left, Native<ScoreNode> right)
+    {
+        left.Value.After = right;
+        if (right.Exists)
+        {
+            right.Value.Before = left;
+        }
     }
 
     /// <summary>Joins a child with its right neighbour if both have become small or one is empty.</summary>
@@ -204,80 +219,64 @@ internal sealed class ScoreNode
             return false;
         }
 
-        var (left, right) = (Children![child], Children[child + 1]);
-        if (left.Count > 0 && right.Count > 0 && left.Count + right.Count > MergedCount)
+        var (left, right) = (Children[child].Node, Children[child + 1].Node);
+        if (left.Value.Count > 0 && right.Value.Count > 0 && left.Value.Count + right.Value.Count > MergedCount)
         {
             return false;
         }
 
-        left.Reserve(left.Count + right.Count, ref bytes);
-        bytes -= right.Bytes;
-        Array.Copy(right._scores, 0, left._scores, left.Count, right.Count);
-        Array.Copy(right._entries, 0, left._entries, left.Count, right.Count);
-        if (left.IsLeaf)
-        {
-            left.After = right.After;
-            _ = right.After is null ? null : right.After.Before = left;
-        }
-        else
-        {
-            Array.Copy(right.Children!, 0, left.Children!, left.Count, right.Count);
-            Array.Copy(right.Sizes!, 0, left.Sizes!, left.Count, right.Count);
-        }
-
-        left.Count += right.Count;
-        Sizes![child] += Sizes[child + 1];
-        Cut(child + 1);
+        left.Value.TakeTail(ref right.Value, 0, ref bytes);
+        Link(left, right.Value.After);
+        Free(right, ref bytes);
+        Children[child].Size += Children[child + 1].Size;
+        Cut(child + 1, ref bytes);
         return true;
     }
 
-    private void Put(int position, double score, byte[] entry, ScoreNode? child, int size, ref long bytes)
+    /// <summary>Moves what a node of the same level has from a position on to the end of this one.</summary>
+    private void TakeTail(ref ScoreNode other, int from, ref long bytes)
     {
-        Reserve(Count + 1, ref bytes);
-        Open(_scores, position) = score;
-        Open(_entries, position) = entry;
+        Reserve(Count + other.Count - from, ref bytes);
+        other.Items[from..].CopyTo(_items.Span[Count..]);
         if (!IsLeaf)
         {
-            Open(Children!, position) = child!;
-            Open(Sizes!, position) = size;
+            other.Children[from..].CopyTo(_children.Span[Count..]);
         }
 
+        Count += other.Count - from;
+        other.Count = from;
+    }
+
+    private void Put(int position, Item item, ref long bytes)
+    {
+        Reserve(Count + 1, ref bytes);
+        Items[position..].CopyTo(_items.Span[(position + 1)..]);
+        _items[position] = item;
         Count++;
     }
 
-    private ref T Open<T>(T[] array, int position)
+    private void PutChild(int position, Native<ScoreNode> child, ref long bytes)
     {
-        Array.Copy(array, position, array, position + 1, Count - position);
-        return ref array[position];
-    }
-
-    private void Cut(int position)
-    {
-        Count--;
-        Close(_scores, position);
-        Close(_entries, position);
-        if (!IsLeaf)
-        {
-            Close(Children!, position);
-            Close(Sizes!, position);
-        }
-    }
-
-    private void Close<T>(T[] array, int position)
-    {
-        Array.Copy(array, position + 1, array, position, Count - position);
-        array[Count] = default!;
+        var first = child.Value.Items[0];
+        var separator = Entry.Create(first.Entry.Key, []);
+        bytes += separator.Bytes;
+        Children[position..].CopyTo(_children.Span[(position + 1)..]);
+        _children[position] = new Child(child, child.Value.Size);
+        Put(position, first with { Entry = separator }, ref bytes);
     }
 
     private void Reserve(int count, ref long bytes)
     {
-        if (count > _scores.Length)
+        if (count > _items.Length)
         {
-            var capacity = count > Capacity / 2 ? Capacity : Math.Max(count, _scores.Length * 2);
-            bytes -= Bytes;
-            Array.Resize(ref _scores, capacity);
-            Array.Resize(ref _entries, capacity);
-            bytes += Bytes;
+            bytes -= _items.Bytes;
+            _items.Resize(count > Capacity / 2 ? Capacity : Math.Max(Math.Max(count, 4), _items.Length * 2));
+            bytes += _items.Bytes;
         }
     }
+
+    internal record struct Item(double Score, Entry Entry);
+
+    /// <summary>A child, and how many entries lie below it.</summary>
+    internal record struct Child(Native<ScoreNode> Node, int Size);
 }

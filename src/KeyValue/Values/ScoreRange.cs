@@ -1,3 +1,5 @@
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>Walks members of a sorted set in order; valid until the next mutation.</summary>
@@ -9,7 +11,7 @@ internal ref struct ScoreRange
     /// <summary>Packed and downwards: where the members begin, since they can only be walked upwards.</summary>
     private readonly int[]? _offsets;
     private readonly bool _isPacked;
-    private ScoreNode? _leaf;
+    private Native<ScoreNode> _leaf;
     private int _position;
     private int _left;
     private bool _started;
@@ -33,7 +35,7 @@ internal ref struct ScoreRange
         }
     }
 
-    internal ScoreRange(ScoreNode leaf, int position, int count, bool reverse)
+    internal ScoreRange(Native<ScoreNode> leaf, int position, int count, bool reverse)
     {
         _leaf = leaf;
         _position = position;
@@ -48,7 +50,8 @@ internal ref struct ScoreRange
         {
             if (!_isPacked)
             {
-                return new ScoredMemberView { Member = StringEntry.KeyOf(_leaf!.EntryAt(_position)), Score = _leaf.ScoreAt(_position) };
+                var item = _leaf.Value.Items[_position];
+                return new ScoredMemberView { Member = item.Entry.Key, Score = item.Score };
             }
 
             var offset = _offsets is null ? _position : _offsets[_position];
@@ -84,10 +87,10 @@ internal ref struct ScoreRange
 
     private void SkipToLeaf()
     {
-        while ((uint)_position >= (uint)_leaf!.Count)
+        while ((uint)_position >= (uint)_leaf.Value.Count)
         {
-            _leaf = _reverse ? _leaf.Before : _leaf.After;
-            _position = _reverse ? _leaf!.Count - 1 : 0;
+            _leaf = _reverse ? _leaf.Value.Before : _leaf.Value.After;
+            _position = _reverse ? _leaf.Value.Count - 1 : 0;
         }
     }
 }

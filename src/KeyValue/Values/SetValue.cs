@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Memory;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Values;
@@ -8,7 +10,7 @@ namespace Trefoil.KeyValue.Values;
 /// is not visible: OBJECT ENCODING says intset or hashtable, and the order of a set that is no intset is nobody's promise. A form once left
 /// does not come back. Not thread-safe: the slot's lock covers it.
 /// </remarks>
-internal sealed class SetValue(byte[] key) : KeyedValue(key)
+internal readonly struct SetValue(Entry entry) : IKeyedValue<SetValue>
 {
     /// <summary>Members at most in the form of sorted integers.</summary>
     public const int IntegerMembers = 512;
@@ -19,39 +21,45 @@ internal sealed class SetValue(byte[] key) : KeyedValue(key)
     /// <summary>Bytes at most of a member in the packed form.</summary>
     public const int PackedLength = 64;
 
-    private const int ObjectSize = 72;
-    private const int IndexedSize = 48;
-
-    private IntegerSet _integers;
-    private PackedStrings _packed;
-    private IndexedMembers? _indexed;
-
     /// <summary>Number of members.</summary>
-    public int Count => _indexed?.Index.Count ?? _integers.Count + _packed.Count;
+    public int Count => IsIndexed ? Members.Count : State.Integers.Count + State.Packed.Count;
 
-    public override EntryType Type => EntryType.Set;
-
-    public override long Bytes => ObjectSize + HeapSize.OfArray(Key.Length) + _integers.Bytes + _packed.Bytes
-        + (_indexed is null ? 0 : IndexedSize + _indexed.Bytes);
+    public long Bytes =>
+        entry.Bytes + (IsIndexed ? State.Indexed.Bytes + Members.Bytes : State.Integers.Bytes + State.Packed.Bytes);
 
     /// <summary>True while all members are integers in ascending order (OBJECT ENCODING says intset, else hashtable).</summary>
-    public bool IsIntegers => _indexed is null && _packed.Count == 0;
+    public bool IsIntegers => !IsIndexed && State.Packed.Count == 0;
 
-    public override SetValue Copy(byte[] key)
+    public bool IsIndexed => State.Indexed.Exists;
+
+    /// <summary>The members of a set that is indexed.</summary>
+    public ref MemberIndex Members => ref State.Indexed.Value;
+
+    public Entry Entry => entry;
+
+    public ReadOnlySpan<byte> Key => entry.Key;
+
+    private ref Header State => ref entry.Header<Header>();
+
+    public static SetValue? Of(Entry entry) => entry.Exists && entry.Type == EntryType.Set ? new(entry) : null;
+
+    /// <summary>An empty value, which the caller owns.</summary>
+    public static SetValue Create(ReadOnlySpan<byte> key, long expireAtMs = KeyedValue.NoExpiry) =>
+        new(Entry.Create(EntryType.Set, key, default(Header), expireAtMs));
+
+    public SetValue Copy(ReadOnlySpan<byte> key)
     {
-        var copy = new SetValue(key) { ExpireAtMs = ExpireAtMs };
-        copy._indexed = _indexed is null ? null : new IndexedMembers();
-        var packed = _packed.Count > 0;
+        var copy = Create(key, entry.ExpireAtMs);
+        if (!IsIndexed)
+        {
+            copy.State = new Header { Integers = State.Integers.Copy(), Packed = State.Packed.Copy() };
+            return copy;
+        }
+
+        copy.Convert(packed: false);
         foreach (var member in this)
         {
-            if (packed)
-            {
-                copy._packed.Insert(copy._packed.End, member);
-            }
-            else
-            {
-                copy.Add(member);
-            }
+            copy.Add(member);
         }
 
         return copy;
@@ -59,12 +67,12 @@ internal sealed class SetValue(byte[] key) : KeyedValue(key)
 
     public bool Contains(ReadOnlySpan<byte> member)
     {
-        if (_indexed is not null)
+        if (IsIndexed)
         {
-            return _indexed.Index.Find(KeyHash.Of(member), member).Found;
+            return Members.Index.Find(member).Found;
         }
 
-        return IsIntegers ? IntegerText.TryParse(member, out var integer) && _integers.Contains(integer) : _packed.Find(member) >= 0;
+        return IsIntegers ? IntegerText.TryParse(member, out var integer) && State.Integers.Contains(integer) : State.Packed.Find(member) >= 0;
     }
 
     /// <summary>Adds a member; false if it was there.</summary>
@@ -74,12 +82,12 @@ internal sealed class SetValue(byte[] key) : KeyedValue(key)
         {
             if (IntegerText.TryParse(member, out var integer))
             {
-                if (!_integers.Add(integer))
+                if (!State.Integers.Add(integer))
                 {
                     return false;
                 }
 
-                if (_integers.Count > IntegerMembers)
+                if (State.Integers.Count > IntegerMembers)
                 {
                     Convert(packed: false);
                 }
@@ -87,45 +95,45 @@ internal sealed class SetValue(byte[] key) : KeyedValue(key)
                 return true;
             }
 
-            Convert(packed: _integers.Count < PackedMembers && member.Length <= PackedLength);
+            Convert(packed: State.Integers.Count < PackedMembers && member.Length <= PackedLength);
         }
 
-        if (_indexed is null)
+        if (!IsIndexed)
         {
-            if (_packed.Find(member) >= 0)
+            if (State.Packed.Find(member) >= 0)
             {
                 return false;
             }
 
-            if (_packed.Count < PackedMembers && member.Length <= PackedLength)
+            if (State.Packed.Count < PackedMembers && member.Length <= PackedLength)
             {
-                _packed.Insert(_packed.End, member);
+                State.Packed.Insert(State.Packed.End, member);
                 return true;
             }
 
             Convert(packed: false);
         }
 
-        return _indexed!.Add(member);
+        return Members.Set(member, []);
     }
 
     /// <summary>Removes a member; false if there was none.</summary>
     public bool Remove(ReadOnlySpan<byte> member)
     {
-        if (_indexed is not null)
+        if (IsIndexed)
         {
-            return _indexed.Remove(member);
+            return Members.Remove(Members.Index.Find(member));
         }
 
         if (IsIntegers)
         {
-            return IntegerText.TryParse(member, out var integer) && _integers.Remove(integer);
+            return IntegerText.TryParse(member, out var integer) && State.Integers.Remove(integer);
         }
 
-        var offset = _packed.Find(member);
+        var offset = State.Packed.Find(member);
         if (offset >= 0)
         {
-            _packed.Remove(offset, 1);
+            State.Packed.Remove(offset, 1);
         }
 
         return offset >= 0;
@@ -137,18 +145,18 @@ internal sealed class SetValue(byte[] key) : KeyedValue(key)
     /// <summary>A copy of a member at random; the set is not empty.</summary>
     public byte[] Random(Prng random)
     {
-        if (_indexed is not null)
+        if (IsIndexed)
         {
-            return StringEntry.KeyOf((byte[])_indexed.Index.Random(random)).ToArray();
+            return Members.Index.Random(random).Key.ToArray();
         }
 
         if (!IsIntegers)
         {
-            return _packed.At(_packed.OffsetOf(random.Below(_packed.Count))).ToArray();
+            return State.Packed.At(State.Packed.OffsetOf(random.Below(State.Packed.Count))).ToArray();
         }
 
         Span<byte> digits = stackalloc byte[IntegerText.MaxLength];
-        return digits[..IntegerText.Format(_integers[random.Below(_integers.Count)], digits)].ToArray();
+        return digits[..IntegerText.Format(State.Integers[random.Below(State.Integers.Count)], digits)].ToArray();
     }
 
     /// <summary>
@@ -157,123 +165,106 @@ internal sealed class SetValue(byte[] key) : KeyedValue(key)
     /// </summary>
     public ulong Scan(ulong cursor, int count, List<byte[]> found)
     {
-        if (_indexed is null)
+        if (IsIndexed)
         {
-            foreach (var member in this)
-            {
-                found.Add(member.ToArray());
-            }
+            return Members.Scan(cursor, count, found, static member => member.Key.ToArray());
+        }
 
+        foreach (var member in this)
+        {
+            found.Add(member.ToArray());
+        }
+
+        return 0;
+    }
+
+    /// <inheritdoc cref="KeyedValue.Defragment"/>
+    public ulong Defragment(ulong cursor)
+    {
+        if (!IsIndexed)
+        {
+            State.Integers.Defragment();
+            State.Packed.Defragment();
             return 0;
         }
 
-        var entries = new List<object>();
-        var next = _indexed.Index.Collect(cursor, count, entries);
-        found.AddRange(entries.Select(entry => StringEntry.KeyOf((byte[])entry).ToArray()));
-        return next > uint.MaxValue ? 0 : next;
+        State.Indexed = State.Indexed.Defragment();
+        return Members.Defragment(cursor);
+    }
+
+    public void FreeContents()
+    {
+        State.Integers.Free();
+        State.Packed.Free();
+        if (IsIndexed)
+        {
+            Members.Free();
+            State.Indexed.Free();
+        }
     }
 
     private void Convert(bool packed)
     {
-        var before = new SetValue([]) { _integers = _integers, _packed = _packed };
-        _integers = default;
-        _packed = default;
-        _indexed = packed ? null : new IndexedMembers();
-        foreach (var member in before)
+        var after = new Header { Indexed = packed ? default : new(default) };
+        foreach (var member in this)
         {
             if (packed)
             {
-                _packed.Insert(_packed.End, member);
+                after.Packed.Insert(after.Packed.End, member);
             }
             else
             {
-                _indexed!.Add(member);
+                after.Indexed.Value.Set(member, []);
             }
         }
-    }
 
-    private sealed class IndexedMembers
-    {
-        public HashIndex Index;
-        private long _entryBytes;
-
-        public long Bytes => Index.Bytes + _entryBytes;
-
-        public bool Add(ReadOnlySpan<byte> member)
-        {
-            var hash = KeyHash.Of(member);
-            if (Index.Find(hash, member).Found)
-            {
-                return false;
-            }
-
-            var entry = StringEntry.CreateMember(member, []);
-            Index.Insert(hash, entry);
-            _entryBytes += HeapSize.OfArray(entry.Length);
-            return true;
-        }
-
-        public bool Remove(ReadOnlySpan<byte> member)
-        {
-            var found = Index.Find(KeyHash.Of(member), member);
-            if (!found.Found)
-            {
-                return false;
-            }
-
-            _entryBytes -= HeapSize.OfArray(((byte[])found.Entry).Length);
-            Index.Remove(found);
-            return true;
-        }
+        FreeContents();
+        State = after;
     }
 
     /// <summary>Walks the members; valid until the next mutation. What <see cref="Current"/> gives is valid until the next step.</summary>
-    public ref struct Enumerator
+    public ref struct Enumerator(SetValue set)
     {
-        private readonly SetValue _set;
-        private readonly List<object>? _entries;
-        private readonly byte[]? _digits;
+        private readonly ref Header _state = ref set.State;
+        private readonly byte[]? _digits = set.IsIntegers ? new byte[IntegerText.MaxLength] : null;
+        private HashIndex.Enumerator _entries = set.IsIndexed ? set.Members.Index.GetEnumerator() : default;
         private int _position = -1;
         private int _length;
-        private int _offset = -1;
-
-        internal Enumerator(SetValue set)
-        {
-            _set = set;
-            if (set._indexed is not null)
-            {
-                _entries = new List<object>(set.Count);
-                set._indexed.Index.Collect(0, int.MaxValue, _entries);
-            }
-            else if (set.IsIntegers)
-            {
-                _digits = new byte[IntegerText.MaxLength];
-            }
-        }
 
         /// <summary>The member under the enumerator.</summary>
-        public readonly ReadOnlySpan<byte> Current => _entries is not null ? StringEntry.KeyOf((byte[])_entries[_position])
+        public readonly ReadOnlySpan<byte> Current => _state.Indexed.Exists ? _entries.Current.Key
             : _digits is not null ? _digits.AsSpan(0, _length)
-            : _set._packed.At(_offset);
+            : _state.Packed.At(_position);
 
         /// <summary>Steps to the next member; false at the end.</summary>
         public bool MoveNext()
         {
-            if (++_position >= _set.Count)
+            if (_state.Indexed.Exists)
+            {
+                return _entries.MoveNext();
+            }
+
+            if (_digits is null)
+            {
+                _position = _position < 0 ? 0 : _state.Packed.Next(_position);
+                return _position < _state.Packed.End;
+            }
+
+            if (++_position >= _state.Integers.Count)
             {
                 return false;
             }
 
-            if (_digits is not null)
-            {
-                _length = IntegerText.Format(_set._integers[_position], _digits);
-            }
-            else if (_entries is null)
-            {
-                _offset = _position == 0 ? 0 : _set._packed.Next(_offset);
-            }
-
+            _length = IntegerText.Format(_state.Integers[_position], _digits);
             return true;
         }
+    }
+
+    [StructLayout(LayoutKind.Sequential, Pack = 4)]
+    private struct Header
+    {
+        public Native<MemberIndex> Indexed;
+        public IntegerSet Integers;
+        public PackedStrings Packed;
     }
 }

@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>A sorted set: small ones packed in one array, larger ones indexed by member and ordered by a tree.</summary>
@@ -6,7 +9,7 @@ namespace Trefoil.KeyValue.Values;
 /// questions of range come down to ranks: <see cref="RankOf(in ScoreBound)"/> of a bound, then <see cref="Range"/>. As Redis' listpack does,
 /// the packed form turns -0 into 0. Not thread-safe: the slot's lock covers it.
 /// </remarks>
-internal sealed class SortedSetValue(byte[] key) : KeyedValue(key)
+internal readonly struct SortedSetValue(Entry entry) : IKeyedValue<SortedSetValue>
 {
     /// <summary>Members at most in the packed form.</summary>
     public const int PackedMembers = 128;
@@ -14,25 +17,39 @@ internal sealed class SortedSetValue(byte[] key) : KeyedValue(key)
     /// <summary>Bytes at most of a member in the packed form.</summary>
     public const int PackedLength = 64;
 
-    private const int ObjectSize = 56;
-
-    private PackedScores _packed;
-    private IndexedScores? _indexed;
-
     /// <summary>Number of members.</summary>
-    public int Count => _indexed?.Count ?? _packed.Count;
+    public int Count => IsPacked ? State.Packed.Count : Indexed.Count;
 
-    public override EntryType Type => EntryType.SortedSet;
-
-    public override long Bytes => ObjectSize + HeapSize.OfArray(Key.Length) + _packed.Bytes + (_indexed?.Bytes ?? 0);
+    public long Bytes => entry.Bytes + (IsPacked ? State.Packed.Bytes : State.Indexed.Bytes + Indexed.Bytes);
 
     /// <summary>True while the packed form holds (OBJECT ENCODING says listpack, else skiplist).</summary>
-    public bool IsPacked => _indexed is null;
+    public bool IsPacked => !State.Indexed.Exists;
 
-    public override SortedSetValue Copy(byte[] key)
+    /// <summary>The members of a set that is not packed.</summary>
+    public ref IndexedScores Indexed => ref State.Indexed.Value;
+
+    public Entry Entry => entry;
+
+    public ReadOnlySpan<byte> Key => entry.Key;
+
+    private ref Header State => ref entry.Header<Header>();
+
+    public static SortedSetValue? Of(Entry entry) => entry.Exists && entry.Type == EntryType.SortedSet ? new(entry) : null;
+
+    /// <summary>An empty value, which the caller owns.</summary>
+    public static SortedSetValue Create(ReadOnlySpan<byte> key, long expireAtMs = KeyedValue.NoExpiry) =>
+        new(Entry.Create(EntryType.SortedSet, key, default(Header), expireAtMs));
+
+    public SortedSetValue Copy(ReadOnlySpan<byte> key)
     {
-        var copy = new SortedSetValue(key) { ExpireAtMs = ExpireAtMs };
-        copy._indexed = IsPacked ? null : new IndexedScores();
+        var copy = Create(key, entry.ExpireAtMs);
+        if (IsPacked)
+        {
+            copy.State.Packed = State.Packed.Copy();
+            return copy;
+        }
+
+        copy.Unpack();
         foreach (var member in this)
         {
             copy.Set(member.Member, member.Score);
@@ -43,51 +60,51 @@ internal sealed class SortedSetValue(byte[] key) : KeyedValue(key)
 
     public bool TryGet(ReadOnlySpan<byte> member, out double score)
     {
-        if (_indexed is not null)
+        if (!IsPacked)
         {
-            return _indexed.TryGet(member, out score);
+            return Indexed.TryGet(member, out score);
         }
 
-        var offset = _packed.Find(member);
-        score = offset >= 0 ? _packed.ScoreAt(offset) : 0;
+        var offset = State.Packed.Find(member);
+        score = offset >= 0 ? State.Packed.ScoreAt(offset) : 0;
         return offset >= 0;
     }
 
     /// <summary>Sets a member's score, which is no NaN; true if the member is new. The member may not lie in this set.</summary>
     public bool Set(ReadOnlySpan<byte> member, double score)
     {
-        if (_indexed is not null)
+        if (!IsPacked)
         {
-            return _indexed.Set(member, score);
+            return Indexed.Set(member, score);
         }
 
-        var offset = _packed.Find(member);
+        var offset = State.Packed.Find(member);
         if (offset >= 0)
         {
-            _packed.Remove(offset, 1);
+            State.Packed.Remove(offset, 1);
         }
-        else if (_packed.Count >= PackedMembers || member.Length > PackedLength)
+        else if (State.Packed.Count >= PackedMembers || member.Length > PackedLength)
         {
             Unpack();
-            return _indexed!.Set(member, score);
+            return Indexed.Set(member, score);
         }
 
-        _packed.Insert(score == 0 ? 0 : score, member);
+        State.Packed.Insert(score == 0 ? 0 : score, member);
         return offset < 0;
     }
 
     /// <summary>Removes a member; false if there was none.</summary>
     public bool Remove(ReadOnlySpan<byte> member)
     {
-        if (_indexed is not null)
+        if (!IsPacked)
         {
-            return _indexed.Remove(member);
+            return Indexed.Remove(member);
         }
 
-        var offset = _packed.Find(member);
+        var offset = State.Packed.Find(member);
         if (offset >= 0)
         {
-            _packed.Remove(offset, 1);
+            State.Packed.Remove(offset, 1);
         }
 
         return offset >= 0;
@@ -96,18 +113,18 @@ internal sealed class SortedSetValue(byte[] key) : KeyedValue(key)
     /// <summary>Removes <paramref name="count"/> members from a rank on.</summary>
     public void RemoveRange(int rank, int count)
     {
-        if (_indexed is not null)
+        if (!IsPacked)
         {
-            _indexed.RemoveRange(rank, count);
+            Indexed.RemoveRange(rank, count);
         }
         else
         {
-            _packed.Remove(_packed.OffsetOf(rank), count);
+            State.Packed.Remove(State.Packed.OffsetOf(rank), count);
         }
     }
 
     /// <summary>How many members lie before the bound.</summary>
-    public int RankOf(in ScoreBound bound) => _indexed?.Order.RankOf(bound) ?? _packed.RankOf(bound, out _);
+    public int RankOf(in ScoreBound bound) => IsPacked ? State.Packed.RankOf(bound, out _) : Indexed.Order.RankOf(bound);
 
     /// <summary>The member at a rank (0..<see cref="Count"/> − 1).</summary>
     public ScoredMemberView At(int rank)
@@ -128,12 +145,12 @@ internal sealed class SortedSetValue(byte[] key) : KeyedValue(key)
             return default;
         }
 
-        if (_indexed is null)
+        if (IsPacked)
         {
-            return new ScoreRange(ref _packed, rank, count, reverse);
+            return new ScoreRange(ref State.Packed, rank, count, reverse);
         }
 
-        var leaf = _indexed.Order.Leaf(rank, out var position);
+        var leaf = Indexed.Order.Leaf(rank, out var position);
         return new ScoreRange(leaf, position, count, reverse);
     }
 
@@ -143,10 +160,9 @@ internal sealed class SortedSetValue(byte[] key) : KeyedValue(key)
     /// </summary>
     public ulong Scan(ulong cursor, int count, List<ScoredMember> found)
     {
-        if (_indexed is not null)
+        if (!IsPacked)
         {
-            var next = _indexed.Collect(cursor, count, found);
-            return next > uint.MaxValue ? 0 : next;
+            return Indexed.Scan(cursor, count, found);
         }
 
         foreach (var member in this)
@@ -157,15 +173,46 @@ internal sealed class SortedSetValue(byte[] key) : KeyedValue(key)
         return 0;
     }
 
-    private void Unpack()
+    /// <inheritdoc cref="KeyedValue.Defragment"/>
+    public ulong Defragment(ulong cursor)
     {
-        var indexed = new IndexedScores();
-        foreach (var member in this)
+        if (IsPacked)
         {
-            indexed.Set(member.Member, member.Score);
+            State.Packed.Defragment();
+            return 0;
         }
 
-        _packed = default;
-        _indexed = indexed;
+        State.Indexed = State.Indexed.Defragment();
+        return Indexed.Defragment(cursor);
+    }
+
+    public void FreeContents()
+    {
+        State.Packed.Free();
+        if (!IsPacked)
+        {
+            Indexed.Free();
+            State.Indexed.Free();
+        }
+    }
+
+    /// <summary>Changes a packed set to the indexed form.</summary>
+    public void Unpack()
+    {
+        var indexed = new Native<IndexedScores>(new IndexedScores());
+        foreach (var member in this)
+        {
+            indexed.Value.Set(member.Member, member.Score);
+        }
+
+        State.Packed.Free();
+        State = new Header { Indexed = indexed };
+    }
+
+    [StructLayout(LayoutKind.Sequential, Pack = 4)]
+    private struct Header
+    {
+        public Native<IndexedScores> Indexed;
+        public PackedScores Packed;
     }
 }

@@ -105,6 +105,7 @@ internal static class Tool
 
         // Nodes in tests live for seconds, too short for profile-guided compilation to repay its cost.
         start.Environment.TryAdd("DOTNET_TieredPGO", "0");
+        start.Environment.TryAdd("DOTNET_TrefoilHeapChecks", "1");
         return Process.Start(start)!;
     }
 }

@@ -59,11 +59,11 @@ internal static class DataContext
     /// Looks up the value of this type at an argument's key, to be changed; null if there is no such key. False after replying WRONGTYPE.
     /// </summary>
     public static bool TryFind<T>(this CommandContext context, int index, out T? value)
-        where T : KeyedValue => TryValue(context, context.Table().Find(context[index], context.NowMs), out value);
+        where T : struct, IKeyedValue<T> => TryValue(context, context.Table().Find(context[index], context.NowMs), out value);
 
     /// <summary>As <see cref="TryFind"/>, to be read; counts the hit or miss.</summary>
     public static bool TryRead<T>(this CommandContext context, int index, out T? value)
-        where T : KeyedValue => TryValue(context, context.Table().Read(context[index], context.NowMs), out value);
+        where T : struct, IKeyedValue<T> => TryValue(context, context.Table().Read(context[index], context.NowMs), out value);
 
     /// <summary>Reads an integer argument within bounds, or replies <paramref name="error"/>, whatever is wrong with it.</summary>
     public static bool TryInteger(this CommandContext context, int index, long smallest, out long value, ReadOnlySpan<byte> error)
@@ -124,7 +124,7 @@ internal static class DataContext
         context.Reply.Error($"ERR invalid expire time in '{context.Command.Name}' command");
 
     private static bool TryValue<T>(CommandContext context, KeyEntry entry, out T? value)
-        where T : KeyedValue
+        where T : struct, IKeyedValue<T>
     {
         value = entry.As<T>();
         if (value is not null || !entry.Exists)

@@ -66,6 +66,7 @@ internal static class DumpCommands
 
         if (expireAtMs <= context.NowMs)
         {
+            Garbage.Retire(entry);
             table.Remove(context[1], context.NowMs);
         }
         else

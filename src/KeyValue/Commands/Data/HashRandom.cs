@@ -63,7 +63,7 @@ internal static class HashRandom
         }
         else
         {
-            context.Reply.Bulk(hash.Random(context.Store.ForkRandom()).Field);
+            context.Reply.Bulk(hash.Value.Random(context.Store.ForkRandom()).Field);
         }
     }
 
@@ -82,7 +82,7 @@ internal static class HashRandom
             var repeated = (int)Math.Min(-count, int.MaxValue / 2);
             for (var i = 0; i < repeated; i++)
             {
-                Field(context, hash.Random(random), withValues);
+                Field(context, hash.Value.Random(random), withValues);
             }
 
             Head(context, mark, repeated, withValues);
@@ -90,7 +90,7 @@ internal static class HashRandom
         }
 
         var start = context.Reply.Length;
-        var fields = Distinct(hash, (int)Math.Min(count, hash.Count), random);
+        var fields = Distinct(hash.Value, (int)Math.Min(count, hash.Value.Count), random);
         foreach (var field in fields)
         {
             Field(context, field, withValues);

@@ -31,7 +31,7 @@ internal static class HashReads
     {
         if (TryRead(context, out var hash))
         {
-            context.Reply.Integer(hash is not null && hash.TryGet(context[2], out _) ? 1 : 0);
+            context.Reply.Integer(hash is not null && hash.Value.TryGet(context[2], out _) ? 1 : 0);
         }
     }
 
@@ -39,7 +39,7 @@ internal static class HashReads
     {
         if (TryRead(context, out var hash))
         {
-            context.Reply.Integer(hash is not null && hash.TryGet(context[2], out var value) ? value.Length : 0);
+            context.Reply.Integer(hash is not null && hash.Value.TryGet(context[2], out var value) ? value.Length : 0);
         }
     }
 
@@ -123,7 +123,7 @@ internal static class HashReads
 
     private static void ValueOrNull(CommandContext context, HashValue? hash, ReadOnlySpan<byte> field)
     {
-        if (hash is not null && hash.TryGet(field, out var value))
+        if (hash is not null && hash.Value.TryGet(field, out var value))
         {
             context.Reply.Bulk(value);
         }

@@ -39,7 +39,7 @@ internal static class ListPops
             {
                 context.Reply.Array(2);
                 context.Reply.Bulk(context[i]);
-                Take(context.Table(), context.Reply, list, count, fromHead);
+                Take(context.Table(), context.Reply, list.Value, count, fromHead);
                 return;
             }
         }
@@ -123,11 +123,11 @@ internal static class ListPops
         }
         else if (many)
         {
-            Take(context.Table(), context.Reply, list, count, fromHead);
+            Take(context.Table(), context.Reply, list.Value, count, fromHead);
         }
         else
         {
-            TakeOne(context.Table(), context.Reply, list, fromHead);
+            TakeOne(context.Table(), context.Reply, list.Value, fromHead);
         }
     }
 
@@ -161,7 +161,7 @@ internal static class ListPops
         // In before out, so that a list turned around keeps its key and expiry even if this is its only element.
         var element = source[fromHead ? 0 : source.Count - 1].ToArray();
         table.Push(key, target, element, toHead);
-        var moved = target == source && toHead == fromHead ? 1 : 0;
+        var moved = source.Entry.Is(target?.Entry) && toHead == fromHead ? 1 : 0;
         table.RemoveElements(source, fromHead ? moved : source.Count - 1 - moved, 1);
         reply.Bulk(element);
     }
@@ -179,7 +179,7 @@ internal static class ListPops
             return;
         }
 
-        Move(context.Table(), context.Reply, source, context[2], fromHead, toHead, context.NowMs);
+        Move(context.Table(), context.Reply, source.Value, context[2], fromHead, toHead, context.NowMs);
     }
 
     /// <summary>Reads <c>LEFT</c> or <c>RIGHT</c>, or replies that it is neither.</summary>

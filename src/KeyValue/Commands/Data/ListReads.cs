@@ -33,14 +33,14 @@ internal static class ListReads
             return;
         }
 
-        index += index < 0 ? list.Count : 0;
-        if (index < 0 || index >= list.Count)
+        index += index < 0 ? list.Value.Count : 0;
+        if (index < 0 || index >= list.Value.Count)
         {
             context.Reply.Null();
         }
         else
         {
-            context.Reply.Bulk(list[(int)index]);
+            context.Reply.Bulk(list.Value[(int)index]);
         }
     }
 
@@ -64,7 +64,7 @@ internal static class ListReads
             return;
         }
 
-        foreach (var element in list!.From(start, forward))
+        foreach (var element in list!.Value.From(start, forward))
         {
             reply.Bulk(element);
             if (--count == 0)
@@ -91,7 +91,7 @@ internal static class ListReads
         var skipped = Math.Abs(rank) - 1;
         var mark = context.Reply.Length;
         var (index, matches) = (0, 0);
-        foreach (var element in list.From(forward ? 0 : list.Count - 1, forward))
+        foreach (var element in list.Value.From(forward ? 0 : list.Value.Count - 1, forward))
         {
             if (longest > 0 && index >= longest)
             {
@@ -100,7 +100,7 @@ internal static class ListReads
 
             if (element.SequenceEqual(context[2]) && skipped-- <= 0)
             {
-                context.Reply.Integer(forward ? index : list.Count - 1 - index);
+                context.Reply.Integer(forward ? index : list.Value.Count - 1 - index);
                 if (++matches == (count ?? 1))
                 {
                     break;

@@ -31,14 +31,14 @@ internal static class ListWrites
             return;
         }
 
-        index += index < 0 ? list.Count : 0;
-        if (index < 0 || index >= list.Count)
+        index += index < 0 ? list.Value.Count : 0;
+        if (index < 0 || index >= list.Value.Count)
         {
             context.Reply.Error(DataErrors.IndexOutOfRange);
             return;
         }
 
-        context.Table().SetElement(list, (int)index, context[3]);
+        context.Table().SetElement(list.Value, (int)index, context[3]);
         context.Reply.Ok();
     }
 
@@ -62,7 +62,7 @@ internal static class ListWrites
             return;
         }
 
-        var index = IndexOf(list, context[3]);
+        var index = IndexOf(list.Value, context[3]);
         if (index < 0)
         {
             context.Reply.Integer(-1);
@@ -70,16 +70,16 @@ internal static class ListWrites
         }
 
         index += after ? 1 : 0;
-        if (index == list.Count)
+        if (index == list.Value.Count)
         {
             context.Table().Push(context[1], list, context[4], atHead: false);
         }
         else
         {
-            context.Table().InsertElement(list, index, context[4]);
+            context.Table().InsertElement(list.Value, index, context[4]);
         }
 
-        context.Reply.Integer(list.Count);
+        context.Reply.Integer(list.Value.Count);
     }
 
     public static void LRem(CommandContext context)
@@ -90,7 +90,7 @@ internal static class ListWrites
         }
 
         // The one number without an opposite means all, as every other that is large enough.
-        var found = list is null ? [] : Matches(list, context[3], Math.Max(count, -long.MaxValue));
+        var found = list is null ? [] : Matches(list.Value, context[3], Math.Max(count, -long.MaxValue));
 
         // From the last to the first, runs at once: no removal moves what is still to be removed.
         for (var i = found.Count - 1; i >= 0;)
@@ -101,7 +101,7 @@ internal static class ListWrites
                 first--;
             }
 
-            context.Table().RemoveElements(list!, first, last - first + 1);
+            context.Table().RemoveElements(list!.Value, first, last - first + 1);
         }
 
         context.Reply.Integer(found.Count);
@@ -116,9 +116,9 @@ internal static class ListWrites
 
         if (list is not null)
         {
-            var (start, kept) = DataContext.Clip(from, to, list.Count);
-            context.Table().RemoveElements(list, start + kept, list.Count - start - kept);
-            context.Table().RemoveElements(list, 0, kept == 0 ? 0 : start);
+            var (start, kept) = DataContext.Clip(from, to, list.Value.Count);
+            context.Table().RemoveElements(list.Value, start + kept, list.Value.Count - start - kept);
+            context.Table().RemoveElements(list.Value, 0, kept == 0 ? 0 : start);
         }
 
         context.Reply.Ok();
@@ -142,7 +142,7 @@ internal static class ListWrites
             list = context.Table().Push(context[1], list, context[i], atHead);
         }
 
-        context.Reply.Integer(list!.Count);
+        context.Reply.Integer(list!.Value.Count);
     }
 
     private static int IndexOf(ListValue list, ReadOnlySpan<byte> element)

@@ -22,10 +22,10 @@ internal static class ObjectCommands
     {
         EntryType.String when entry.IsInteger => "int"u8,
         EntryType.String => entry.IsRaw ? "raw"u8 : "embstr"u8,
-        EntryType.Hash => entry.Hash!.IsPacked ? "listpack"u8 : "hashtable"u8,
+        EntryType.Hash => entry.Hash!.Value.IsPacked ? "listpack"u8 : "hashtable"u8,
         EntryType.List => "quicklist"u8,
-        EntryType.Set => entry.Set!.IsIntegers ? "intset"u8 : "hashtable"u8,
-        _ => entry.SortedSet!.IsPacked ? "listpack"u8 : "skiplist"u8,
+        EntryType.Set => entry.Set!.Value.IsIntegers ? "intset"u8 : "hashtable"u8,
+        _ => entry.SortedSet!.Value.IsPacked ? "listpack"u8 : "skiplist"u8,
     };
 
     /// <summary>Redis' count of references to the value, which exists.</summary>

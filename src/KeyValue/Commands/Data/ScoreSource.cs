@@ -18,11 +18,11 @@ internal sealed class ScoreSource(KeyEntry entry)
     {
         if (_sorted is not null)
         {
-            return _sorted.TryGet(member, out score);
+            return _sorted.Value.TryGet(member, out score);
         }
 
         score = 1;
-        return _set is not null && _set.Contains(member);
+        return _set is not null && _set.Value.Contains(member);
     }
 
     /// <summary>Visits members with their scores, weights not applied, until <paramref name="visit"/> says false.</summary>

@@ -95,17 +95,17 @@ internal static class SetAlgebra
 
     private static SetValue Intersection(SetValue?[] sets)
     {
-        var result = new SetValue([]);
+        var result = Garbage.Temporary(SetValue.Create([]));
         Common(sets, long.MaxValue, member => result.Add(member));
         return result;
     }
 
     private static SetValue Union(SetValue?[] sets)
     {
-        var result = new SetValue([]);
-        foreach (var set in sets)
+        var result = Garbage.Temporary(SetValue.Create([]));
+        foreach (var set in sets.OfType<SetValue>())
         {
-            foreach (var member in set ?? new SetValue([]))
+            foreach (var member in set)
             {
                 result.Add(member);
             }
@@ -116,7 +116,7 @@ internal static class SetAlgebra
 
     private static SetValue Difference(SetValue?[] sets)
     {
-        var result = new SetValue([]);
+        var result = Garbage.Temporary(SetValue.Create([]));
         foreach (var member in sets[0] ?? result)
         {
             if (!IsInAny(sets.AsSpan(1), member))
@@ -132,7 +132,7 @@ internal static class SetAlgebra
     {
         foreach (var set in sets)
         {
-            if (set is not null && set.Contains(member))
+            if (set?.Contains(member) == true)
             {
                 return true;
             }
@@ -144,14 +144,14 @@ internal static class SetAlgebra
     /// <summary>Walks the smallest set and asks the others; stops at <paramref name="limit"/>. Returns how many members all have.</summary>
     private static int Common(SetValue?[] sets, long limit, Action<ReadOnlySpan<byte>> found)
     {
-        if (sets.Contains(null))
+        if (Array.Exists(sets, set => set is null))
         {
             return 0;
         }
 
-        Array.Sort(sets, (left, right) => left!.Count.CompareTo(right!.Count));
+        Array.Sort(sets, (left, right) => left!.Value.Count.CompareTo(right!.Value.Count));
         var count = 0;
-        foreach (var member in sets[0]!)
+        foreach (var member in sets[0]!.Value)
         {
             if (IsInAll(sets.AsSpan(1), member))
             {
@@ -170,7 +170,7 @@ internal static class SetAlgebra
     {
         foreach (var set in sets)
         {
-            if (!set!.Contains(member))
+            if (!set!.Value.Contains(member))
             {
                 return false;
             }

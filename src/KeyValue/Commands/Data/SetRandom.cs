@@ -38,7 +38,7 @@ internal static class SetRandom
         var random = context.Store.ForkRandom();
         if (count > 0)
         {
-            var members = Distinct(set, (int)Math.Min(count, set.Count), random);
+            var members = Distinct(set.Value, (int)Math.Min(count, set.Value.Count), random);
             context.Reply.Array(members.Count);
             members.ForEach(member => context.Reply.Bulk(member));
             return;
@@ -48,7 +48,7 @@ internal static class SetRandom
         context.Reply.Array(repeated);
         for (var i = 0; i < repeated; i++)
         {
-            context.Reply.Bulk(set.Random(random));
+            context.Reply.Bulk(set.Value.Random(random));
         }
     }
 
@@ -72,25 +72,25 @@ internal static class SetRandom
             BulkOrNull(context, member);
             if (member is not null)
             {
-                context.Table().RemoveMember(set!, member);
+                context.Table().RemoveMember(set!.Value, member);
             }
 
             return;
         }
 
-        if (set is null || count >= set.Count)
+        if (set is null || count >= set.Value.Count)
         {
             SetReads.Members(context, set);
             context.Table().Remove(context[1], context.NowMs);
             return;
         }
 
-        var popped = count == 0 ? [] : Distinct(set, (int)count, context.Store.ForkRandom());
+        var popped = count == 0 ? [] : Distinct(set.Value, (int)count, context.Store.ForkRandom());
         context.Reply.Set(popped.Count);
         foreach (var member in popped)
         {
             context.Reply.Bulk(member);
-            context.Table().RemoveMember(set, member);
+            context.Table().RemoveMember(set.Value, member);
         }
     }
 

@@ -17,7 +17,7 @@ internal static class SetReads
     {
         if (context.TryRead<SetValue>(1, out var set))
         {
-            context.Reply.Integer(set is not null && set.Contains(context[2]) ? 1 : 0);
+            context.Reply.Integer(set is not null && set.Value.Contains(context[2]) ? 1 : 0);
         }
     }
 
@@ -31,7 +31,7 @@ internal static class SetReads
         context.Reply.Array(context.Count - 2);
         for (var i = 2; i < context.Count; i++)
         {
-            context.Reply.Integer(set is not null && set.Contains(context[i]) ? 1 : 0);
+            context.Reply.Integer(set is not null && set.Value.Contains(context[i]) ? 1 : 0);
         }
     }
 

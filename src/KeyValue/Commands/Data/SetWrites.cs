@@ -31,7 +31,7 @@ internal static class SetWrites
         var removed = 0;
         for (var i = 2; i < context.Count && set is { Count: > 0 }; i++)
         {
-            removed += context.Table().RemoveMember(set, context[i]) ? 1 : 0;
+            removed += context.Table().RemoveMember(set.Value, context[i]) ? 1 : 0;
         }
 
         context.Reply.Integer(removed);
@@ -51,13 +51,13 @@ internal static class SetWrites
             return;
         }
 
-        if (source == target)
+        if (source!.Value.Entry.Is(target?.Entry))
         {
-            context.Reply.Integer(source!.Contains(context[3]) ? 1 : 0);
+            context.Reply.Integer(source.Value.Contains(context[3]) ? 1 : 0);
             return;
         }
 
-        var moved = context.Table().RemoveMember(source!, context[3]);
+        var moved = context.Table().RemoveMember(source.Value, context[3]);
         if (moved)
         {
             context.Table().AddMember(context[2], ref target, context[3]);

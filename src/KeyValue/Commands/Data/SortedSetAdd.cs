@@ -34,7 +34,7 @@ internal static class SortedSetAdd
         var removed = 0;
         for (var i = 2; i < context.Count && set is { Count: > 0 }; i++)
         {
-            removed += context.Table().RemoveScore(set, context[i]) ? 1 : 0;
+            removed += context.Table().RemoveScore(set.Value, context[i]) ? 1 : 0;
         }
 
         context.Reply.Integer(removed);
@@ -57,7 +57,7 @@ internal static class SortedSetAdd
         {
             var member = context[first + 1 + (2 * i)];
             double current = 0;
-            var exists = set is not null && set.TryGet(member, out current);
+            var exists = set is not null && set.Value.TryGet(member, out current);
             var score = exists && options.HasFlag(Option.Incr) ? scores[i] + current : scores[i];
             if (double.IsNaN(score))
             {

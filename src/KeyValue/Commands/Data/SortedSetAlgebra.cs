@@ -65,16 +65,10 @@ internal static class SortedSetAlgebra
             return;
         }
 
-        var order = Run(operation, sources, aggregate).Order;
+        var result = Run(operation, sources, aggregate);
         var nested = context.Reply.Protocol == 3;
-        context.Reply.Array(withScores && !nested ? 2 * order.Count : order.Count);
-        if (order.Count == 0)
-        {
-            return;
-        }
-
-        var leaf = order.Leaf(0, out var position);
-        foreach (var member in new ScoreRange(leaf, position, order.Count, reverse: false))
+        context.Reply.Array(withScores && !nested ? 2 * result.Count : result.Count);
+        foreach (var member in result)
         {
             context.Reply.Member(member.Member, member.Score, withScores, nested);
         }
@@ -90,19 +84,18 @@ internal static class SortedSetAlgebra
         var result = Run(operation, sources, aggregate);
         context.Table().Remove(context[1], context.NowMs);
         SortedSetValue? stored = null;
-        var members = new List<ScoredMember>(result.Count);
-        result.Collect(0, int.MaxValue, members);
-        foreach (var (member, score) in members)
+        foreach (var member in result)
         {
-            context.Table().SetScore(context[1], ref stored, member, score);
+            context.Table().SetScore(context[1], ref stored, member.Member, member.Score);
         }
 
-        context.Reply.Integer(members.Count);
+        context.Reply.Integer(result.Count);
     }
 
-    private static IndexedScores Run(Operation operation, ScoreSource[] sources, Aggregate aggregate)
+    private static SortedSetValue Run(Operation operation, ScoreSource[] sources, Aggregate aggregate)
     {
-        var result = new IndexedScores();
+        var result = Garbage.Temporary(SortedSetValue.Create([]));
+        result.Unpack(); // The packed form would lose the sign of -0.
         switch (operation)
         {
             case Operation.Union:
@@ -131,7 +124,7 @@ internal static class SortedSetAlgebra
         return result;
     }
 
-    private static void Unite(ScoreSource[] sources, Aggregate aggregate, IndexedScores result)
+    private static void Unite(ScoreSource[] sources, Aggregate aggregate, SortedSetValue result)
     {
         foreach (var source in sources)
         {

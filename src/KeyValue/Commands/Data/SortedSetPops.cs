@@ -31,11 +31,11 @@ internal static class SortedSetPops
 
             if (set is not null)
             {
-                var taken = (int)Math.Min(count, set.Count);
+                var taken = (int)Math.Min(count, set.Value.Count);
                 context.Reply.Array(2);
                 context.Reply.Bulk(context[i]);
                 context.Reply.Array(taken);
-                Take(context.Table(), context.Reply, set, taken, lowest, nested: true);
+                Take(context.Table(), context.Reply, set.Value, taken, lowest, nested: true);
                 return;
             }
         }
@@ -88,7 +88,7 @@ internal static class SortedSetPops
         }
         else
         {
-            context.Reply.Bulk(set.At(random.Below(set.Count)).Member);
+            context.Reply.Bulk(set.Value.At(random.Below(set.Value.Count)).Member);
         }
     }
 
@@ -112,7 +112,7 @@ internal static class SortedSetPops
         context.Reply.Array(nested ? taken : 2 * taken);
         if (taken > 0)
         {
-            Take(context.Table(), context.Reply, set!, taken, lowest, nested);
+            Take(context.Table(), context.Reply, set!.Value, taken, lowest, nested);
         }
     }
 
@@ -159,12 +159,12 @@ internal static class SortedSetPops
 
         var withScores = context.Count == 4;
         var nested = context.Reply.Protocol == 3;
-        var ranks = count < 0 ? Repeated(set.Count, -count, random) : Distinct(set.Count, count, random);
-        var total = count < 0 ? (int)Math.Min(-count, int.MaxValue / 2) : (int)Math.Min(count, set.Count);
+        var ranks = count < 0 ? Repeated(set.Value.Count, -count, random) : Distinct(set.Value.Count, count, random);
+        var total = count < 0 ? (int)Math.Min(-count, int.MaxValue / 2) : (int)Math.Min(count, set.Value.Count);
         context.Reply.Array(withScores && !nested ? 2 * total : total);
         foreach (var rank in ranks)
         {
-            var member = set.At(rank);
+            var member = set.Value.At(rank);
             context.Reply.Member(member.Member, member.Score, withScores, nested);
         }
     }

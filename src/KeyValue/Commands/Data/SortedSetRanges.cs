@@ -40,7 +40,7 @@ internal static class SortedSetRanges
             return;
         }
 
-        var (first, count) = set is null ? default : bounds.Of(set, options.Reverse);
+        var (first, count) = set is null ? default : bounds.Of(set.Value, options.Reverse);
         if (options.Kind != RangeKind.Rank)
         {
             (first, count) = Limit(first, count, options);
@@ -73,7 +73,7 @@ internal static class SortedSetRanges
             return;
         }
 
-        foreach (var member in set!.Range(options.Reverse ? first + count - 1 : first, count, options.Reverse))
+        foreach (var member in set!.Value.Range(options.Reverse ? first + count - 1 : first, count, options.Reverse))
         {
             context.Reply.Member(member.Member, member.Score, options.WithScores, nested);
         }
@@ -85,7 +85,7 @@ internal static class SortedSetRanges
         var members = new List<ScoredMember>(count);
         if (count > 0)
         {
-            foreach (var member in set!.Range(first, count, reverse: false))
+            foreach (var member in set!.Value.Range(first, count, reverse: false))
             {
                 members.Add(member.Copy());
             }
@@ -108,10 +108,10 @@ internal static class SortedSetRanges
             return;
         }
 
-        var (first, count) = set is null ? default : bounds.Of(set);
+        var (first, count) = set is null ? default : bounds.Of(set.Value);
         if (count > 0)
         {
-            context.Table().RemoveRanks(set!, first, count);
+            context.Table().RemoveRanks(set!.Value, first, count);
         }
 
         context.Reply.Integer(count);

@@ -70,7 +70,7 @@ internal static class SortedSetReads
             if (options.Accepts(member))
             {
                 context.Reply.Bulk(member);
-                context.Reply.Bulk(digits[..DoubleText.Format(score, set!.IsPacked, digits)]);
+                context.Reply.Bulk(digits[..DoubleText.Format(score, set!.Value.IsPacked, digits)]);
                 count += 2;
             }
         }
@@ -95,7 +95,7 @@ internal static class SortedSetReads
 
     private static void ScoreOrNull(CommandContext context, SortedSetValue? set, int index)
     {
-        if (set is not null && set.TryGet(context[index], out var score))
+        if (set is not null && set.Value.TryGet(context[index], out var score))
         {
             context.Reply.Double(score);
         }
@@ -112,21 +112,21 @@ internal static class SortedSetReads
             return;
         }
 
-        if (set is null || !set.TryGet(context[2], out var score))
+        if (set is null || !set.Value.TryGet(context[2], out var score))
         {
             context.Reply.Null();
             return;
         }
 
-        var rank = set.RankOf(ScoreBound.At(score, context[2]));
-        context.Reply.Integer(reverse ? set.Count - 1 - rank : rank);
+        var rank = set.Value.RankOf(ScoreBound.At(score, context[2]));
+        context.Reply.Integer(reverse ? set.Value.Count - 1 - rank : rank);
     }
 
     private static void Count(CommandContext context, RangeKind kind)
     {
         if (SortedSetBounds.TryParse(context, kind, 2, 3, out var bounds) && context.TryRead<SortedSetValue>(1, out var set))
         {
-            context.Reply.Integer(set is null ? 0 : bounds.Of(set).Count);
+            context.Reply.Integer(set is null ? 0 : bounds.Of(set.Value).Count);
         }
     }
 }

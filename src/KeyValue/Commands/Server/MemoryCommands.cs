@@ -115,7 +115,7 @@ internal static class MemoryCommands
     {
         reply.Map(3);
         reply.Bulk("overhead.hashtable.main"u8);
-        reply.Integer(server.Store.TotalCount * HashPage.PositionSize);
+        reply.Integer(server.Store.TotalCount * HashIndex.PositionSize);
         reply.Bulk("overhead.hashtable.expires"u8);
         reply.Integer(server.Store.ExpiringCount * ExpiryQueue.PlaceSize);
         reply.Bulk("overhead.hashtable.slot-to-keys"u8);

@@ -44,10 +44,10 @@ public sealed class ValueCodecTests
 
         var before = table.Find("k"u8, Now).Hash!;
         var after = Copy(table).Hash!;
-        var same = before.Count == after.Count;
+        var same = before.Value.Count == after.Value.Count;
         foreach (var field in before)
         {
-            same &= after.TryGet(field.Field, out var value) && value.SequenceEqual(field.Value);
+            same &= after.Value.TryGet(field.Field, out var value) && value.SequenceEqual(field.Value);
         }
 
         return same;
@@ -70,7 +70,7 @@ public sealed class ValueCodecTests
         }
 
         var table = new Keyspace().Table(0);
-        table.Restore(ValueCodec.Read(writer.Written, "k"u8, KeyedValue.NoExpiry)!, default);
+        table.Restore(ValueCodec.Read(writer.Written, "k"u8, KeyedValue.NoExpiry)!.Value, default);
         var (before, after) = (table.Find("k"u8, Now), Copy(table));
         return before.Type == after.Type && Elements(before).SequenceEqual(Elements(after))
             && Elements(after).Order(StringComparer.Ordinal).SequenceEqual(distinct.Order(StringComparer.Ordinal));
@@ -149,7 +149,7 @@ public sealed class ValueCodecTests
         ValueCodec.WritePayload(writer, entry);
         Assert.True(DumpPayload.TryOpen(writer.Written, out var value));
         var copy = new Keyspace().Table(0);
-        copy.Restore(ValueCodec.Read(value, "k"u8, entry.ExpireAtMs)!, value);
+        copy.Restore(ValueCodec.Read(value, "k"u8, entry.ExpireAtMs)!.Value, value);
         return copy.Find("k"u8, Now);
     }
 }

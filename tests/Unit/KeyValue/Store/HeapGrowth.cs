@@ -3,12 +3,13 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Store;
 
-/// <summary>How much the heap grew while a keyspace was filled, and what the keyspace accounts for.</summary>
+/// <summary>How much both heaps grew while a keyspace was filled, and what the keyspace accounts for.</summary>
 /// <remarks>Measured in a child process, where no other test allocates or frees memory.</remarks>
 internal sealed record HeapGrowth(long Grown, long Bytes, long OverheadBytes)
 {
@@ -59,7 +60,7 @@ internal sealed record HeapGrowth(long Grown, long Bytes, long OverheadBytes)
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var space = new Keyspace();
         fill.Invoke(null, [space, .. arguments]);
-        var grown = GC.GetTotalMemory(forceFullCollection: true) - before;
+        var grown = GC.GetTotalMemory(forceFullCollection: true) - before + SlabHeap.ActiveBytes;
         Console.Write(JsonSerializer.Serialize(new HeapGrowth(grown, space.Bytes, space.OverheadBytes)));
         Environment.Exit(0);
     }

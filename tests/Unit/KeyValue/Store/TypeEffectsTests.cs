@@ -80,7 +80,7 @@ public sealed class TypeEffectsTests
                 }
                 else if (set is not null)
                 {
-                    table.RemoveMember(set, member);
+                    table.RemoveMember(set.Value, member);
                 }
 
                 break;
@@ -117,18 +117,18 @@ public sealed class TypeEffectsTests
             return;
         }
 
-        var at = random.Below(list.Count);
+        var at = random.Below(list.Value.Count);
         if (grows)
         {
-            table.InsertElement(list, at, element);
+            table.InsertElement(list.Value, at, element);
         }
         else if (random.Below(2) == 0)
         {
-            table.SetElement(list, at, element);
+            table.SetElement(list.Value, at, element);
         }
         else
         {
-            table.RemoveElements(list, at, Math.Min(list.Count - at, random.Below(10)));
+            table.RemoveElements(list.Value, at, Math.Min(list.Value.Count - at, random.Below(10)));
         }
     }
 
@@ -143,12 +143,12 @@ public sealed class TypeEffectsTests
         }
         else if (set is not null && random.Below(10) == 0)
         {
-            var rank = random.Below(set.Count);
-            table.RemoveRanks(set, rank, Math.Min(set.Count - rank, random.Below(20)));
+            var rank = random.Below(set.Value.Count);
+            table.RemoveRanks(set.Value, rank, Math.Min(set.Value.Count - rank, random.Below(20)));
         }
         else if (set is not null)
         {
-            table.RemoveScore(set, member);
+            table.RemoveScore(set.Value, member);
         }
     }
 

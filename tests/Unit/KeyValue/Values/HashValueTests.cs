@@ -17,7 +17,7 @@ public sealed class HashValueTests
                    select (kind, field, length);
         Prop.ForAll(step.ListOf().ToArbitrary(), steps =>
         {
-            var hash = new HashValue([]);
+            var hash = HashValue.Create([]);
             var model = new List<KeyValuePair<string, string>>();
             foreach (var (kind, number, length) in steps)
             {
@@ -51,7 +51,7 @@ public sealed class HashValueTests
     [Fact]
     public void The_513th_field_and_the_65_byte_value_leave_the_packed_form_and_lose_nothing()
     {
-        var wide = new HashValue([]);
+        var wide = HashValue.Create([]);
         for (var i = 0; i < 2000; i++)
         {
             Assert.Equal(i <= 512, wide.IsPacked);
@@ -62,7 +62,7 @@ public sealed class HashValueTests
         Assert.True(wide.TryGet("field:1234"u8, out var value));
         Assert.Equal("1234", Encoding.ASCII.GetString(value));
 
-        var deep = new HashValue([]);
+        var deep = HashValue.Create([]);
         deep.Set("a"u8, new byte[64]);
         Assert.True(deep.IsPacked);
         deep.Set("b"u8, new byte[65]);
@@ -74,7 +74,7 @@ public sealed class HashValueTests
     [Fact]
     public void Scanning_a_large_hash_returns_every_field_that_stays_while_it_grows()
     {
-        var hash = new HashValue([]);
+        var hash = HashValue.Create([]);
         for (var i = 0; i < 1000; i++)
         {
             hash.Set(Encoding.ASCII.GetBytes($"field:{i}"), "v"u8);

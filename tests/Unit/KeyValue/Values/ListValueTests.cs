@@ -15,7 +15,7 @@ public sealed class ListValueTests
     public void A_list_agrees_with_a_model_over_any_sequence_of_operations(ulong seed, int longest)
     {
         var random = new Prng(seed);
-        var list = new ListValue([]);
+        var list = ListValue.Create([]);
         var model = new List<string>();
         for (var step = 0; step < 6000; step++)
         {
@@ -62,7 +62,7 @@ public sealed class ListValueTests
     [Fact]
     public void A_list_that_only_moves_on_keeps_its_size()
     {
-        var list = new ListValue([]);
+        var list = ListValue.Create([]);
         for (var i = 0; i < 100_000; i++)
         {
             list.Insert(list.Count, Bytes($"element:{i}"));
@@ -79,7 +79,7 @@ public sealed class ListValueTests
     [Fact]
     public void What_a_list_accounts_for_follows_its_elements()
     {
-        var list = new ListValue(new byte[16]);
+        var list = ListValue.Create(new byte[16]);
         var empty = list.Bytes;
         for (var i = 0; i < 10_000; i++)
         {

@@ -16,7 +16,7 @@ public sealed class SetValueTests
     public void A_set_agrees_with_a_model_in_every_form(ulong seed, int span, double words)
     {
         var random = new Prng(seed);
-        var set = new SetValue([]);
+        var set = SetValue.Create([]);
         var model = new HashSet<string>();
         for (var step = 0; step < 5000; step++)
         {
@@ -43,7 +43,7 @@ public sealed class SetValueTests
     [Fact]
     public void Integers_stay_sorted_until_the_513th_or_a_word()
     {
-        var set = new SetValue([]);
+        var set = SetValue.Create([]);
         for (var i = 512; i > 0; i--)
         {
             set.Add(Encoding.ASCII.GetBytes($"{i * 1000}"));
@@ -55,7 +55,7 @@ public sealed class SetValueTests
         Assert.False(set.IsIntegers);
         Assert.Equal(513, Members(set).Distinct().Count());
 
-        var few = new SetValue([]);
+        var few = SetValue.Create([]);
         few.Add("7"u8);
         few.Add("-9223372036854775808"u8);
         few.Add("seven"u8);
@@ -68,7 +68,7 @@ public sealed class SetValueTests
     [Fact]
     public void Scanning_a_large_set_returns_every_member_that_stays_while_it_grows()
     {
-        var set = new SetValue([]);
+        var set = SetValue.Create([]);
         for (var i = 0; i < 1000; i++)
         {
             set.Add(Encoding.ASCII.GetBytes($"member:{i}"));

@@ -17,7 +17,7 @@ public sealed class SortedSetValueTests
     public void A_sorted_set_agrees_with_a_model_over_any_sequence_of_operations(ulong seed, int span)
     {
         var random = new Prng(seed);
-        var set = new SortedSetValue([]);
+        var set = SortedSetValue.Create([]);
         var model = new Dictionary<string, double>();
         for (var step = 0; step < 30_000; step++)
         {
@@ -52,7 +52,7 @@ public sealed class SortedSetValueTests
     [Fact]
     public void The_129th_member_and_the_65_byte_member_leave_the_packed_form()
     {
-        var wide = new SortedSetValue([]);
+        var wide = SortedSetValue.Create([]);
         for (var i = 0; i < 1000; i++)
         {
             Assert.Equal(i <= 128, wide.IsPacked);
@@ -60,7 +60,7 @@ public sealed class SortedSetValueTests
         }
 
         Assert.Equal("m567", Encoding.ASCII.GetString(wide.At(567).Member));
-        var deep = new SortedSetValue([]);
+        var deep = SortedSetValue.Create([]);
         deep.Set(new byte[64], 1);
         Assert.True(deep.IsPacked);
         deep.Set(new byte[65], 1);
@@ -70,7 +70,7 @@ public sealed class SortedSetValueTests
     [Fact]
     public void Ascending_scores_take_full_leaves_and_lose_nothing_when_the_lowest_leave()
     {
-        var set = new SortedSetValue([]);
+        var set = SortedSetValue.Create([]);
         for (var i = 0; i < 100_000; i++)
         {
             set.Set(Encoding.ASCII.GetBytes($"{i:D8}"), i);

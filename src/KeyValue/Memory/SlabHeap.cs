@@ -1,0 +1,88 @@
+namespace Trefoil.KeyValue.Memory;
+
+/// <summary>The process's allocator for keys and values. It is thread-safe. Callers keep their blocks' sizes.</summary>
+internal static unsafe class SlabHeap
+{
+    private static readonly PageHeap Pages = new();
+    private static readonly SizeClass[] Classes = CreateClasses();
+    private static long _hugeBytes;
+
+    /// <summary>Bytes of all blocks in use.</summary>
+    public static long AllocatedBytes => Classes.Sum(each => each.UsedBytes) + Volatile.Read(ref _hugeBytes);
+
+    /// <summary>The same, with the free blocks of their slabs.</summary>
+    public static long ActiveBytes => Pages.UsedBytes + Volatile.Read(ref _hugeBytes);
+
+    /// <summary>The same, with the free pages that have not gone back to the system.</summary>
+    public static long ResidentBytes => ActiveBytes + Pages.DirtyBytes;
+
+    /// <summary>What perfect defragmentation would save.</summary>
+    public static long ReclaimableBytes => Classes.Sum(each => each.ReclaimableBytes);
+
+    /// <summary>Bytes that a request of this size takes.</summary>
+    public static long RoundUp(long size) => size <= SizeClass.Largest
+        ? SizeClass.RoundUp((int)size)
+        : (size + Segment.PageSize - 1) & -Segment.PageSize;
+
+    /// <summary>An uninitialized block.</summary>
+    public static byte* Allocate(long size)
+    {
+        byte* block;
+        if (size <= SizeClass.Largest)
+        {
+            block = ClassOf(size).Allocate();
+        }
+        else
+        {
+            block = SystemMemory.Reserve(RoundUp(size), Segment.PageSize);
+            Interlocked.Add(ref _hugeBytes, RoundUp(size));
+        }
+
+        HeapChecks.Allocated(block, size);
+        return block;
+    }
+
+    public static void Free(byte* block, long size)
+    {
+        HeapChecks.Freeing(block, size);
+        if (size <= SizeClass.Largest)
+        {
+            ClassOf(size).Free(block);
+        }
+        else
+        {
+            SystemMemory.Release(block, RoundUp(size));
+            Interlocked.Add(ref _hugeBytes, -RoundUp(size));
+        }
+    }
+
+    /// <summary>Moves a block out of a sparse slab. Returns its address, which may be the old one.</summary>
+    public static byte* Defragment(byte* block, long size)
+    {
+        if (size > SizeClass.Largest || !(HeapChecks.MovesEverything || ClassOf(size).IsSparse(block)))
+        {
+            return block;
+        }
+
+        var moved = Allocate(size);
+        Buffer.MemoryCopy(block, moved, size, size);
+        Free(block, size);
+        return moved;
+    }
+
+    /// <inheritdoc cref="PageHeap.Purge"/>
+    public static bool Purge(bool keepReserve) => Pages.Purge(keepReserve);
+
+    private static SizeClass ClassOf(long size) => Classes[SizeClass.IndexOf((int)size)];
+
+    private static SizeClass[] CreateClasses()
+    {
+        List<SizeClass> classes = [];
+        for (var size = SizeClass.RoundUp(1); size <= SizeClass.Largest; size = SizeClass.RoundUp(size + 1))
+        {
+            classes.Add(new SizeClass(Pages, size));
+        }
+
+        return [.. classes];
+    }
+}

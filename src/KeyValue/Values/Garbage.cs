@@ -1,0 +1,146 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using Trefoil.KeyValue.Memory;
+
+namespace Trefoil.KeyValue.Values;
+
+/// <summary>Frees what has left the store: not before the running command ends, and in the background if large.</summary>
+internal static class Garbage
+{
+    /// <summary>A value of more bytes than this may have too many parts to free while a client waits.</summary>
+    private const int InlineBytes = 32 << 10;
+
+    private static readonly ConcurrentQueue<Action> Pending = new();
+    private static int _pendingCount;
+
+    [ThreadStatic]
+    private static int _depth;
+
+    [ThreadStatic]
+    private static bool _hasRetired;
+
+    [ThreadStatic]
+    private static List<Entry>? _retired;
+
+    /// <summary>Values and slots that wait for the background thread.</summary>
+    public static int PendingCount => Volatile.Read(ref _pendingCount);
+
+    /// <summary>Until the scope ends, handles to what this thread retires stay valid. Scopes nest.</summary>
+    public static Scope Defer()
+    {
+        _depth++;
+        return default;
+    }
+
+    /// <summary>Takes over an entry that is in no index.</summary>
+    public static void Retire(Entry entry)
+    {
+        if (_depth == 0)
+        {
+            Free(entry);
+            return;
+        }
+
+        (_retired ??= []).Add(entry);
+        _hasRetired = true;
+    }
+
+    /// <summary>A command's intermediate result, which is freed when the command ends.</summary>
+    public static T Temporary<T>(T value)
+        where T : struct, IKeyedValue<T>
+    {
+        HeapChecks.Require(_depth > 0, "a temporary value was made outside a command");
+        Retire(value.Entry);
+        return value;
+    }
+
+    /// <summary>Takes over a slot's index with its entries. No handle to them may be in use.</summary>
+    public static void Retire(HashIndex index)
+    {
+        if (index.Count > 0)
+        {
+            FreeLater(index);
+        }
+    }
+
+    private static void Free(Entry entry)
+    {
+        if (entry.Type == EntryType.String && entry.Bytes <= SizeClass.Largest)
+        {
+            entry.Free();
+        }
+        else if (KeyedValue.BytesOf(entry) <= InlineBytes)
+        {
+            KeyedValue.Free(entry);
+        }
+        else
+        {
+            FreeLater(entry);
+        }
+    }
+
+    private static void FreeLater(Entry entry) => Post(() => KeyedValue.Free(entry));
+
+    private static void FreeLater(HashIndex index) => Post(() =>
+    {
+        foreach (var entry in index)
+        {
+            KeyedValue.Free(entry);
+        }
+
+        index.Free();
+    });
+
+    /// <summary>One thread at a time does the work. It is not the pool's, which a large flush would hold up.</summary>
+    private static void Post(Action work)
+    {
+        Pending.Enqueue(work);
+        if (Interlocked.Increment(ref _pendingCount) == 1)
+        {
+            Worker.Wake.Release();
+        }
+    }
+
+    /// <summary>See <see cref="Defer"/>.</summary>
+    internal readonly ref struct Scope
+    {
+        [SuppressMessage("Performance", "CA1822", Justification = "For using.")]
+        public void Dispose()
+        {
+            if (--_depth == 0 && _hasRetired)
+            {
+                var retired = _retired!;
+                (_hasRetired, _retired) = (false, null);
+                retired.ForEach(Free);
+                retired.Clear();
+                _retired = retired.Capacity > 1024 ? null : retired;
+            }
+        }
+    }
+
+    private static class Worker
+    {
+        public static readonly SemaphoreSlim Wake = Start();
+
+        private static SemaphoreSlim Start()
+        {
+            var wake = new SemaphoreSlim(0);
+            new Thread(() => Run(wake)) { IsBackground = true, Name = "lazy free" }.UnsafeStart();
+            return wake;
+        }
+
+        private static void Run(SemaphoreSlim wake)
+        {
+            while (true)
+            {
+                wake.Wait();
+                do
+                {
+                    Pending.TryDequeue(out var work);
+                    work!();
+                }
+                while (Interlocked.Decrement(ref _pendingCount) > 0);
+            }
+        }
+    }
+}
