@@ -22,6 +22,11 @@ internal readonly unsafe struct Native<T>
     /// <summary>Bytes allocated, without what the struct points to.</summary>
     public long Bytes => Exists ? SlabHeap.RoundUp(sizeof(T)) : 0;
 
+    /// <summary>For a field of <typeparamref name="T"/> itself: the runtime cannot always load such a cycle.</summary>
+    public nint Untyped => (nint)_address;
+
+    public static Native<T> FromUntyped(nint address) => new((T*)address);
+
     public void Free() => SlabHeap.Free((byte*)_address, sizeof(T));
 
     /// <summary>The same struct, perhaps at a new address. This pointer is invalid afterwards.</summary>

@@ -13,15 +13,17 @@ internal struct ScoreNode
 
     private NativeArray<Item> _items;
     private NativeArray<Child> _children;
+    private nint _after;
+    private nint _before;
 
     /// <summary>Entries of a leaf, children of an inner node.</summary>
     public int Count { get; private set; }
 
     /// <summary>The leaf after this one.</summary>
-    public Native<ScoreNode> After { get; private set; }
+    public readonly Native<ScoreNode> After => Native<ScoreNode>.FromUntyped(_after);
 
     /// <summary>The leaf before this one.</summary>
-    public Native<ScoreNode> Before { get; private set; }
+    public readonly Native<ScoreNode> Before => Native<ScoreNode>.FromUntyped(_before);
 
     public readonly bool IsLeaf => _children.Length == 0;
 
@@ -204,10 +206,10 @@ internal struct ScoreNode
 
     private static void Link(Native<ScoreNode> left, Native<ScoreNode> right)
     {
-        left.Value.After = right;
+        left.Value._after = right.Untyped;
         if (right.Exists)
         {
-            right.Value.Before = left;
+            right.Value._before = left.Untyped;
         }
     }
 
@@ -261,7 +263,7 @@ internal struct ScoreNode
         var separator = Entry.Create(first.Entry.Key, []);
         bytes += separator.Bytes;
         Children[position..].CopyTo(_children.Span[(position + 1)..]);
-        _children[position] = new Child(child, child.Value.Size);
+        _children[position] = new Child(child.Untyped, child.Value.Size);
         Put(position, first with { Entry = separator }, ref bytes);
     }
 
@@ -278,5 +280,8 @@ internal struct ScoreNode
     internal record struct Item(double Score, Entry Entry);
 
     /// <summary>A child, and how many entries lie below it.</summary>
-    internal record struct Child(Native<ScoreNode> Node, int Size);
+    internal record struct Child(nint Address, int Size)
+    {
+        public readonly Native<ScoreNode> Node => Native<ScoreNode>.FromUntyped(Address);
+    }
 }
