@@ -1,20 +1,16 @@
-using Microsoft.Extensions.Logging;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.Node;
 
-/// <summary>Tells the collector how large the heap may become, from <c>maxmemory</c>.</summary>
+/// <summary>Shares the process's memory limit between the managed heap and the keys, which are outside it.</summary>
 /// <remarks>
-/// What is accounted is live data; the heap also holds garbage and holes. Left alone the collector takes what the machine has, so a node with a
-/// maxmemory of half of it could still drive the machine into swapping. The limit is half as much again as maxmemory, for garbage and
-/// holes, and one gibibyte for what passes through (the largest request is 512 MiB, and stands in a buffer and in its entry). Near
-/// the limit the collector works harder; it is never one that data alone can reach. .NET's environment variables are read before the process
-/// knows its configuration, hence <see cref="GC.RefreshMemoryLimit"/>. A limit of the machine or container that is lower stays.
+/// The collector does not count native memory against its limit. Its garbage and the keys together could fill a
+/// container, so its limit is lowered as the keys grow.
 /// </remarks>
-internal sealed class HeapLimit(ILogger log)
+internal sealed class HeapLimit
 {
-    private const long Passing = 1L << 30;
-    private readonly long _machine = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-    private bool _isSet;
+    private readonly Lock _gate = new();
+    private long _applied = Given;
 
     /// <summary>
     /// The limit that the process started with: 75 % of a container's, or DOTNET_GCHeapHardLimit; 0: none.
@@ -25,35 +21,35 @@ internal sealed class HeapLimit(ILogger log)
     /// <summary>What keys may take of <see cref="Given"/> at the very most; 0: no limit.</summary>
     public static long KeyRoom => Math.Max(Given / 4, Given - Math.Clamp(Given / 4, 64L << 20, 256L << 20));
 
-    /// <summary>Bytes of heap for this <c>maxmemory</c>; 0: no limit.</summary>
-    public static long For(long maxMemory) => maxMemory <= 0 ? 0 : maxMemory > (long.MaxValue - Passing) / 3 * 2 ? long.MaxValue : maxMemory + (maxMemory / 2) + Passing;
-
-    public void Apply(long maxMemory)
+    /// <summary>Follows the keys' size until the timer is disposed. Only if there is a limit.</summary>
+    public static ITimer Share(TimeProvider time)
     {
-        var bytes = For(maxMemory);
-        if (bytes == 0 || bytes >= _machine)
-        {
-            bytes = Given;
-        }
+        SlabHeap.Limit = Given / 8 * 7;
+        var (limit, period) = (new HeapLimit(), TimeSpan.FromMilliseconds(500));
+        return time.CreateTimer(_ => limit.Follow(), null, period, period);
+    }
 
-        if (bytes == Given && !_isSet)
+    /// <summary>A refresh suspends all threads, so the limit changes in steps.</summary>
+    private void Follow()
+    {
+        lock (_gate)
         {
-            return;
-        }
-
-        if (!TryRefresh(bytes))
-        {
-            // More is committed than that: give back what is garbage, and try once more.
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            if (!TryRefresh(bytes))
+            var step = Given / 16;
+            var wanted = Math.Max(Given - KeyRoom, Given - SlabHeap.ResidentBytes);
+            if (Math.Abs(wanted - _applied) < step)
             {
-                NodeLog.HeapLimitRefused(log, bytes >> 20, GC.GetGCMemoryInfo().TotalCommittedBytes >> 20);
                 return;
             }
-        }
 
-        _isSet = bytes != Given;
-        NodeLog.HeapLimited(log, bytes >> 20);
+            if (!TryRefresh(wanted))
+            {
+                // More is committed than that. If collecting does not help, the old limit stays until the next step.
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                _ = TryRefresh(wanted);
+            }
+
+            _applied = wanted;
+        }
     }
 
     private static bool TryRefresh(long bytes)

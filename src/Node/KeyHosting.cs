@@ -30,6 +30,11 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     {
         var (config, log, time, stops, source, disk, random) = node;
         var keys = node.Control?.Keys ?? new Keyspace();
+        if (HeapLimit.Given > 0)
+        {
+            stops.Push(NodeHost.Stop(HeapLimit.Share(time).Dispose));
+        }
+
         if (KeyRecovery.Open(config, log, disk, keys, source, time, random, node.DiskFailed, out var failure)
             is not { } storage)
         {
@@ -49,7 +54,6 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             Tls = node.Security.Tls,
             DiskFailed = node.DiskFailed,
             Gate = node.Control?.Gate ?? ServingGate.AlwaysOpen(),
-            MaxMemoryChanged = new HeapLimit(log).Apply,
             StopRequested = stopRequested,
             Warn = warning => KeyNotices.Warning(log, warning),
         };

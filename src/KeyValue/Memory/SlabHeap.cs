@@ -19,6 +19,12 @@ internal static unsafe class SlabHeap
     /// <summary>What perfect defragmentation would save.</summary>
     public static long ReclaimableBytes => Classes.Sum(each => each.ReclaimableBytes);
 
+    /// <summary>What the process can spare. <see cref="HasRoom"/> checks it; an allocation never fails halfway.</summary>
+    public static long Limit { get; set; } = long.MaxValue;
+
+    /// <summary>For work that can take far more memory than its request, such as COPY.</summary>
+    public static bool HasRoom(long bytes) => ActiveBytes + bytes <= Limit;
+
     /// <summary>Bytes that a request of this size takes.</summary>
     public static long RoundUp(long size) => size <= SizeClass.Largest
         ? SizeClass.RoundUp((int)size)

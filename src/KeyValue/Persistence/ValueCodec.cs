@@ -153,6 +153,16 @@ internal static class ValueCodec
         }
     }
 
+    /// <summary>Compressed elements can be a hundred times the size of their payload.</summary>
+    private static void RequireRoom(Entry unfinished)
+    {
+        if (!SlabHeap.HasRoom(0))
+        {
+            KeyedValue.Free(unfinished);
+            throw new InsufficientMemoryException("A value does not fit into the memory limit.");
+        }
+    }
+
     private static Entry? ReadString(scoped ref RdbReader reader, ReadOnlySpan<byte> key, long expireAtMs)
     {
         if (!reader.TryNext(out var text))
@@ -169,6 +179,7 @@ internal static class ValueCodec
     {
         while (reader.TryNextField(out var field, out var value))
         {
+            RequireRoom(hash.Entry);
             if (!hash.Set(field, value))
             {
                 reader.Fail("a field that appears twice in a hash");
@@ -187,6 +198,7 @@ internal static class ValueCodec
     {
         while (reader.TryNext(out var element))
         {
+            RequireRoom(list.Entry);
             list.Insert(list.Count, element);
         }
 
@@ -202,6 +214,7 @@ internal static class ValueCodec
     {
         while (reader.TryNext(out var member))
         {
+            RequireRoom(set.Entry);
             if (!set.Add(member))
             {
                 reader.Fail("a member that appears twice in a set");
@@ -220,6 +233,7 @@ internal static class ValueCodec
     {
         while (reader.TryNextMember(out var member, out var score))
         {
+            RequireRoom(set.Entry);
             if (!set.Set(member, score))
             {
                 reader.Fail("a member that appears twice in a sorted set");

@@ -105,7 +105,7 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>What carries the bytes, for INFO's multiplexing_api.</summary>
     public string Transport { get; internal set; } = "";
 
-    /// <summary>Told about every change of <c>maxmemory</c>, in bytes: the process' collector should know.</summary>
+    /// <summary>Told about every change of <c>maxmemory</c>, in bytes.</summary>
     public Action<long> MaxMemoryChanged { get; init; } = _ => { };
 
     /// <summary>Logs what an operator must know, from any thread.</summary>

@@ -7,8 +7,8 @@ namespace Trefoil.KeyValue.Server;
 
 /// <summary>Keeps what is stored within <c>maxmemory</c>: removes keys as the policy says, or has growing commands refused.</summary>
 /// <remarks>
-/// What counts is accounted, not asked of the collector: keys, values, their indexes and tables (exact, adjusted by every change), buffers of
-/// clients (looked at once a second). The collector's own room (garbage not collected yet, holes) is no part of it: nobody could evict that.
+/// Keys, values, their indexes and tables count exactly, and client buffers as of the last second. Holes in slabs do
+/// not count: <see cref="MemoryUpkeep"/> closes them.
 /// While memory suffices a command pays one comparison.
 /// </remarks>
 internal sealed class MemoryLimit(KeyValueServer server)
@@ -25,6 +25,8 @@ internal sealed class MemoryLimit(KeyValueServer server)
     private long _exceededSince;
     private long _queryBytes;
     private long _warnAgainMs;
+
+    public MemoryUpkeep Upkeep { get; } = new(server.Store);
 
     /// <summary>Bytes that count.</summary>
     public long Used => server.Store.Bytes + server.Store.OverheadBytes + Volatile.Read(ref _bufferBytes);
@@ -89,6 +91,7 @@ internal sealed class MemoryLimit(KeyValueServer server)
         }
 
         Peak = Math.Max(Peak, Used);
+        Upkeep.Tick();
     }
 
     /// <summary>For a replica, which cannot evict: whether it has memory for more of its primary's records.</summary>
@@ -162,6 +165,7 @@ internal sealed class MemoryLimit(KeyValueServer server)
     {
         for (var removed = 1; server.Store.EvictOne(settings.MaxMemoryPolicy, settings.MaxMemorySamples); removed++)
         {
+            Upkeep.Evicted();
             if (!IsExceeded)
             {
                 Kept();

@@ -1,4 +1,5 @@
 using Trefoil.Http;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.Node.Observability;
@@ -15,6 +16,8 @@ internal static class KeyMetrics
             Prefix + "_is_primary", "1 if this node is the primary of a shard with slots.",
             () => keys()?.Cluster is { } cluster ? Math.Sign(cluster.Topology.SlotCountOf(cluster.Self)) : null);
         metrics.Gauge(Prefix + "_memory_bytes", "Memory that counts against maxmemory.", () => keys()?.Memory.Used);
+        metrics.Gauge(Prefix + "_allocator_resident_bytes", "Native memory of the keys, with holes and free pages.",
+            () => keys() is null ? null : SlabHeap.ResidentBytes);
         metrics.Gauge(Prefix + "_max_memory_bytes", "maxmemory; 0 if unlimited.", () => keys()?.Settings.MaxMemory);
         metrics.Counter(Prefix + "_evicted_total", "Keys evicted because of maxmemory.", () => keys()?.Store.EvictedCount);
         metrics.Counter(Prefix + "_expired_total", "Keys that expired.", () => keys()?.Store.ExpiredCount);

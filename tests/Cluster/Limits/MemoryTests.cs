@@ -3,6 +3,7 @@ using System.Text;
 using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
+using Trefoil.Wire.Rdb;
 using Xunit;
 
 namespace Trefoil.Cluster.Limits;
@@ -50,6 +51,28 @@ public sealed class MemoryTests
     }
 
     [Fact]
+    public async Task A_small_request_for_a_value_beyond_the_limit_is_refused_and_removed_keys_are_released()
+    {
+        using var node = new LimitedProcess();
+        Assert.Null(await node.StartNodeAsync(Small, Options));
+        using var client = new RawConnection(node.RespPort);
+        client.Send([["RESTORE"u8.ToArray(), "list"u8.ToArray(), "0"u8.ToArray(), CompressedList(1000)]]);
+        Assert.StartsWith("-OOM the result", Encoding.ASCII.GetString(client.ReadReply()), StringComparison.Ordinal);
+
+        // One key in ten stays, so no slab becomes empty by itself.
+        var (keys, small) = (Enumerable.Range(0, 20_000), new string('x', 1000));
+        Send(client, keys.Select(key => new[] { "SET", $"k{key}", small }));
+        Send(client, keys.Where(key => key % 10 > 0).Select(key => new[] { "DEL", $"k{key}" }));
+        await Eventually.See("purge", "less than 8 MiB", ResidentAsync, bytes => bytes < 8 << 20, TimeSpan.FromMinutes(1));
+        Assert.Equal(2000, await CountAsync(node));
+        Assert.Equal(small, await node.CallAsync("GET", "k19990"));
+
+        async Task<long> ResidentAsync() => long.Parse(
+            (await node.CallAsync("INFO", "memory")).Split("allocator_resident:")[1].Split('\r')[0],
+            CultureInfo.InvariantCulture);
+    }
+
+    [Fact]
     [Trait(Soak.Trait, "only")]
     public async Task Twenty_million_points_pass_through_a_container_of_512_mib()
     {
@@ -63,6 +86,34 @@ public sealed class MemoryTests
             var lines = batch.Select(n => $"cpu,host=h{n % 1000} a={random.Next()},b={random.Next()} {n / 1000}");
             Assert.Equal(204, (await NodeCalls.PostAsync($"{url}/write?db=d&precision=s", string.Join('\n', lines))).Status);
             Assert.InRange(node.UnreclaimableKiB, 1, 512 << 10);
+        }
+    }
+
+    /// <summary>A DUMP payload of a list whose elements take 3 KB in LZF and 264 KB in memory.</summary>
+    private static byte[] CompressedList(int elements)
+    {
+        byte[] lzf = [0, (byte)'x', .. Enumerable.Repeat<byte[]>([0xE0, 255, 0], 1000).SelectMany(run => run)];
+        using var writer = new RdbWriter();
+        writer.Byte(RdbType.List);
+        writer.Count((ulong)elements);
+        for (var i = 0; i < elements; i++)
+        {
+            writer.Byte(0xC3);
+            writer.Count((ulong)lzf.Length);
+            writer.Count(1 + (264 * 1000));
+            writer.Raw(lzf);
+        }
+
+        DumpPayload.Seal(writer);
+        return writer.Written.ToArray();
+    }
+
+    private static void Send(RawConnection client, IEnumerable<string[]> commands)
+    {
+        foreach (var batch in commands.Chunk(500))
+        {
+            client.Send(batch.Select(words => words.Select(Encoding.ASCII.GetBytes).ToArray()));
+            Assert.All(batch, _ => Assert.NotEqual((byte)'-', client.ReadReply()[0]));
         }
     }
 

@@ -38,11 +38,10 @@ public sealed class ShutdownTests
     }
 
     [Fact]
-    public async Task A_limit_of_memory_is_known_to_the_collector_and_survives_a_restart()
+    public async Task A_limit_of_memory_survives_a_restart()
     {
         using var node = ServedNode.Create("--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru");
         await node.StartAsync();
-        Assert.Contains(node.Log, line => line.Contains("the heap is limited to 1174 MiB", StringComparison.Ordinal));
         using (var client = new RawConnection(node.Port))
         {
             Assert.Equal("*2\r\n$9\r\nmaxmemory\r\n$9\r\n104857600\r\n", Encoding.ASCII.GetString(client.Call("CONFIG", "GET", "maxmemory")));
@@ -53,8 +52,8 @@ public sealed class ShutdownTests
 
         await node.StopAsync();
         await node.StartAsync();
-        Assert.Contains(node.Log, line => line.Contains("the heap is limited to 1324 MiB", StringComparison.Ordinal));
         using var again = new RawConnection(node.Port);
+        Assert.EndsWith("209715200\r\n", Encoding.ASCII.GetString(again.Call("CONFIG", "GET", "maxmemory")));
         Assert.Equal(":5\r\n", Encoding.ASCII.GetString(again.Call("OBJECT", "FREQ", "key")));
         await node.StopAsync();
     }

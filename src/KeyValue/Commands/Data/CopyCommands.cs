@@ -26,8 +26,11 @@ internal static class CopyCommands
             return;
         }
 
-        table.Copy(context[1], context[2], context.NowMs);
-        context.Reply.Integer(1);
+        if (context.HasRoom(table.BytesOf(context[1], context.NowMs)))
+        {
+            table.Copy(context[1], context[2], context.NowMs);
+            context.Reply.Integer(1);
+        }
     }
 
     public static void Rename(CommandContext context)

@@ -3,6 +3,9 @@ namespace Trefoil.KeyValue.Commands.Data;
 /// <summary>Error texts of the data commands, byte for byte Redis 7.0's: clients match on them.</summary>
 internal static class DataErrors
 {
+    public static ReadOnlySpan<byte> NoRoom =>
+        "OOM the result does not fit into this node's memory. Remove keys, or raise its memory limit"u8;
+
     public static ReadOnlySpan<byte> WrongType => "WRONGTYPE Operation against a key holding the wrong kind of value"u8;
 
     public static ReadOnlySpan<byte> BusyKey => "BUSYKEY Target key name already exists."u8;

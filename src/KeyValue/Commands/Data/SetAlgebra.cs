@@ -69,6 +69,11 @@ internal static class SetAlgebra
         }
 
         var result = operation(sets);
+        if (!context.HasRoom(result.Bytes))
+        {
+            return;
+        }
+
         context.Table().Remove(context[1], context.NowMs);
         SetValue? stored = null;
         foreach (var member in result)

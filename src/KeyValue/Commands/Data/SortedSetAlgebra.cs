@@ -82,6 +82,11 @@ internal static class SortedSetAlgebra
         }
 
         var result = Run(operation, sources, aggregate);
+        if (!context.HasRoom(result.Bytes))
+        {
+            return;
+        }
+
         context.Table().Remove(context[1], context.NowMs);
         SortedSetValue? stored = null;
         foreach (var member in result)

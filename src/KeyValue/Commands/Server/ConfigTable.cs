@@ -90,6 +90,9 @@ internal static class ConfigTable
             s => s.MaxMemorySamples, (s, v) => s.MaxMemorySamples = (int)v),
         Number("maxmemory-eviction-tenacity", "How long eviction may delay a command (10 = 0.5 ms, 100 = unlimited).",
             Whole(0, 100), s => s.EvictionTenacity, (s, v) => s.EvictionTenacity = (int)v),
+        new("activedefrag", "Move keys out of sparse slabs in the background, so that their memory is released.",
+            YesNo, "yes", server => Format(server.Memory.Upkeep.Defragments),
+            (server, value) => server.Memory.Upkeep.Defragments = value == "yes"),
         Number("lfu-log-factor", "Growth of the LFU counter: a higher factor needs more accesses per step.", Whole(0),
             server => server.Store.Clock, clock => clock.LogFactor, (clock, v) => clock.LogFactor = (int)v),
         Number("lfu-decay-time", "Idle minutes after which a key's LFU counter drops by one (0 = never).", Whole(0),
@@ -237,7 +240,6 @@ internal static class ConfigTable
         Inert("notify-keyspace-events", TextOf("event classes", value => value.All(EventClasses.Contains)
             ? null
             : $"Invalid event class character. Use '{EventClasses}'."), "") with { WasUnchecked = true },
-        Inert("activedefrag", YesNo, "no"),
         Inert("lazyfree-lazy-expire", YesNo, "no"),
         Inert("lazyfree-lazy-eviction", YesNo, "no"),
         Inert("lazyfree-lazy-server-del", YesNo, "no"),

@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.PubSub;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -61,9 +63,9 @@ internal static class InfoSections
         text.Add("used_memory_startup", 0);
         text.Add("used_memory_dataset", dataset);
         text.Add("used_memory_dataset_perc", Percent(dataset, used));
-        text.Add("allocator_allocated", memory.HeapSizeBytes);
-        text.Add("allocator_active", memory.TotalCommittedBytes);
-        text.Add("allocator_resident", memory.TotalCommittedBytes);
+        text.Add("allocator_allocated", SlabHeap.AllocatedBytes);
+        text.Add("allocator_active", SlabHeap.ActiveBytes);
+        text.Add("allocator_resident", SlabHeap.ResidentBytes);
         text.AddSize("gc_heap", GC.GetTotalMemory(false));
         text.AddSize("total_system_memory", memory.TotalAvailableMemoryBytes);
         text.AddSize("maxmemory", server.Settings.MaxMemory);
@@ -72,9 +74,9 @@ internal static class InfoSections
         text.Add("mem_fragmentation_bytes", Environment.WorkingSet - used);
         text.Add("mem_not_counted_for_evict", 0);
         text.Add("mem_clients_normal", server.Clients.All.Sum(client => (long)client.QueryCapacity + client.Output.Capacity));
-        text.Add("mem_allocator", "dotnet-" + Environment.Version);
-        text.Add("active_defrag_running", 0);
-        text.Add("lazyfree_pending_objects", 0);
+        text.Add("mem_allocator", "trefoil-slab");
+        text.Add("active_defrag_running", server.Memory.Upkeep.IsDefragmenting ? 1 : 0);
+        text.Add("lazyfree_pending_objects", Garbage.PendingCount);
     }
 
     public static void Statistics(InfoText text, KeyValueServer server)

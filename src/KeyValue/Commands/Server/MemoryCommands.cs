@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Commands.Session;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -20,8 +21,8 @@ internal static class MemoryCommands
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("memory|doctor", context => context.Reply.Verbatim("txt", Doctor(context.Server))),
-        new("memory|malloc-stats", context => context.Reply.Verbatim("txt", CollectorReport())),
-        new("memory|purge", context => context.Defer(PurgeAsync())),
+        new("memory|malloc-stats", context => context.Reply.Verbatim("txt", AllocatorReport())),
+        new("memory|purge", context => context.Defer(PurgeAsync(context.Server))),
         new("memory|stats", Stats),
         new("memory|usage", Usage),
         new("memory|help", HelpText.Subcommands),
@@ -64,10 +65,9 @@ internal static class MemoryCommands
     private static void Stats(CommandContext context)
     {
         var (server, reply) = (context.Server, context.Reply);
-        var collector = GC.GetGCMemoryInfo();
         var (used, dataset, keys) = (server.Memory.Used, server.Store.Bytes, server.Store.TotalCount);
         var (peak, resident) = (Math.Max(used, server.Memory.Peak), Environment.WorkingSet);
-        var live = GC.GetTotalMemory(false);
+        var (live, active, held) = (SlabHeap.AllocatedBytes, SlabHeap.ActiveBytes, SlabHeap.ResidentBytes);
         (string Name, double Value, bool IsWhole)[] fields =
         [
             ("peak.allocated", peak, true), ("total.allocated", used, true), ("startup.allocated", server.Store.OverheadBytes, true),
@@ -76,14 +76,14 @@ internal static class MemoryCommands
             ("functions.caches", 0, true), (Database, 0, true), ("overhead.total", used - dataset, true), ("keys.count", keys, true),
             ("keys.bytes-per-key", keys == 0 ? 0 : dataset / keys, true), ("dataset.bytes", dataset, true),
             ("dataset.percentage", Percent(dataset, used), false), ("peak.percentage", Percent(used, peak), false),
-            ("allocator.allocated", live, true), ("allocator.active", collector.HeapSizeBytes, true),
-            ("allocator.resident", collector.TotalCommittedBytes, true),
-            ("allocator-fragmentation.ratio", Ratio(collector.HeapSizeBytes, live), false),
-            ("allocator-fragmentation.bytes", collector.HeapSizeBytes - live, true),
-            ("allocator-rss.ratio", Ratio(collector.TotalCommittedBytes, collector.HeapSizeBytes), false),
-            ("allocator-rss.bytes", collector.TotalCommittedBytes - collector.HeapSizeBytes, true),
-            ("rss-overhead.ratio", Ratio(resident, collector.TotalCommittedBytes), false),
-            ("rss-overhead.bytes", resident - collector.TotalCommittedBytes, true),
+            ("allocator.allocated", live, true), ("allocator.active", active, true),
+            ("allocator.resident", held, true),
+            ("allocator-fragmentation.ratio", Ratio(active, live), false),
+            ("allocator-fragmentation.bytes", active - live, true),
+            ("allocator-rss.ratio", Ratio(held, active), false),
+            ("allocator-rss.bytes", held - active, true),
+            ("rss-overhead.ratio", Ratio(resident, held), false),
+            ("rss-overhead.bytes", resident - held, true),
             ("fragmentation", Ratio(resident, used), false), ("fragmentation.bytes", resident - used, true),
         ];
         reply.Map(keys == 0 ? fields.Length - 1 : fields.Length);
@@ -131,15 +131,15 @@ internal static class MemoryCommands
         }
 
         var advice = new List<string>();
-        if (Ratio(server.Memory.Peak, used) > 1.5)
+        if (Ratio(SlabHeap.ResidentBytes, used) > 1.5)
         {
-            advice.Add("The peak was more than half above what is used now, and the process still holds that memory. MEMORY PURGE releases it.");
+            advice.Add("A third of the key memory is holes. Turn activedefrag on, or run MEMORY PURGE.");
         }
 
         if (Ratio(resident, used) > 2 && resident - used > 256 << 20)
         {
-            advice.Add("The process takes more than twice what is accounted: holes and garbage. MEMORY PURGE compacts; a lasting difference is the "
-                + "collector's room, which maxmemory bounds.");
+            advice.Add("The process takes more than twice what keys and buffers do. Other data models and garbage "
+                + "are not counted in maxmemory. MEMORY PURGE releases the garbage.");
         }
 
         if (server.Memory.BufferBytes > used / 4)
@@ -155,11 +155,15 @@ internal static class MemoryCommands
         return advice.Count == 0 ? "Memory is as it should be.\n" : string.Concat(advice.Select(line => $"- {line}\n"));
     }
 
-    private static string CollectorReport()
+    private static string AllocatorReport()
     {
         var memory = GC.GetGCMemoryInfo();
         var text = new StringBuilder();
         void Add(string name, object value) => text.Append(CultureInfo.InvariantCulture, $"{name}: {value}\n");
+        Add("slab_allocated_bytes", SlabHeap.AllocatedBytes);
+        Add("slab_active_bytes", SlabHeap.ActiveBytes);
+        Add("slab_resident_bytes", SlabHeap.ResidentBytes);
+        Add("slab_reclaimable_bytes", SlabHeap.ReclaimableBytes);
         Add("allocator", ".NET " + Environment.Version);
         Add("heap_bytes", memory.HeapSizeBytes);
         Add("committed_bytes", memory.TotalCommittedBytes);
@@ -182,9 +186,10 @@ internal static class MemoryCommands
         return text.ToString();
     }
 
-    /// <summary>A full, compacting collection that gives pages back; it stops every thread, whoever asks for it.</summary>
-    private static async ValueTask<Action<RespWriter>> PurgeAsync()
+    /// <summary>Defragments the keys, then compacts the managed heap, which stops every thread.</summary>
+    private static async ValueTask<Action<RespWriter>> PurgeAsync(KeyValueServer server)
     {
+        await Task.Run(server.Memory.Upkeep.Purge);
         await Task.Run(() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true));
         return reply => reply.Ok();
     }
