@@ -98,7 +98,7 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
         if (!Fits(chunk, element))
         {
             chunk += position > 0 ? 1 : 0;
-            AddChunk(chunk, default);
+            AddChunk(chunk, EmptyChunk(element.Length, isAtEnd: index == 0 || index == Count));
             position = 0;
         }
 
@@ -228,6 +228,14 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
             Chunks.Elements += elements;
             Chunks.ChunkBytes += bytes;
         }
+    }
+
+    /// <summary>A long list that grows at an end by small elements will probably fill the chunk.</summary>
+    private PackedStrings EmptyChunk(int length, bool isAtEnd)
+    {
+        PackedStrings strings = default;
+        strings.Reserve(isAtEnd && ChunkCount >= 8 && length <= ChunkBytes / 32 ? ChunkBytes : 0);
+        return strings;
     }
 
     private void AddChunk(int at, PackedStrings strings)

@@ -6,7 +6,8 @@ namespace Trefoil.KeyValue.Values;
 /// <summary>Byte strings one after the other in one array, walked in both directions: a chunk of a list, a small set.</summary>
 /// <remarks>
 /// <code>[length 1; 255: 4 bytes more][bytes][4 bytes more, if 255][length 1] ...</code>
-/// The length stands at both ends, so that the last is found as fast as the first. Places are offsets; an offset is valid until the next
+/// The length stands at both ends, so that the last is found as fast as the first. Spare room may lie before
+/// the first, so that neither end moves the others. Places are offsets; an offset is valid until the next
 /// mutation. A mutable struct, embedded in its owner to save an object: never copy it.
 /// </remarks>
 internal struct PackedStrings
@@ -18,6 +19,9 @@ internal struct PackedStrings
 
     private NativeArray<byte> _bytes;
 
+    /// <summary>Where offset 0 is in the array.</summary>
+    private int _start;
+
     /// <summary>Number of strings.</summary>
     public int Count { get; private set; }
 
@@ -26,6 +30,8 @@ internal struct PackedStrings
 
     /// <summary>Bytes allocated.</summary>
     public readonly long Bytes => _bytes.Bytes;
+
+    private readonly Span<byte> Used => _bytes.Span.Slice(_start, End);
 
     public readonly PackedStrings Copy() => this with { _bytes = _bytes.Copy() };
 
@@ -39,10 +45,10 @@ internal struct PackedStrings
     /// <summary>The string at an offset; valid until the next mutation.</summary>
     public readonly ReadOnlySpan<byte> At(int offset)
     {
-        int length = _bytes[offset];
-        return length < LongLength
-            ? _bytes.Span.Slice(offset + 1, length)
-            : _bytes.Span.Slice(offset + 1 + sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(_bytes.Span.Slice(offset + 1)));
+        var rest = Used[offset..];
+        return rest[0] < LongLength
+            ? rest.Slice(1, rest[0])
+            : rest.Slice(1 + sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(rest[1..]));
     }
 
     /// <summary>The offset of the string behind this one, or <see cref="End"/>.</summary>
@@ -51,8 +57,8 @@ internal struct PackedStrings
     /// <summary>The offset of the string before this offset, which is not 0.</summary>
     public readonly int Previous(int offset)
     {
-        int length = _bytes[offset - 1];
-        return offset - SizeOf(length < LongLength ? length : BinaryPrimitives.ReadInt32LittleEndian(_bytes.Span.Slice(offset - 1 - sizeof(int))));
+        int length = Used[offset - 1];
+        return offset - SizeOf(length < LongLength ? length : BinaryPrimitives.ReadInt32LittleEndian(Used[(offset - 1 - sizeof(int))..]));
     }
 
     /// <summary>The offset of the string at a position (0..<see cref="Count"/>), walked to from the nearer end.</summary>
@@ -96,10 +102,20 @@ internal struct PackedStrings
     public void Insert(int offset, ReadOnlySpan<byte> text)
     {
         var size = SizeOf(text.Length);
-        var tail = End - offset;
-        Reserve(size);
-        _bytes.Span.Slice(offset, tail).CopyTo(_bytes.Span.Slice(offset + size));
-        Write(_bytes.Span.Slice(offset, size), text);
+        var atHead = offset == 0 && End > 0;
+        if (size > (atHead ? _start : _bytes.Length - _start - End))
+        {
+            MakeRoom(size, atHead);
+        }
+
+        _start -= atHead ? size : 0;
+        End += size;
+        if (!atHead)
+        {
+            Used[offset..^size].CopyTo(Used[(offset + size)..]);
+        }
+
+        Write(Used.Slice(offset, size), text);
         Count++;
     }
 
@@ -112,21 +128,32 @@ internal struct PackedStrings
             end = Next(end);
         }
 
-        _bytes.Span.Slice(end, End - end).CopyTo(_bytes.Span.Slice(offset));
+        if (offset == 0)
+        {
+            _start += end;
+        }
+        else
+        {
+            Used[end..].CopyTo(Used[offset..]);
+        }
+
         End -= end - offset;
         Count -= count;
         if (End < _bytes.Length / 2)
         {
-            _bytes.Resize(End);
+            Fit();
         }
     }
+
+    /// <summary>Allocates for so many bytes in all, ahead of need.</summary>
+    public void Reserve(int bytes) => _bytes.Resize(Math.Max(bytes, _bytes.Length));
 
     /// <summary>Puts another string in the place of the one at <paramref name="offset"/>.</summary>
     public void Replace(int offset, ReadOnlySpan<byte> text)
     {
         if (At(offset).Length == text.Length)
         {
-            Write(_bytes.Span.Slice(offset), text);
+            Write(Used[offset..], text);
             return;
         }
 
@@ -140,10 +167,10 @@ internal struct PackedStrings
         var offset = OffsetOf(position);
         var rest = new PackedStrings { End = End - offset, Count = Count - position };
         rest._bytes.Resize(rest.End);
-        _bytes.Span[offset..End].CopyTo(rest._bytes.Span);
-        _bytes.Resize(offset);
+        Used[offset..].CopyTo(rest.Used);
         End = offset;
         Count = position;
+        Fit();
         return rest;
     }
 
@@ -169,7 +196,7 @@ internal struct PackedStrings
         into[at] = head;
     }
 
-    private void Reserve(int more)
+    private void MakeRoom(int more, bool atHead)
     {
         var needed = checked(End + more);
         if (needed > _bytes.Length)
@@ -180,6 +207,18 @@ internal struct PackedStrings
             _bytes.Resize(Math.Min(needed + slack, Array.MaxLength));
         }
 
-        End = needed;
+        MoveTo(atHead ? _bytes.Length - End : 0);
+    }
+
+    private void Fit()
+    {
+        MoveTo(0);
+        _bytes.Resize(End);
+    }
+
+    private void MoveTo(int start)
+    {
+        Used.CopyTo(_bytes.Span[start..]);
+        _start = start;
     }
 }
