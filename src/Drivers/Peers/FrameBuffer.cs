@@ -7,6 +7,9 @@ namespace Trefoil.Drivers.Peers;
 /// <summary>Collects a stream into length-prefixed frames. Grows with what has arrived, never with what a length claims.</summary>
 internal sealed class FrameBuffer
 {
+    /// <summary>A buffer up to this size is used again: enough for two of replication's longest messages.</summary>
+    public const int KeptBytes = 1 << 20;
+
     private const int Initial = 16 << 10;
 
     private byte[] _bytes = new byte[Initial];
@@ -19,6 +22,7 @@ internal sealed class FrameBuffer
     /// <summary>Blocks for more bytes; false at the end of the stream.</summary>
     public bool Fill(Socket socket, PeerTls? tls)
     {
+        var wasFull = _end == _bytes.Length;
         if (_start > 0)
         {
             _bytes.AsSpan(_start, _end - _start).CopyTo(_bytes);
@@ -26,11 +30,11 @@ internal sealed class FrameBuffer
             _start = 0;
         }
 
-        if (_end == 0 && _bytes.Length > Initial)
+        if (_end == 0 && _bytes.Length > KeptBytes)
         {
             _bytes = new byte[Initial]; // A large frame has passed: do not keep its room for an idle connection.
         }
-        else if (_end == _bytes.Length)
+        else if (_end == _bytes.Length || (wasFull && _bytes.Length < KeptBytes))
         {
             Array.Resize(ref _bytes, _bytes.Length * 2);
         }
@@ -41,7 +45,7 @@ internal sealed class FrameBuffer
     }
 
     /// <summary>Takes the next whole frame; valid until the next <see cref="Fill"/>.</summary>
-    public bool TryTake(out ReadOnlySpan<byte> frame)
+    public bool TryTake(out ReadOnlyMemory<byte> frame)
     {
         frame = default;
         if (_end - _start < 4)
@@ -61,7 +65,7 @@ internal sealed class FrameBuffer
             return false;
         }
 
-        frame = _bytes.AsSpan(_start + 4, (int)length);
+        frame = _bytes.AsMemory(_start + 4, (int)length);
         _start += 4 + (int)length;
         return true;
     }

@@ -32,8 +32,8 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
 
     public PeerSecurity? Security { get; init; }
 
-    /// <summary>Sends now if the connection takes it, else queues, else drops.</summary>
-    public void Send(byte[] frame)
+    /// <summary>Sends now if the connection takes it, else queues, else drops. Copies only what has to wait.</summary>
+    public void Send(ReadOnlySpan<byte> frame)
     {
         lock (_lock)
         {
@@ -79,7 +79,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         }
     }
 
-    private void Enqueue(byte[] frame)
+    private void Enqueue(ReadOnlySpan<byte> frame)
     {
         if (_queuedBytes + frame.Length > MaxQueuedBytes)
         {
@@ -87,12 +87,12 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
             return;
         }
 
-        _queue.Enqueue(frame);
+        _queue.Enqueue(frame.ToArray());
         _queuedBytes += frame.Length;
     }
 
     /// <summary>False when the connection is broken (and closed); else keeps what the kernel did not take at once.</summary>
-    private bool TrySend(Socket socket, byte[] frame)
+    private bool TrySend(Socket socket, ReadOnlySpan<byte> frame)
     {
         // We never read here, so anything readable is the peer's goodbye: without this look the first frame after a
         // peer's restart would vanish into a dead connection.
@@ -103,10 +103,10 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         }
 
         var bytes = Encode(frame);
-        var sent = socket.Send(bytes.Span, SocketFlags.None, out var error);
+        var sent = socket.Send(bytes, SocketFlags.None, out var error);
         if (error is SocketError.Success or SocketError.WouldBlock)
         {
-            _unsent = sent == bytes.Length ? default : bytes[Math.Max(sent, 0)..];
+            _unsent = sent == bytes.Length ? default : bytes[Math.Max(sent, 0)..].ToArray();
             return true;
         }
 
@@ -115,7 +115,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     }
 
     /// <summary>Frames are encrypted only as they leave, since TLS survives no dropped record.</summary>
-    private ReadOnlyMemory<byte> Encode(byte[] frame) => _tls?.Encrypt(frame) ?? frame;
+    private ReadOnlySpan<byte> Encode(ReadOnlySpan<byte> frame) => _tls is null ? frame : _tls.Encrypt(frame).Span;
 
     private void CloseSocket()
     {
@@ -166,7 +166,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
                     _queuedBytes -= frame.Length;
                 }
 
-                WriteAll(socket, Encode(frame).Span);
+                WriteAll(socket, Encode(frame));
                 Interlocked.Increment(ref counters.SentFrames);
             }
         }

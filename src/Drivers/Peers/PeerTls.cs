@@ -18,6 +18,7 @@ internal sealed class PeerTls : IDisposable
 
     private readonly Records _records;
     private readonly SslStream _stream;
+    private ArrayBufferWriter<byte> _encrypted = new();
 
     private PeerTls(Socket socket)
     {
@@ -52,11 +53,14 @@ internal sealed class PeerTls : IDisposable
         });
 
     /// <summary>The TLS records of a frame. The caller must send all of them, in order, or close the connection.</summary>
+    /// <remarks>They are valid until the next call.</remarks>
     public ReadOnlyMemory<byte> Encrypt(ReadOnlySpan<byte> frame)
     {
-        var output = _records.Output = new(frame.Length + (frame.Length / 256) + 64);
+        var output = _records.Output = _encrypted;
+        output.ResetWrittenCount();
         _stream.Write(frame);
         _records.Output = null;
+        _encrypted = output.Capacity > FrameBuffer.KeptBytes ? new() : output;
         return output.WrittenMemory;
     }
 

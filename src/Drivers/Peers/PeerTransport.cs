@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
@@ -56,6 +55,7 @@ public sealed class PeerTransport : IDisposable
     private readonly ConcurrentDictionary<HostPort, PeerLink> _bulkLinks = new();
     private readonly ConcurrentDictionary<Socket, bool> _inbound = new();
     private readonly ConcurrentDictionary<string, bool> _reported = new(); // at most 256 versions and 256 kinds
+    private ByteWriter? _spare; // for the next frame; null while it is in use
     private volatile bool _stopped;
 
     private PeerTransport(
@@ -79,6 +79,12 @@ public sealed class PeerTransport : IDisposable
 
     /// <summary>The same, with what the other ends of migrations say.</summary>
     public Action<PeerIdentity, MigrationMessage>? MigrationReceived { get; set; }
+
+    /// <summary>
+    /// If set, takes the place of <see cref="ReplicaReceived"/>: it gets the messages of one read together, and they are
+    /// valid only during the call. Their connection is not read meanwhile.
+    /// </summary>
+    internal Action<List<(PeerIdentity From, ReplicaMessage Message)>>? ReplicaBatchReceived { get; set; }
 
     /// <summary>Takes over connections for gRPC, with or without TLS, of which nothing has been read; null: they are closed.</summary>
     public Action<Socket>? Http2Accepted { get; set; }
@@ -130,30 +136,27 @@ public sealed class PeerTransport : IDisposable
     public void Send(HostPort to, PeerEnvelope envelope, ControlMessage message)
     {
         ArgumentNullException.ThrowIfNull(envelope);
-        var writer = new ByteWriter(512);
-        envelope.Write(writer);
+        var writer = BeginFrame(envelope);
         ControlCodec.Write(writer, message);
-        LinkTo(to, _links).Send(Frame(writer));
+        SendFrame(LinkTo(to, _links), writer);
     }
 
     /// <summary>As the other, over the connection for bulk. Called by one thread, which may be another one.</summary>
     public void Send(HostPort to, PeerEnvelope envelope, MigrationMessage message)
     {
         ArgumentNullException.ThrowIfNull(envelope);
-        var writer = new ByteWriter(512);
-        envelope.Write(writer);
+        var writer = BeginFrame(envelope);
         MigrationCodec.Write(writer, message);
-        LinkTo(to, _bulkLinks).Send(Frame(writer));
+        SendFrame(LinkTo(to, _bulkLinks), writer);
     }
 
     /// <summary>As the other, over the connection for bulk. Called by one thread, which may be another one.</summary>
     public void Send(HostPort to, PeerEnvelope envelope, ReplicaMessage message)
     {
         ArgumentNullException.ThrowIfNull(envelope);
-        var writer = new ByteWriter(512);
-        envelope.Write(writer);
+        var writer = BeginFrame(envelope);
         ReplicaCodec.Write(writer, message);
-        LinkTo(to, _bulkLinks).Send(Frame(writer));
+        SendFrame(LinkTo(to, _bulkLinks), writer);
     }
 
     /// <summary>Closes every connection and stops listening.</summary>
@@ -180,14 +183,26 @@ public sealed class PeerTransport : IDisposable
             : links.GetOrAdd(
                 to, static (address, self) => new(address, self.Counters, self.OnUnreachable) { Security = self._security }, this);
 
-    /// <summary>The frame as it goes out: a length, then the sealed body.</summary>
-    private byte[] Frame(ByteWriter writer)
+    /// <summary>The frame as it goes out: a length, then the sealed body. The message follows.</summary>
+    private ByteWriter BeginFrame(PeerEnvelope envelope)
     {
-        var body = _seal.Seal(writer.Written);
-        var frame = new byte[4 + body.Length];
-        BinaryPrimitives.WriteInt32LittleEndian(frame, body.Length);
-        body.CopyTo(frame, 4);
-        return frame;
+        var writer = Interlocked.Exchange(ref _spare, null) ?? new ByteWriter(512);
+        writer.Clear();
+        writer.UInt32(0);
+        _seal.Begin(writer);
+        envelope.Write(writer);
+        return writer;
+    }
+
+    private void SendFrame(PeerLink link, ByteWriter writer)
+    {
+        _seal.End(writer, sizeof(uint));
+        writer.PatchUInt32(0, (uint)(writer.Length - sizeof(uint)));
+        link.Send(writer.Written);
+        if (writer.Length <= FrameBuffer.KeptBytes / 2)
+        {
+            Volatile.Write(ref _spare, writer);
+        }
     }
 
     private void Accept()
@@ -284,14 +299,15 @@ public sealed class PeerTransport : IDisposable
     private void ReadFrames(Socket socket, PeerTls? tls)
     {
         var buffer = new FrameBuffer();
+        var batch = new List<(PeerIdentity, ReplicaMessage)>();
         var first = true;
         while (!_stopped && buffer.Fill(socket, tls))
         {
             while (buffer.TryTake(out var frame))
             {
-                if (!Take(frame))
+                if (!Take(frame, batch))
                 {
-                    Report(frame, socket);
+                    Report(frame.Span, socket);
                     Interlocked.Increment(ref Counters.BadFrames);
                     return;
                 }
@@ -301,6 +317,12 @@ public sealed class PeerTransport : IDisposable
                     first = false;
                     socket.ReceiveTimeout = 0; // A peer that has shown itself may be silent for as long as it likes.
                 }
+            }
+
+            if (batch.Count > 0)
+            {
+                ReplicaBatchReceived?.Invoke(batch);
+                batch.Clear();
             }
 
             if (buffer.IsMalformed)
@@ -336,9 +358,9 @@ public sealed class PeerTransport : IDisposable
         }
     }
 
-    private bool Take(ReadOnlySpan<byte> frame)
+    private bool Take(ReadOnlyMemory<byte> frame, List<(PeerIdentity, ReplicaMessage)> batch)
     {
-        if (!_seal.TryOpen(frame, out var body))
+        if (!_seal.TryOpen(frame.Span, out var body))
         {
             return false;
         }
@@ -350,7 +372,8 @@ public sealed class PeerTransport : IDisposable
 
         if (payload.Length > 0 && payload[0] >= ReplicaCodec.FirstKind)
         {
-            return envelope.ClusterName == _clusterName && TakeBulk(envelope, payload.ToArray());
+            return envelope.ClusterName == _clusterName && frame.Span.Overlaps(payload, out var at)
+                && TakeBulk(envelope, frame.Slice(at, payload.Length), batch);
         }
 
         if (ControlCodec.Read(payload) is not { } message)
@@ -368,12 +391,12 @@ public sealed class PeerTransport : IDisposable
         return true;
     }
 
-    private bool TakeBulk(PeerEnvelope envelope, byte[] payload)
+    private bool TakeBulk(PeerEnvelope envelope, ReadOnlyMemory<byte> payload, List<(PeerIdentity, ReplicaMessage)> batch)
     {
         var from = new PeerIdentity(envelope.Sender, envelope.Cluster, envelope.ReplyTo);
-        if (payload[0] >= MigrationCodec.FirstKind)
+        if (payload.Span[0] >= MigrationCodec.FirstKind)
         {
-            if (MigrationCodec.Read(payload) is not { } moved)
+            if (MigrationCodec.Read(payload.ToArray()) is not { } moved)
             {
                 return false;
             }
@@ -382,12 +405,20 @@ public sealed class PeerTransport : IDisposable
         }
         else
         {
-            if (ReplicaCodec.Read(payload) is not { } message)
+            var isBatched = ReplicaBatchReceived is not null;
+            if (ReplicaCodec.Read(isBatched ? payload : payload.ToArray()) is not { } message)
             {
                 return false;
             }
 
-            ReplicaReceived?.Invoke(from, message);
+            if (isBatched)
+            {
+                batch.Add((from, message));
+            }
+            else
+            {
+                ReplicaReceived?.Invoke(from, message);
+            }
         }
 
         Interlocked.Increment(ref Counters.ReceivedFrames);

@@ -52,6 +52,17 @@ public sealed class PacketSeal
         return sealedBytes;
     }
 
+    /// <summary>Begins to seal in place: the payload follows, and then <see cref="End"/>.</summary>
+    internal void Begin(ByteWriter writer) => writer.Byte(Form(_key));
+
+    /// <summary>Appends the proof of what was written since <see cref="Begin"/>, which was at <paramref name="begun"/>.</summary>
+    internal void End(ByteWriter writer, int begun)
+    {
+        Span<byte> proof = stackalloc byte[ProofBytes(_key)];
+        Prove(_key, writer.Written[begun..], proof);
+        writer.Raw(proof);
+    }
+
     /// <summary>The payload, if the seal is whole; else false, and nothing in the bytes may be believed.</summary>
     public bool TryOpen(ReadOnlySpan<byte> sealedBytes, out ReadOnlySpan<byte> payload)
     {

@@ -124,7 +124,7 @@ public sealed class PeerTlsTests : IDisposable
         using var tls = PeerTls.Accept(socket, security);
         Assert.True(ReadsAll(0, 1));
 
-        frames.ForEach(link.Send);
+        frames.ForEach(frame => link.Send(frame));
 
         Assert.InRange(counters.Dropped, 1, 20);
         Assert.True(ReadsAll(1, 30));

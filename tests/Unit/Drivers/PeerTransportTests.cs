@@ -5,6 +5,7 @@ using System.Text;
 using Trefoil.ControlPlane;
 using Trefoil.Drivers.Peers;
 using Trefoil.Primitives;
+using Trefoil.Replication;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Peer;
 using Xunit;
@@ -30,6 +31,30 @@ public sealed class PeerTransportTests : IDisposable
         await Eventually.True("500 messages arrived", () => received.Count == 500, Deadline);
         Assert.Equal(Enumerable.Range(0, 500).Select(i => (ulong)i), received.Select(m => ((ControlMessage.Pull)m.Message).Version));
         Assert.All(received, m => Assert.Equal(Envelope("a").Sender, m.From.Node));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Records_arrive_whole_although_buffers_are_used_again(bool isBatched)
+    {
+        const int Count = 60;
+        static byte[] Bytes(int number) => [.. Enumerable.Repeat((byte)number, 1 << (number % 21))];
+        var (port, _, listener) = Listen("a", "secret");
+        var sender = Listen("a", "secret").Transport;
+        var received = new ConcurrentQueue<ReadOnlyMemory<byte>>();
+        listener.ReplicaReceived = (_, message) => received.Enqueue(((ReplicaMessage.Records)message).Bytes);
+        listener.ReplicaBatchReceived = !isBatched ? null
+            : batch => batch.ForEach(each => received.Enqueue(((ReplicaMessage.Records)each.Message).Bytes.ToArray()));
+
+        for (var number = 0; number < Count; number++)
+        {
+            var message = new ReplicaMessage.Records(1, 1, default, Bytes(number));
+            sender.Send(new HostPort("127.0.0.1", port), Envelope("a"), message);
+        }
+
+        await Eventually.True("all arrived", () => received.Count == Count, Deadline);
+        Assert.All(received, (bytes, number) => Assert.True(bytes.Span.SequenceEqual(Bytes(number))));
     }
 
     [Fact]
