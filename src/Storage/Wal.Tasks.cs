@@ -3,7 +3,12 @@ namespace Trefoil.Storage;
 /// <summary>Syncing, rolling and trimming without holding the owner up: each in a Begin, a <see cref="WalTask"/> and an <see cref="End"/>.</summary>
 public sealed partial class Wal
 {
+    private const int RollSyncBytes = 256 << 10;
+    private const int MostSyncsBeforeRoll = 3;
+
     private WalTask? _task;
+    private long _syncedEnd; // where the segment ended when the last sync began
+    private int _syncsWhileFull;
     private bool _rolling;
 
     /// <summary>The segment has reached its size: the next commit rolls, or is to be preceded by <see cref="BeginRoll"/> (<see cref="WalOptions.RollsByItself"/>).</summary>
@@ -15,6 +20,13 @@ public sealed partial class Wal
     /// <summary>Bytes of records that wait for <see cref="Commit"/>.</summary>
     public int WaitingBytes => _length - GroupHeader.Size;
 
+    /// <summary>
+    /// The segment is full, but a sync should come before the roll: commits go on during a sync and not during a roll,
+    /// which then has little left to write. Only a few times in a row, since writers may keep up with any disk.
+    /// </summary>
+    internal bool WantsSyncBeforeRoll =>
+        IsFull && _durable != _number - 1 && _end - _syncedEnd > RollSyncBytes && _syncsWhileFull < MostSyncsBeforeRoll;
+
     /// <summary>Makes what is written now durable; records may be appended and committed meanwhile. Null if it all is.</summary>
     public WalTask? BeginSync()
     {
@@ -25,6 +37,7 @@ public sealed partial class Wal
             return null;
         }
 
+        (_syncedEnd, _syncsWhileFull) = (_end, IsFull ? _syncsWhileFull + 1 : 0);
         var file = _file;
         return _task = new WalTask(() =>
         {
@@ -39,7 +52,7 @@ public sealed partial class Wal
     {
         ThrowIfFailed();
         ThrowIfBusy();
-        _rolling = true;
+        (_rolling, _syncedEnd, _syncsWhileFull) = (true, 0, 0);
         var file = _file;
         var segment = new WalSegment(_number, _writtenNext - 1);
         var header = new SegmentHeader(_number, _writtenNext, _previous, _salt);

@@ -133,8 +133,8 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     {
         lock (_gate)
         {
-            _rolling = wal!.IsFull;
-            var isDue = syncIsDue || Policy == SyncPolicy.Always || SyncsAtOnce || wal.DurableLsn < _syncTo;
+            _rolling = wal!.IsFull && !wal.WantsSyncBeforeRoll;
+            var isDue = syncIsDue || wal.IsFull || Policy == SyncPolicy.Always || SyncsAtOnce || wal.DurableLsn < _syncTo;
             var task = _rolling ? wal.BeginRoll() : (isDue ? wal.BeginSync() : null) ?? wal.BeginDrop(_trimTo + 1);
             _busy = task is not null;
             return task;

@@ -27,6 +27,37 @@ public class KeyCrashTests
     }
 
     [Fact]
+    public void A_full_segment_is_synced_while_writes_go_on_and_rolled_even_if_they_never_slow_down()
+    {
+        var disk = new MemoryDisk();
+        var book = KeyBook.Open(disk, SyncPolicy.EverySecond, segmentBytes: 100_000);
+        book.Log.Wanted = () => { };
+        var table = book.Keys.Table(HashSlot.Of("a"u8));
+        bool IsReleasedAtOnce()
+        {
+            lock (table)
+            {
+                table.SetString("a"u8, new byte[300_000], Trefoil.KeyValue.Values.KeyedValue.NoExpiry);
+            }
+
+            book.Log.Commit();
+            return book.Log.ReleasedLsn == book.Log.LastLsn;
+        }
+
+        var released = new List<bool> { IsReleasedAtOnce() };
+        while (book.Log.Begin(syncIsDue: false) is { } task)
+        {
+            released.Add(IsReleasedAtOnce());
+            task.Run();
+            book.Log.End(task);
+        }
+
+        Assert.Equal([true, true, true, true, false], released);
+        disk.Crash(new Prng(1), CrashMode.LoseAll);
+        Assert.Equal(book.Log.LastLsn - 1, KeyBook.Open(disk).Log.LastLsn);
+    }
+
+    [Fact]
     public void Under_always_a_power_cut_loses_nothing_that_was_released()
     {
         for (ulong seed = 0; seed < 100; seed++)
