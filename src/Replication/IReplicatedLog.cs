@@ -2,7 +2,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Replication;
 
-/// <summary>The log that <see cref="ReplicaNode"/> ships or fills, with the state it describes. Called only from the core's thread.</summary>
+/// <summary>The log that <see cref="ReplicaNode"/> ships or fills, with the state it describes. Called only by the core's owner.</summary>
 /// <remarks>Two implementations: the key-value log, and the simulator's model.</remarks>
 public interface IReplicatedLog
 {
@@ -38,12 +38,21 @@ public interface IReplicatedLog
     /// <returns>The epoch record's LSN.</returns>
     ulong BeginEpoch(ClusterId cluster, ulong epoch);
 
+    /// <summary>Primary: followers still need the records from this LSN on. Keep them if you can.</summary>
+    internal void Retain(ulong lsn)
+    {
+    }
+
     /// <summary>Replica, or unknown: once it returns, nothing but <see cref="Append"/> changes log or state any more.</summary>
     void Follow();
 
     /// <summary>Replica: applies and appends the record at <see cref="LastLsn"/> + 1, counting what is not committed yet.</summary>
     /// <returns>False if this version does not know this kind of record: the copy can follow no further.</returns>
     bool Append(ulong lsn, ReadOnlySpan<byte> record);
+
+    /// <summary>Replica: a hint that these framed records come next. They are not checked yet.</summary>
+    /// <returns>How many of the bytes the hint was used for; the rest is offered again when its turn comes.</returns>
+    internal int Prefetch(ReadOnlySpan<byte> framed) => framed.Length;
 
     /// <summary>What was unknown in the last record that <see cref="Append"/> refused.</summary>
     internal string Refused => "a kind";

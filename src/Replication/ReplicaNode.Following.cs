@@ -134,6 +134,7 @@ public sealed partial class ReplicaNode
     /// <summary>Takes records from the beginning of one of them, at or before the next.</summary>
     private bool TakeWhole(Following follow, ulong lsn, ReadOnlySpan<byte> bytes, List<ReplicaEffect> effects)
     {
+        var prefetched = 0;
         while (bytes.Length > 0 && !_stuck)
         {
             if (!TryLength(bytes, out var length))
@@ -154,6 +155,7 @@ public sealed partial class ReplicaNode
 
             if (lsn == follow.NextLsn)
             {
+                prefetched = (prefetched > 0 ? prefetched : _log.Prefetch(bytes)) - length;
                 ClearPartial(follow);
                 AppendNext(follow, bytes[FrameHeader..length], effects);
             }

@@ -8,8 +8,10 @@ public sealed partial class ReplicaNode
     /// <summary>The session of a heartbeat that asks for a hello.</summary>
     private const ulong NoSession = 0;
 
+    private const int KeptWriterBytes = 2 << 20;
+
     private Leadership? _lead;
-    private (LogCursor From, LogCursor To, byte[] Bytes) _shipped = (default, default, []);
+    private (LogCursor From, LogCursor To, ReadOnlyMemory<byte> Bytes) _shipped;
 
     private void Lead(ShardView view, ShardView? before, List<ReplicaEffect> effects)
     {
@@ -37,7 +39,6 @@ public sealed partial class ReplicaNode
         }
 
         var first = _log.BeginEpoch(_cluster, view.Epoch);
-        _shipped = (default, default, []);
         _floor = view.Epoch; // Never again.
         _lead = new Leadership(view.Epoch, first);
         UpdateFollowers(_lead, view);
@@ -59,6 +60,7 @@ public sealed partial class ReplicaNode
         }
 
         _log.Follow();
+        _log.Retain(ulong.MaxValue);
         _lead = null;
         foreach (var transfer in lead.Transfers)
         {
@@ -193,7 +195,11 @@ public sealed partial class ReplicaNode
             TendFollowers(lead, effects);
         }
 
+        _log.Retain(OldestNeeded(lead)); // First: a follower may still need what was kept for its snapshot.
         TendTransfers(lead, effects);
+        _writer = _writer.Length > KeptWriterBytes ? new ByteWriter(4096) : _writer;
+        _writer.Clear();
+        _shipped = default;
         foreach (var follower in lead.Followers)
         {
             follower.MeasureLag(_log.LastLsn, _now);
@@ -258,14 +264,14 @@ public sealed partial class ReplicaNode
         {
             if (_shipped.From != follower.Sent || _shipped.To == _shipped.From)
             {
-                _writer.Clear();
+                var start = _writer.Length;
                 var to = _log.Read(follower.Sent, _config.MaxMessageBytes, _writer);
                 if (to == follower.Sent)
                 {
                     return;
                 }
 
-                _shipped = (follower.Sent, to, _writer.ToArray()); // Followers at the same place share it.
+                _shipped = (follower.Sent, to, WrittenSince(start)); // Followers at the same place share it.
             }
 
             if (follower.InFlight.Count == 0)
@@ -279,6 +285,25 @@ public sealed partial class ReplicaNode
             follower.InFlightBytes += _shipped.Bytes.Length;
             follower.Sent = _shipped.To;
         }
+    }
+
+    private ReadOnlyMemory<byte> WrittenSince(int start) =>
+        _config.ReusesBuffer ? _writer.WrittenMemory[start..] : _writer.Written[start..].ToArray();
+
+    /// <summary>The oldest record that a follower lacks which takes records and has not fallen silent.</summary>
+    private ulong OldestNeeded(Leadership lead)
+    {
+        var oldest = ulong.MaxValue;
+        foreach (var follower in lead.Followers)
+        {
+            if (follower is { State: FollowerState.Online, RefusedAt: null }
+                && _now - follower.LastHeard < _config.RemoveAfterLag)
+            {
+                oldest = Math.Min(oldest, follower.Next.Lsn);
+            }
+        }
+
+        return oldest;
     }
 
     /// <summary>The log still gives what follows the record before <paramref name="lsn"/>.</summary>

@@ -104,7 +104,7 @@ public sealed partial class ReplicaNode
         var window = follower.Probing ? 1 : _config.WindowBytes;
         while (follower.PartsSent < transfer.Length && follower.PartsSent - follower.PartsAcked < window)
         {
-            _writer.Clear();
+            var start = _writer.Length;
             var count = _log.ReadSnapshot(transfer.Id, follower.PartsSent, _config.MaxMessageBytes, _writer);
             if (count <= 0)
             {
@@ -120,7 +120,7 @@ public sealed partial class ReplicaNode
             }
 
             effects.Add(new ReplicaEffect.Send(follower.Id, new ReplicaMessage.SnapshotPart(
-                lead.Epoch, follower.Session, transfer.Id, transfer.Length, follower.Shared, follower.PartsSent, _writer.ToArray())));
+                lead.Epoch, follower.Session, transfer.Id, transfer.Length, follower.Shared, follower.PartsSent, WrittenSince(start))));
             follower.PartsSent += count;
         }
     }

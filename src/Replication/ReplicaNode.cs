@@ -15,7 +15,7 @@ public sealed partial class ReplicaNode
 {
     private readonly ReplicationConfig _config;
     private readonly IReplicatedLog _log;
-    private readonly ByteWriter _writer = new(4096);
+    private ByteWriter _writer = new(4096);
     private TimeSpan _now;
     private TimeSpan _nextHousekeeping;
     private AckKind _ack;
@@ -50,6 +50,17 @@ public sealed partial class ReplicaNode
         : _lead?.HandOver is { Proposed: false } going && going.StableSince + _config.HandOverSettle < _nextHousekeeping
             ? Later(going.StableSince + _config.HandOverSettle, _now + TimeSpan.FromMilliseconds(1))
         : _nextHousekeeping;
+
+    /// <summary>
+    /// A primary that serves, with no hand-over, snapshot or change of its set under way. Before the
+    /// <see cref="Deadline"/>, a tick then only ships and acknowledges: it touches neither the disk nor a slot.
+    /// </summary>
+    internal bool IsSteady =>
+        _lead is { Serving: true, HandOver: null, Transfers.Count: 0, Proposals.Count: 0 } lead
+        && !lead.Followers.Exists(static follower => follower.State == FollowerState.WaitSnapshot);
+
+    /// <summary>A replica of a known primary: each tick reports all that the inputs before it appended.</summary>
+    internal bool IsFollowing => _follow is not null;
 
     /// <summary>The core that takes this one's place when a hard reset has given the node another id.</summary>
     /// <remarks>The log is the same, and so is a snapshot that it is installing: an epoch begun before that has ended would be overwritten by it.</remarks>

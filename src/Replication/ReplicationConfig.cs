@@ -74,4 +74,7 @@ public sealed record ReplicationConfig
 
     /// <summary>Proposed sets without an outcome; at the limit only those are proposed again.</summary>
     public int MaxProposals { get; init; } = 8;
+
+    /// <summary>The bytes of a message to send are valid only until the next tick, which uses their buffer again.</summary>
+    internal bool ReusesBuffer { get; init; }
 }

@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Persistence;
 /// <summary>The log as one of the copies of a shard's log: its epochs, what other copies hold, records that come from another one.</summary>
 /// <remarks>
 /// Either commands are recorded here, or another node's records are appended: <see cref="Follow"/> and <see cref="BeginEpoch"/> change from one to
-/// the other, and so do nothing else. The members of the core's driver (all here but <see cref="AckedLsn"/>) come from one thread.
+/// the other, and so do nothing else. The members of the core's driver (all here but <see cref="AckedLsn"/>) come from one thread at a time.
 /// </remarks>
 internal sealed partial class KeyLog
 {
@@ -19,7 +19,7 @@ internal sealed partial class KeyLog
     private bool _hasPeers;
     private int _readers;
 
-    /// <summary>Told, on any thread, that records were handed to the kernel or became durable: cheap, it only sets a flag.</summary>
+    /// <summary>Told, on any thread, that records were handed to the kernel or became durable: it may ship them, and never waits.</summary>
     public Action? Appended { get; set; }
 
     /// <summary>Records come from another node: nothing is recorded here.</summary>
@@ -74,16 +74,7 @@ internal sealed partial class KeyLog
     public long BacklogBytes => _backlog?.Bytes ?? 0;
 
     /// <summary>Oldest record that <see cref="Read"/> gives; the next one if there is none.</summary>
-    public ulong FirstLsn
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _backlog?.FirstLsn ?? _nextLsn;
-            }
-        }
-    }
+    public ulong FirstLsn => Volatile.Read(ref _backlog)?.FirstLsn ?? LastLsn + 1;
 
     /// <summary>Enough members hold records up to here; <see cref="ulong.MaxValue"/>: nobody asks for that.</summary>
     public ulong AckedLsn
@@ -272,6 +263,9 @@ internal sealed partial class KeyLog
             return (LastLsn, _history);
         }
     }
+
+    /// <summary>See <see cref="Backlog.Retain"/>.</summary>
+    public void Retain(ulong lsn) => _backlog?.Retain(lsn);
 
     /// <summary>The snapshot is where it belongs, or not wanted any more.</summary>
     public void TransferEnds(ulong transfer) => _backlog?.Unpin(transfer);

@@ -10,8 +10,8 @@ internal delegate void RecordVisitor(ulong lsn, ReadOnlySpan<byte> record);
 /// <summary>The newest records of the log in memory, framed as they are shipped: what a replica that was away for a moment still gets. Thread-safe.</summary>
 /// <remarks>
 /// Chunks of an eighth of the limit, a mebibyte at most; a record that is longer has one of its own. The oldest chunk goes when what is left is still as long as the limit, unless a
-/// snapshot on its way to a replica needs it: then up to <see cref="MostTimesLimit"/> times as much is kept, and beyond that the
-/// snapshot was for nothing.
+/// replica that lags, or a snapshot on its way to one, needs it: then up to <see cref="MostTimesLimit"/> times as much is kept,
+/// and beyond that the replica needs another snapshot.
 /// </remarks>
 internal sealed class Backlog(ulong nextLsn, long limitBytes)
 {
@@ -22,10 +22,11 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
 
     private readonly Lock _lock = new();
     private readonly List<Chunk> _chunks = [];
-    private readonly SortedDictionary<ulong, ulong> _pins = [];
+    private readonly Dictionary<ulong, ulong> _pins = [];
     private ulong _nextLsn = nextLsn;
     private long _bytes;
     private long _limitBytes = limitBytes;
+    private ulong _retained = ulong.MaxValue;
     private byte[]? _spare;
 
     /// <summary>Oldest record that is here; the next one to come if there is none.</summary>
@@ -118,6 +119,16 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         return true;
     }
 
+    /// <summary>Replicas need the records from <paramref name="lsn"/> on, and no longer those before.</summary>
+    public void Retain(ulong lsn)
+    {
+        lock (_lock)
+        {
+            _retained = lsn;
+            Trim();
+        }
+    }
+
     /// <summary>A transfer needs the records from <paramref name="lsn"/> on.</summary>
     public void Pin(ulong transfer, ulong lsn)
     {
@@ -169,7 +180,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
             }
         }
 
-        return false;
+        return _retained <= lsn;
     }
 
     private byte[] Take(int length)
@@ -230,6 +241,12 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         {
             var at = PlaceOf(cursor.Lsn);
             var from = at + cursor.Offset;
+            if (lastLsn >= Last && Length - from <= maxBytes)
+            {
+                cursor = new LogCursor(Last + 1, 0);
+                return bytes.AsSpan(from, Length - from);
+            }
+
             var to = from;
             while (cursor.Lsn <= Math.Min(Last, lastLsn) && to - from < maxBytes)
             {

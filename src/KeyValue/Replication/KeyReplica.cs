@@ -134,6 +134,8 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
         }
     }
 
+    void IReplicatedLog.Retain(ulong lsn) => _log.Retain(lsn);
+
     string IReplicatedLog.Refused => _keys.Refused;
 
     bool IReplicatedLog.HasRoom => _server.Memory.MayCopyMore();

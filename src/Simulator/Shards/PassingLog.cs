@@ -20,6 +20,10 @@ internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog
 
     public virtual ulong BeginEpoch(ClusterId cluster, ulong epoch) => log.BeginEpoch(cluster, epoch);
 
+    void IReplicatedLog.Retain(ulong lsn) => log.Retain(lsn);
+
+    int IReplicatedLog.Prefetch(ReadOnlySpan<byte> framed) => log.Prefetch(framed);
+
     public void Follow() => log.Follow();
 
     public virtual bool Append(ulong lsn, ReadOnlySpan<byte> record) => log.Append(lsn, record);

@@ -121,7 +121,8 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     private ReplicaNode Create()
     {
         var log = world.Sabotage.Log(node, world.Oracles.Shards.Watch(node, node.Keys.Replica));
-        return new ReplicaNode(node.Identity.Node, world.Plan.Replication with { Incarnation = node.Identity.BootEpoch }, log, node.Clock.Now);
+        var config = world.Plan.Replication with { Incarnation = node.Identity.BootEpoch, ReusesBuffer = true };
+        return new ReplicaNode(node.Identity.Node, config, log, node.Clock.Now);
     }
 
     private void Wake(TimeSpan delay)

@@ -9,6 +9,9 @@ internal sealed partial class ModelLog
     /// <summary>Snapshots made or being made and not dropped.</summary>
     public int HeldSnapshots => _snapshots.Count + _jobs.Count(job => !job.IsInstall);
 
+    /// <summary><see cref="Retained"/> at the moment when a snapshot was last dropped.</summary>
+    public ulong RetainedAtDrop { get; private set; }
+
     /// <inheritdoc/>
     public void MakeSnapshot(ulong transfer)
     {
@@ -30,6 +33,7 @@ internal sealed partial class ModelLog
     /// <inheritdoc/>
     public void DropSnapshot(ulong transfer)
     {
+        RetainedAtDrop = Retained;
         _jobs.RemoveAll(job => !job.IsInstall && job.Transfer == transfer);
         _snapshots.RemoveAll(snapshot => snapshot.Transfer == transfer);
     }

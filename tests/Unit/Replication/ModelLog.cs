@@ -37,6 +37,11 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
     /// <inheritdoc/>
     public ulong FirstLsn { get; private set; } = 1;
 
+    /// <summary>The oldest record that the core has asked to keep.</summary>
+    public ulong Retained { get; private set; } = ulong.MaxValue;
+
+    void IReplicatedLog.Retain(ulong lsn) => Retained = lsn;
+
     /// <inheritdoc/>
     public ulong LastLsn => _base + (ulong)_records.Count - _uncommitted;
 

@@ -138,6 +138,30 @@ public sealed class OneLogTests
     }
 
     [Fact]
+    public void Records_behind_an_installed_snapshot_are_retained_until_the_copy_has_them_or_falls_silent()
+    {
+        var bench = new ReplicaBench(2);
+        bench.Elect(0, 0);
+        bench.Loses = (_, _, _) => true;
+        var covered = bench.Write(0);
+        bench.Logs[0].Trim(covered + 1);
+        bench.Pass(2000);
+        bench.Loses = (_, _, message) => message is ReplicaMessage.Records;
+        bench.Pass(800);
+        Assert.Equal((0, covered + 1), (bench.Logs[0].HeldSnapshots, bench.Logs[0].RetainedAtDrop));
+
+        var last = bench.Write(0);
+        bench.Pass(6000);
+        Assert.Equal(last, bench.Logs[0].Retained);
+        bench.Loses = (_, _, _) => false;
+        bench.Pass(400);
+        Assert.Equal(last + 1, bench.Logs[0].Retained);
+        bench.Loses = (_, _, _) => true;
+        bench.Pass(6000);
+        Assert.Equal(ulong.MaxValue, bench.Logs[0].Retained);
+    }
+
+    [Fact]
     public void A_transfer_that_the_backlog_can_no_longer_follow_starts_over()
     {
         var bench = new ReplicaBench(2, new ReplicationConfig { MaxMessageBytes = 16, WindowBytes = 32 });

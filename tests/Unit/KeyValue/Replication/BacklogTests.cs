@@ -77,6 +77,21 @@ public sealed class BacklogTests
     }
 
     [Fact]
+    public void A_replica_that_lags_keeps_what_it_needs_up_to_four_times_the_limit()
+    {
+        var backlog = Filled(1, 10, limit: 100_000);
+        backlog.Retain(5);
+        Fill(backlog, 11, 3000);
+        Assert.Equal(1UL, backlog.FirstLsn);
+        backlog.Retain(1000);
+        Assert.InRange(backlog.FirstLsn, 800UL, 1000UL);
+        Fill(backlog, 3001, 9000);
+        Assert.InRange(backlog.Bytes, 400_000, 415_000);
+        backlog.Retain(ulong.MaxValue);
+        Assert.InRange(backlog.Bytes, 100_000, 115_000);
+    }
+
+    [Fact]
     public void A_record_longer_than_the_limit_is_still_given()
     {
         var backlog = new Backlog(1, limitBytes: 1000);
