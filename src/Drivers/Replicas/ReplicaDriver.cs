@@ -7,7 +7,12 @@ using Trefoil.Wire.Peer;
 
 namespace Trefoil.Drivers.Replicas;
 
-/// <summary>The thread that owns a <see cref="ReplicaNode"/>: one bounded inbox, the newest topology, one loop, effects performed in order.</summary>
+/// <summary>The owner of a <see cref="ReplicaNode"/>: one bounded inbox, the newest topology, rounds, effects performed in order.</summary>
+/// <remarks>
+/// A round runs under one lock, on the thread that has the input: a connection's reader for messages, and the writer of
+/// the log for new records. Waking another thread costs more than most rounds. The driver's own thread takes timers,
+/// the inbox, and rounds that a writer must not wait for.
+/// </remarks>
 public sealed class ReplicaDriver : IDisposable
 {
     /// <summary>Messages that may wait; more are dropped, and said again by their senders. With 256 KiB in each this bounds what a peer can pile up.</summary>
@@ -24,6 +29,8 @@ public sealed class ReplicaDriver : IDisposable
     private readonly Thread _thread;
     private readonly Inbox<ReplicaInput> _inbox = new(MaxInbox);
     private readonly Lock _lock = new();
+    private readonly Lock _round = new();
+    private readonly List<ReplicaInput> _received = [];
     private readonly Dictionary<ulong, TaskCompletionSource<string?>> _asking = [];
     private readonly List<ReplicaEffect> _effects = [];
     private ReplicaNode _node;
@@ -33,11 +40,12 @@ public sealed class ReplicaDriver : IDisposable
     private ReplicaInput.ShardChanged? _view;
     private (ulong Epoch, LogPosition Position, TimeSpan At) _told;
     private ulong _nextToken;
-    private volatile bool _grown;
+    private TimeSpan _wakesAt;
+    private bool _running;
     private volatile ReplicaStatus _status = new();
 
     /// <summary>Builds the driver; <see cref="Start"/> lets it run.</summary>
-    /// <param name="node">The core, made at time zero; it and its log are touched by this driver's thread only.</param>
+    /// <param name="node">The core, made at time zero; it and its log are touched by this driver only.</param>
     /// <param name="transport">Sends; its <see cref="PeerTransport.ReplicaReceived"/> must call <see cref="Take"/>.</param>
     /// <param name="clusterName">For the envelope.</param>
     /// <param name="self">Where peers reach this node.</param>
@@ -71,12 +79,11 @@ public sealed class ReplicaDriver : IDisposable
         _inbox.Ring();
     }
 
-    /// <summary>The log has grown, or more of it is durable. From any thread.</summary>
+    /// <summary>The log has grown, or more of it is durable. From any thread, which never waits here.</summary>
     public void LogGrew()
     {
-        if (!_grown)
+        if (_round.IsHeldByCurrentThread ? !_node.IsFollowing : !TryShip())
         {
-            _grown = true;
             _inbox.Ring();
         }
     }
@@ -84,10 +91,35 @@ public sealed class ReplicaDriver : IDisposable
     /// <summary>A transport thread: a peer said something. Dropped when too much waits, and unless it is a member of our cluster.</summary>
     public void Take(PeerIdentity from, ReplicaMessage message)
     {
-        var topology = _place.Topology;
-        if (topology.ClusterId == from.Cluster && topology.Find(from.Node) is not null)
+        if (IsMember(from))
         {
             Post(new ReplicaInput.Peer(from.Node, message));
+        }
+    }
+
+    /// <summary>As <see cref="Take"/>, but handles the messages before it returns, as one round, and keeps none.</summary>
+    internal void Handle(List<(PeerIdentity From, ReplicaMessage Message)> messages)
+    {
+        lock (_round)
+        {
+            foreach (var (from, message) in messages)
+            {
+                if (IsMember(from))
+                {
+                    _received.Add(new ReplicaInput.Peer(from.Node, message));
+                }
+            }
+
+            if (_running && _received.Count > 0)
+            {
+                RunRound(_received);
+                if (_node.Deadline < _wakesAt)
+                {
+                    _inbox.Ring();
+                }
+            }
+
+            _received.Clear();
         }
     }
 
@@ -142,49 +174,101 @@ public sealed class ReplicaDriver : IDisposable
 
     private static HostPort AddressOf(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.RpcPort);
 
+    private bool IsMember(PeerIdentity peer) =>
+        _place.Topology is var topology && topology.ClusterId == peer.Cluster && topology.Find(peer.Node) is not null;
+
     private void Run()
     {
         var batch = new List<ReplicaInput>();
+        var patience = TimeSpan.Zero;
+        while (_inbox.Take(batch, patience))
+        {
+            lock (_round)
+            {
+                _running |= _seen is null;
+                if (!_running)
+                {
+                    break;
+                }
+
+                RunRound(batch);
+                _wakesAt = _node.Deadline;
+                patience = _wakesAt == TimeSpan.MaxValue ? TellAgain : _wakesAt - Now;
+            }
+        }
+
+        lock (_round)
+        {
+            _running = false;
+        }
+    }
+
+    /// <summary>Runs a round on the caller's thread, if that only ships and acknowledges.</summary>
+    private bool TryShip()
+    {
+        if (!_round.TryEnter())
+        {
+            return false;
+        }
+
         try
         {
-            // Whatever has been agreed on since the start comes second: the core must know what it was before.
-            LookAt(_first, _node.Self);
-            while (_inbox.Take(batch, Patience()))
+            var (now, (topology, self)) = (Now, _place);
+            if (!_running || !_node.IsSteady || now >= _node.Deadline || IsNews(topology, self))
             {
-                var (topology, self) = _place;
-                if (!ReferenceEquals(topology, _seen) || self != _node.Self)
-                {
-                    LookAt(topology, self);
-                }
-
-                foreach (var input in batch)
-                {
-                    _node.Handle(Now, input, _effects);
-                    Perform();
-                }
-
-                if (_grown)
-                {
-                    _grown = false;
-                    _node.Handle(Now, new ReplicaInput.Appended(), _effects);
-                    Perform();
-                }
-
-                _node.Tick(Now, _effects);
-                Perform();
-                _status = _node.Status();
-                _callbacks.Reported(_status, Now);
-                TellPosition();
+                return false;
             }
+
+            Settle(now);
+            return true;
+        }
+        finally
+        {
+            _round.Exit();
+        }
+    }
+
+    private void RunRound(List<ReplicaInput> batch)
+    {
+        try
+        {
+            if (_seen is null)
+            {
+                // Whatever has been agreed on since the start comes second: the core must know what it was before.
+                LookAt(_first, _node.Self);
+            }
+
+            var (topology, self) = _place;
+            if (IsNews(topology, self))
+            {
+                LookAt(topology, self);
+            }
+
+            foreach (var input in batch)
+            {
+                _node.Handle(Now, input, _effects);
+                Perform();
+            }
+
+            Settle(Now);
         }
         catch (IOException failure)
         {
+            _running = false;
             _callbacks.Fatal(failure.Message);
         }
     }
 
-    private TimeSpan Patience() => !ReferenceEquals(_place.Topology, _seen) ? TimeSpan.Zero
-        : _node.Deadline == TimeSpan.MaxValue ? TellAgain : _node.Deadline - Now;
+    private bool IsNews(Topology topology, NodeId self) => !ReferenceEquals(topology, _seen) || self != _node.Self;
+
+    private void Settle(TimeSpan now)
+    {
+        _node.Tick(now, _effects);
+        Perform();
+        _status = _node.Status();
+        _callbacks.Reported(_status, Now);
+        TellPosition();
+    }
 
     /// <summary>Tells the core when its place in the topology is another; not of each of the thousands of moved slots.</summary>
     private void LookAt(Topology topology, NodeId self)

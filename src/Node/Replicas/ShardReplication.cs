@@ -61,7 +61,8 @@ internal sealed class ShardReplication : IDisposable
             Note = (what, detail) => NodeLog.Replica(log, what.ToString(), detail),
             Fatal = fatal,
         };
-        var core = new ReplicaNode(start.Self, new ReplicationConfig { Incarnation = start.Boot }, replica, TimeSpan.Zero);
+        var config = new ReplicationConfig { Incarnation = start.Boot, ReusesBuffer = true };
+        var core = new ReplicaNode(start.Self, config, replica, TimeSpan.Zero);
         driver = new ReplicaDriver(core, transport, clusterName, self, start.First, callbacks, server.Time);
         var replication = new ShardReplication(replica, driver, source, log);
         replica.OnAppended(() =>
@@ -70,7 +71,7 @@ internal sealed class ShardReplication : IDisposable
             migrations.LogGrew();
         });
         server.Replication.Backlog = () => replica.Backlog;
-        transport.ReplicaReceived = driver.Take;
+        transport.ReplicaBatchReceived = driver.Handle;
         transport.Unreachable += driver.ReportUnreachable;
         source.TopologyChanged += replication.Look;
         source.HandOverThrough(replication.HandOverAsync);
