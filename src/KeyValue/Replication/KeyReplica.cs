@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Replication;
 
 /// <summary>The keys and their log as the core of replication sees them.</summary>
 /// <remarks>
-/// Called from one thread, the core's driver; commands run beside it. What takes long (writing a snapshot, checking and loading one) runs on
+/// Called by the core's driver, from one thread at a time; commands run beside it. What takes long (writing a snapshot, checking and loading one) runs on
 /// threads of its own and is answered by an input. A failing disk ends the process, as everywhere.
 /// </remarks>
 public sealed class KeyReplica : IReplicatedLog, IDisposable
@@ -74,7 +74,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     /// <inheritdoc/>
     public EpochHistory History => _log.History;
 
-    /// <summary>Has <paramref name="appended"/> called, on any thread, when records were handed to the kernel or became durable: it should only set a flag.</summary>
+    /// <summary>Has <paramref name="appended"/> called, on any thread, when records were handed to the kernel or became durable: it must not wait.</summary>
     public void OnAppended(Action appended) => _log.Appended = appended;
 
     /// <summary>Replies that need records up to here may leave; <see cref="ulong.MaxValue"/>: nothing is held.</summary>
@@ -135,6 +135,8 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     }
 
     void IReplicatedLog.Retain(ulong lsn) => _log.Retain(lsn);
+
+    int IReplicatedLog.Prefetch(ReadOnlySpan<byte> framed) => RecordPrefetch.Run(_keys, framed);
 
     string IReplicatedLog.Refused => _keys.Refused;
 

@@ -7,7 +7,7 @@ using Trefoil.Storage;
 namespace Trefoil.KeyValue.Replication;
 
 /// <summary>Snapshots for replicas: each written to a file of its own, read from there while it is sent, then deleted.</summary>
-/// <remarks>Made, read and dropped by the core's thread; written by one thread each, which tells the core when it is done.</remarks>
+/// <remarks>Made, read and dropped by the core's driver; written by one thread each, which tells the core when it is done.</remarks>
 internal sealed class OutgoingSnapshots(
     KeyStorage storage, Keyspace keys, TimeProvider time, Action<ReplicaInput> post, Action<string, Action> run) : IDisposable
 {
