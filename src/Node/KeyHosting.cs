@@ -115,6 +115,8 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         var settings = new ServerSettings
         {
             ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
+            IoThreads = config.IoThreads > 0 ? config.IoThreads
+                : OperatingSystem.IsLinux() ? IoThreads.DefaultFor(Environment.ProcessorCount) : 1,
             MemoryRoom = HeapLimit.KeyRoom,
             Access = access,
             EnablesDebug = config.Security.EnablesDebug,

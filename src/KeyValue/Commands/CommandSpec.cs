@@ -54,6 +54,9 @@ public sealed class CommandSpec
     /// <summary>It goes to the audit log when it runs.</summary>
     internal bool IsAudited { get; init; }
 
+    /// <summary>It needs no isolation from other event loops, although it has no keys.</summary>
+    internal bool IsConcurrent { get; init; }
+
     internal NameIndex? SubcommandIndex { get; set; }
 
     /// <summary>It changes keys, or would be sent to replicas all the same: Redis has a flag for that (may_replicate), but COMMAND does not show it.</summary>

@@ -113,6 +113,13 @@ internal sealed class Dispatcher
 
     private bool RunKeyless(CommandContext context, CommandSpec spec)
     {
+        // A pause may have begun while it waited for the other loops.
+        if (Isolation.Isolate(context, spec) && _server.Pause.Obstacle(context, spec) is { } pause)
+        {
+            context.Parked = pause;
+            return false;
+        }
+
         if (_server.Migrations.InFlight.Any && IsParked(context, spec))
         {
             return false;

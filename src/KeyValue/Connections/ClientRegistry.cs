@@ -20,7 +20,7 @@ public sealed class ClientRegistry
         {
             lock (_lock)
             {
-                return [.. _clients.Values];
+                return [.. _clients.Values.Where(client => !client.IsClosing)];
             }
         }
     }

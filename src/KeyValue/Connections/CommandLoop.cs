@@ -56,6 +56,12 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     /// </remarks>
     public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
+        if (server.Monitors.Any)
+        {
+            // A monitor is promised the order in which commands ran.
+            client.Loops?.RunAlone();
+        }
+
         var shard = client.Context.Shard = server.Statistics.Hold();
         try
         {

@@ -45,6 +45,9 @@ public sealed partial class Connection
         _watches = null;
     }
 
+    /// <summary>True if no watched key is in another slot.</summary>
+    internal bool WatchesOnly(int slot) => _watches is null || _watches.TrueForAll(watch => watch.Slot == slot);
+
     /// <summary>True if a watched key is known to have changed; takes no lock.</summary>
     internal bool HasBrokenWatch => _watches?.Exists(watch => watch.IsBroken) == true;
 

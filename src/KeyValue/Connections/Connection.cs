@@ -14,6 +14,7 @@ public sealed partial class Connection
 {
     private readonly Action _abort;
     private long _overSoftSinceMs;
+    private volatile bool _isClosing;
 
     internal Connection(string address, string localAddress, KeyValueServer server, Action abort)
     {
@@ -110,6 +111,12 @@ public sealed partial class Connection
     internal CommandContext Context { get; }
 
     internal CommandLoop Loop { get; }
+
+    /// <summary>What its thread holds while it runs commands; null if there is one event loop.</summary>
+    internal LoopLock? Loops { get; init; }
+
+    /// <summary>Its event loop was asked to close it: it runs no further batch, and is no longer listed.</summary>
+    internal bool IsClosing { get => _isClosing; set => _isClosing = value; }
 
     /// <summary>What is sent instead of replies from SYNC to the end of the connection; null before.</summary>
     internal SnapshotStream? Streaming { get; set; }

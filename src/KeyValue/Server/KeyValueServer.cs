@@ -105,6 +105,9 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>What carries the bytes, for INFO's multiplexing_api.</summary>
     public string Transport { get; internal set; } = "";
 
+    /// <summary>Set by the transport.</summary>
+    internal IoThreads Threads { get; set; } = new(1);
+
     /// <summary>Told about every change of <c>maxmemory</c>, in bytes.</summary>
     public Action<long> MaxMemoryChanged { get; init; } = _ => { };
 

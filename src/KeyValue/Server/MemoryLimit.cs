@@ -23,6 +23,7 @@ internal sealed class MemoryLimit(KeyValueServer server)
     private long _bufferBytes;
     private long _buffersLookedMs;
     private long _exceededSince;
+    private long _exceededMs;
     private long _queryBytes;
     private long _warnAgainMs;
 
@@ -45,10 +46,10 @@ internal sealed class MemoryLimit(KeyValueServer server)
         server.Settings.MemoryRoom is > 0 and var room && Volatile.Read(ref _queryBytes) > room / 4;
 
     /// <summary>Milliseconds during which the limit has been exceeded, since start.</summary>
-    public long ExceededMs { get; private set; }
+    public long ExceededMs => Volatile.Read(ref _exceededMs);
 
     /// <summary>Milliseconds since the limit was last kept; 0 while it is.</summary>
-    public long ExceededForMs => _exceededSince == 0 ? 0 : (long)Stopwatch.GetElapsedTime(_exceededSince).TotalMilliseconds;
+    public long ExceededForMs => Since(Volatile.Read(ref _exceededSince));
 
     /// <summary>Removes keys until the limit is kept, or there was no more time. False if it is not kept and nothing more can go.</summary>
     /// <remarks>
@@ -126,7 +127,7 @@ internal sealed class MemoryLimit(KeyValueServer server)
     public void QueryBufferChanged(long bytes) => Interlocked.Add(ref _queryBytes, bytes);
 
     /// <summary>Begins anew what CONFIG RESETSTAT resets.</summary>
-    public void ResetStatistics() => ExceededMs = 0;
+    public void ResetStatistics() => Volatile.Write(ref _exceededMs, 0);
 
     private bool CanEvict => server.Settings.MaxMemoryPolicy != EvictionPolicy.NoEviction;
 
@@ -178,15 +179,17 @@ internal sealed class MemoryLimit(KeyValueServer server)
             }
         }
 
-        return false;
+        // Another thread may have evicted the last keys that could go.
+        return !IsExceeded;
     }
 
     private void Kept()
     {
         if (_exceededSince != 0)
         {
-            ExceededMs += ExceededForMs;
-            _exceededSince = 0;
+            Interlocked.Add(ref _exceededMs, Since(Interlocked.Exchange(ref _exceededSince, 0)));
         }
     }
+
+    private static long Since(long timestamp) => timestamp == 0 ? 0 : (long)Stopwatch.GetElapsedTime(timestamp).TotalMilliseconds;
 }

@@ -10,7 +10,7 @@ public enum RespTransport
     /// <summary>Epoll where there is one (Linux), Kestrel elsewhere.</summary>
     Auto,
 
-    /// <summary>A loop of our own on one thread (Linux).</summary>
+    /// <summary>Event loops of our own, one per I/O thread (Linux).</summary>
     Epoll,
 
     /// <summary>A Kestrel host of its own, scheduled inline.</summary>
@@ -42,20 +42,27 @@ public sealed class RespListener : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(server);
         ArgumentNullException.ThrowIfNull(endpoint);
+        ArgumentOutOfRangeException.ThrowIfLessThan(server.Settings.IoThreads, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(server.Settings.IoThreads, IoThreads.Max);
         if (transport == RespTransport.Kestrel || (transport == RespTransport.Auto && !OperatingSystem.IsLinux()))
         {
             server.Transport = "kestrel";
+            if (server.Settings.IoThreads > 1)
+            {
+                server.Warn("io_threads has no effect on this system: several threads need Linux");
+            }
+
             var kestrel = await KestrelTransport.StartAsync(server, endpoint, cancellation);
             return new RespListener(kestrel.DisposeAsync, endpoint);
         }
 
         server.Transport = "epoll";
         var listener = Listen(endpoint);
-        var loop = new EpollLoop(server, listener);
+        var epoll = new EpollTransport(server, listener);
         return new RespListener(
             () =>
             {
-                loop.Dispose();
+                epoll.Dispose();
                 return ValueTask.CompletedTask;
             },
             (IPEndPoint)listener.LocalEndPoint!);

@@ -6,7 +6,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Server;
 
-/// <summary>What CONFIG SET can change and code acts on. Single values, each read where it is used; written by the I/O thread.</summary>
+/// <summary>What CONFIG SET can change and code acts on. Single values, each read where it is used; written while no other command runs.</summary>
 public sealed class ServerSettings
 {
     private bool? _fullCoverage;
@@ -16,6 +16,9 @@ public sealed class ServerSettings
 
     /// <summary>The most that <see cref="MaxClients"/> can be set to: what the descriptor limit leaves.</summary>
     internal int ClientRoom { get; init; } = int.MaxValue;
+
+    /// <summary>Event loops that run commands (1..64), read when the epoll transport starts.</summary>
+    public int IoThreads { get; init; } = 1;
 
     /// <summary>Seconds without a command after which a client is closed; 0: never.</summary>
     public int IdleTimeoutSeconds { get; set; }

@@ -19,14 +19,16 @@ internal sealed unsafe class EpollConnection : IDisposable
     private int _interest = LibC.EpollIn;
     private bool _blocked;
     private bool _inputEnded;
+    private bool _resumesAlone;
 
     public EpollConnection(int descriptor, string address, string localAddress, KeyValueServer server, EpollLoop loop)
     {
         (_loop, _server) = (loop, server);
         Descriptor = descriptor;
-        Client = new Connection(address, localAddress, server, () => loop.Post(this, Posted.Close))
+        Client = new Connection(address, localAddress, server, Abort)
         {
             Descriptor = descriptor,
+            Loops = loop.Lock,
             Wake = () => loop.Post(this, Posted.Mail),
             Completions = TaskCreationOptions.None,
         };
@@ -159,6 +161,9 @@ internal sealed unsafe class EpollConnection : IDisposable
     {
         switch (what)
         {
+            case Posted.Accepted when !IsClosed:
+                _loop.Add(this);
+                break;
             case Posted.Close:
                 Close();
                 break;
@@ -187,6 +192,11 @@ internal sealed unsafe class EpollConnection : IDisposable
             // Its reply is unknown, and later ones would be taken for it.
             Close();
             return;
+        }
+
+        if (_resumesAlone)
+        {
+            _loop.Lock!.RunAlone();
         }
 
         Client.Loop.Resume();
@@ -261,6 +271,13 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
+    /// <summary>From any thread.</summary>
+    private void Abort()
+    {
+        Client.IsClosing = true;
+        _loop.Post(this, Posted.Close);
+    }
+
     private void Continue(LoopState state)
     {
         _state = state;
@@ -270,6 +287,7 @@ internal sealed unsafe class EpollConnection : IDisposable
                 Close();
                 return;
             case LoopState.Deferred:
+                _resumesAlone = _loop.Lock is { IsAlone: true };
                 Client.Loop.Work.GetAwaiter().UnsafeOnCompleted(() => _loop.Post(this, Posted.Done));
                 break;
         }

@@ -1,30 +1,31 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
-using System.Runtime.InteropServices;
-using Trefoil.Http;
+using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
 
-/// <summary>The RESP port on one thread of its own over epoll: read what is ready, run it, send all replies at the end of the round (Redis' ae and beforeSleep).</summary>
+/// <summary>One I/O thread over epoll: read what is ready, run it, send all replies at the end of the round (Redis' ae and beforeSleep).</summary>
 /// <remarks>
 /// Kestrel's sockets read into blocks of 4 KiB and flush a pipe for each; at a pipeline of 64 that costs more than the commands do. Here a
 /// read of 64 KiB is parsed where it lies, and a connection's replies leave in one send. Measurements: bench/README.md.
+/// The first loop also accepts clients and runs the server's tick.
 /// </remarks>
-internal sealed unsafe class EpollLoop : IDisposable
+internal sealed class EpollLoop : IDisposable
 {
     /// <summary>Bytes asked of a socket at a time.</summary>
     public const int ReceiveBytes = 64 * 1024;
 
-    /// <summary>Connections accepted per round, so that a storm of them does not starve the others.</summary>
-    private const int MaxAccepts = 1000;
-
     private const int TickMs = 100;
-    private const int TicksPerTrim = 10;
+    private const int TendMs = 1000;
+
+    // What another thread must wake it for: nothing, a post, or also a release of the log.
+    private const int Awake = 0;
+    private const int Asleep = 1;
+    private const int AwaitsLog = 2;
 
     private readonly KeyValueServer _server;
-    private readonly Socket _listener;
-    private readonly int _listening;
+    private readonly int _index;
+    private readonly EpollAcceptor? _acceptor;
     private readonly EpollSet _epoll = new();
     private readonly byte[] _shared = GC.AllocateArray<byte>(ReceiveBytes, pinned: true);
     private readonly ConcurrentQueue<(EpollConnection Connection, Posted What)> _posted = new();
@@ -35,25 +36,26 @@ internal sealed unsafe class EpollLoop : IDisposable
     private readonly Thread _thread;
     private EpollConnection?[] _connections = new EpollConnection?[1024];
     private volatile bool _stopping;
-    private volatile bool _released;
+    private int _released;
+    private int _sleep;
     private bool _accepting = true;
-    private uint _ticks;
+    private long _nextTend;
 
-    public EpollLoop(KeyValueServer server, Socket listener)
+    public EpollLoop(KeyValueServer server, int index, LoopLock? shared, EpollAcceptor? acceptor)
     {
-        (_server, _listener) = (server, listener);
-        _listening = (int)listener.SafeHandle.DangerousGetHandle();
-        _epoll.Add(_listening, LibC.EpollIn);
-        if (server.Store.Log is { } log)
+        (_server, _index, Lock, _acceptor) = (server, index, shared, acceptor);
+        if (acceptor is not null)
         {
-            log.Released = OnReleased;
+            _epoll.Add(acceptor.Descriptor, LibC.EpollIn);
         }
 
-        server.Gate.Woken = OnReleased;
-
-        _thread = new Thread(Run) { IsBackground = true, Name = "resp" };
-        _thread.Start();
+        _thread = new Thread(Run) { IsBackground = true, Name = index == 0 ? "resp" : $"resp-{index}" };
     }
+
+    /// <summary>Held while it works on a connection or ticks; null if it is the only loop.</summary>
+    public LoopLock? Lock { get; }
+
+    public void Start() => _thread.Start();
 
     /// <summary>Ends the loop: replies that the sockets take at once are sent, everything is closed.</summary>
     public void Dispose()
@@ -67,7 +69,17 @@ internal sealed unsafe class EpollLoop : IDisposable
     public void Post(EpollConnection connection, Posted what)
     {
         _posted.Enqueue((connection, what));
-        if (Environment.CurrentManagedThreadId != _thread.ManagedThreadId)
+        if (Interlocked.Exchange(ref _sleep, Awake) != Awake)
+        {
+            _epoll.Wake();
+        }
+    }
+
+    /// <summary>From any thread: more may leave, or a commit that had to wait is possible.</summary>
+    public void OnReleased()
+    {
+        Volatile.Write(ref _released, 1);
+        if (Interlocked.CompareExchange(ref _sleep, Awake, AwaitsLog) == AwaitsLog)
         {
             _epoll.Wake();
         }
@@ -106,29 +118,48 @@ internal sealed unsafe class EpollLoop : IDisposable
 
     public void Interest(int descriptor, int interest) => _epoll.Modify(descriptor, interest);
 
+    /// <summary>Begins to poll a connection that was handed to this loop.</summary>
+    public void Add(EpollConnection connection)
+    {
+        var descriptor = connection.Descriptor;
+        if (descriptor >= _connections.Length)
+        {
+            Array.Resize(ref _connections, Math.Max(_connections.Length * 2, descriptor + 1));
+        }
+
+        _connections[descriptor] = connection;
+        _epoll.Add(descriptor, LibC.EpollIn);
+    }
+
     /// <summary>The descriptor is closed at the end of the round, so that events of this round cannot mean a newcomer.</summary>
     public void Remove(EpollConnection connection)
     {
         _epoll.Remove(connection.Descriptor);
-        _connections[connection.Descriptor] = null;
+        if (connection.Descriptor < _connections.Length)
+        {
+            _connections[connection.Descriptor] = null;
+        }
+
+        _server.Threads.Release(_index);
         _closing.Add(connection);
     }
 
     private void Run()
     {
-        var nextTick = Environment.TickCount64 + TickMs;
+        var period = _acceptor is null ? TendMs : TickMs;
+        var nextTick = Environment.TickCount64 + period;
         while (!_stopping)
         {
             var resuming = _resuming.Count;
-            var ready = _epoll.Wait(resuming > 0 ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, TickMs));
+            var ready = Wait(resuming > 0 ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, period));
             for (var i = 0; i < ready; i++)
             {
                 var (descriptor, events) = _epoll.Event(i);
-                if (descriptor == _listening)
+                if (descriptor == _acceptor?.Descriptor)
                 {
-                    AcceptAll();
+                    Accept(_acceptor);
                 }
-                else if (!_epoll.WasWoken(descriptor) && _connections[descriptor] is { } connection)
+                else if (!_epoll.IsWake(descriptor) && _connections[descriptor] is { } connection)
                 {
                     Guarded(connection, events, static (connection, events) => connection.OnReady(events));
                 }
@@ -143,46 +174,84 @@ internal sealed unsafe class EpollLoop : IDisposable
             if (Environment.TickCount64 >= nextTick)
             {
                 Tick();
-                nextTick = Environment.TickCount64 + TickMs;
+                nextTick = Environment.TickCount64 + period;
             }
         }
 
-        foreach (var connection in _connections)
+        FinishRound();
+        foreach (var connection in _connections.OfType<EpollConnection>())
         {
-            connection?.Flush();
-            connection?.Close();
+            Guarded(connection, 0, static (connection, _) => connection.Flush());
+            Guarded(connection, 0, static (connection, _) => connection.Close());
         }
 
         FinishRound();
-        _listener.Dispose();
         _epoll.Dispose();
+    }
+
+    /// <summary>Says that it sleeps before it looks for work a last time, so others make a system call only then.</summary>
+    private int Wait(int timeoutMs)
+    {
+        // The first loop also commits the records that no reply waits for.
+        var awaitsLog = _held.Count > 0 || _acceptor is not null;
+        Interlocked.Exchange(ref _sleep, awaitsLog ? AwaitsLog : Asleep);
+        var hasWork = !_posted.IsEmpty || (awaitsLog && Volatile.Read(ref _released) != 0);
+        var ready = _epoll.Wait(hasWork ? 0 : timeoutMs);
+        Volatile.Write(ref _sleep, Awake);
+        return ready;
+    }
+
+    private void Accept(EpollAcceptor acceptor)
+    {
+        Lock?.Enter();
+        _accepting = acceptor.AcceptAll();
+        Lock?.Exit();
+        if (!_accepting)
+        {
+            _epoll.Modify(acceptor.Descriptor, 0); // until the next tick
+        }
     }
 
     private void Tick()
     {
-        _server.Tick();
-        if (!_accepting)
+        Lock?.Enter();
+        if (_acceptor is not null)
         {
-            _accepting = true;
-            _epoll.Modify(_listening, LibC.EpollIn);
+            _server.Tick();
+            if (!_accepting)
+            {
+                _accepting = true;
+                _epoll.Modify(_acceptor.Descriptor, LibC.EpollIn);
+            }
         }
 
-        if (++_ticks % TicksPerTrim == 0)
+        if (Environment.TickCount64 >= _nextTend)
         {
+            _nextTend = Environment.TickCount64 + TendMs;
             var nowMs = _server.NowMs;
             foreach (var connection in _connections)
             {
                 connection?.Tend(nowMs);
             }
         }
+
+        Lock?.Exit();
     }
 
     /// <summary>A fault in one command costs its connection, not the server: its reply is unknown, so nothing may follow it.</summary>
     private void Guarded(EpollConnection connection, int argument, Action<EpollConnection, int> run)
     {
+        Lock?.Enter();
         try
         {
-            run(connection, argument);
+            if (connection.Client.IsClosing)
+            {
+                connection.Close();
+            }
+            else
+            {
+                run(connection, argument);
+            }
         }
 #pragma warning disable CA1031 // Whatever a handler throws is a fault of ours, told to the server's owner.
         catch (Exception fault)
@@ -190,6 +259,10 @@ internal sealed unsafe class EpollLoop : IDisposable
         {
             _server.Report(fault);
             connection.Close();
+        }
+        finally
+        {
+            Lock?.Exit();
         }
     }
 
@@ -224,21 +297,14 @@ internal sealed unsafe class EpollLoop : IDisposable
         _closing.Clear();
     }
 
-    /// <summary>From the log's thread: more may leave, or a commit that had to wait is possible.</summary>
-    private void OnReleased()
-    {
-        _released = true;
-        _epoll.Wake();
-    }
-
     private void Unhold()
     {
-        if (!_released)
+        if (Volatile.Read(ref _released) == 0)
         {
             return;
         }
 
-        _released = false;
+        Interlocked.Exchange(ref _released, 0);
         _server.CommitLog();
         foreach (var connection in _held)
         {
@@ -248,77 +314,14 @@ internal sealed unsafe class EpollLoop : IDisposable
 
         _held.Clear();
     }
-
-    private void AcceptAll()
-    {
-        var address = stackalloc byte[SocketAddresses.MaxBytes];
-        for (var i = 0; i < MaxAccepts; i++)
-        {
-            var length = SocketAddresses.MaxBytes;
-            var descriptor = LibC.Accept(_listening, address, &length, LibC.SocketNonBlocking | LibC.SocketCloseOnExec);
-            if (descriptor < 0)
-            {
-                if (Marshal.GetLastPInvokeError()
-                    is not (LibC.WouldBlock or LibC.Interrupted or LibC.ConnectionAborted))
-                {
-                    // Out of descriptors or memory. The queue stays readable, so wait for the next tick.
-                    _accepting = false;
-                    _epoll.Modify(_listening, 0);
-                }
-
-                return;
-            }
-
-            Welcome(descriptor, SocketAddresses.Text(new ReadOnlySpan<byte>(address, length)));
-        }
-    }
-
-    private void Welcome(int descriptor, string address)
-    {
-        if (_server.Clients.Count >= _server.Settings.MaxClients || !Descriptors.Admits(descriptor))
-        {
-            _server.Statistics.RejectedConnections++;
-            fixed (byte* text = ClientListener.RespRefusal)
-            {
-                _ = LibC.Send(descriptor, text, ClientListener.RespRefusal.Length, LibC.NoSignal);
-            }
-
-            _ = LibC.Close(descriptor);
-            return;
-        }
-
-        SetOptions(descriptor);
-        var connection = new EpollConnection(descriptor, address, SocketAddresses.Local(descriptor), _server, this);
-        if (descriptor >= _connections.Length)
-        {
-            Array.Resize(ref _connections, Math.Max(_connections.Length * 2, descriptor + 1));
-        }
-
-        _connections[descriptor] = connection;
-        _server.Statistics.Connections++;
-        _server.Clients.Add(connection.Client);
-        _epoll.Add(descriptor, LibC.EpollIn);
-    }
-
-    private void SetOptions(int descriptor)
-    {
-        Set(descriptor, LibC.LevelTcp, LibC.NoDelay, 1);
-        var seconds = _server.Settings.TcpKeepAliveSeconds;
-        if (seconds > 0)
-        {
-            Set(descriptor, LibC.LevelSocket, LibC.KeepAlive, 1);
-            Set(descriptor, LibC.LevelTcp, LibC.KeepIdle, seconds);
-            Set(descriptor, LibC.LevelTcp, LibC.KeepInterval, Math.Max(1, seconds / 3));
-            Set(descriptor, LibC.LevelTcp, LibC.KeepCount, 3);
-        }
-    }
-
-    private static void Set(int descriptor, int level, int option, int value) => _ = LibC.SetOption(descriptor, level, option, &value, sizeof(int));
 }
 
 /// <summary>What other threads ask of a connection.</summary>
 internal enum Posted
 {
+    /// <summary>Poll it: it was just accepted.</summary>
+    Accepted,
+
     /// <summary>Close it.</summary>
     Close,
 

@@ -20,7 +20,9 @@ internal sealed unsafe class EpollSet : IDisposable
         _epoll = Checked(LibC.EpollCreate(LibC.EpollCloseOnExec));
         _wake = Checked(LibC.EventDescriptor(0, LibC.EventNonBlocking | LibC.EpollCloseOnExec));
         _wakeOwner = new SafeFileHandle(_wake, ownsHandle: true);
-        Add(_wake, LibC.EpollIn);
+
+        // Edge-triggered: every write is an event, so the counter need never be read.
+        Add(_wake, LibC.EpollIn | LibC.EpollEdgeTriggered);
     }
 
     public void Add(int descriptor, int interest) => Checked(Control(LibC.EpollAdd, descriptor, interest));
@@ -46,18 +48,8 @@ internal sealed unsafe class EpollSet : IDisposable
         return (MemoryMarshal.Read<int>(at[LibC.EventData..]), MemoryMarshal.Read<int>(at));
     }
 
-    /// <summary>True, and reset, if it was <see cref="Wake"/> that is ready.</summary>
-    public bool WasWoken(int descriptor)
-    {
-        if (descriptor != _wake)
-        {
-            return false;
-        }
-
-        long count;
-        _ = LibC.Read(_wake, (byte*)&count, sizeof(long));
-        return true;
-    }
+    /// <summary>True if it was <see cref="Wake"/> that is ready.</summary>
+    public bool IsWake(int descriptor) => descriptor == _wake;
 
     /// <summary>Makes <see cref="Wait"/> return; from any thread, even after <see cref="Dispose"/>.</summary>
     public void Wake()

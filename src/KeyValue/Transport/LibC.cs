@@ -10,6 +10,7 @@ internal static unsafe partial class LibC
     public const int EpollError = 0x008;
     public const int EpollHangUp = 0x010;
     public const int EpollReadHangUp = 0x2000;
+    public const int EpollEdgeTriggered = 1 << 31;
     public const int EpollAdd = 1;
     public const int EpollDelete = 2;
     public const int EpollModify = 3;
@@ -75,9 +76,6 @@ internal static unsafe partial class LibC
 
     [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
     public static partial nint Send(int descriptor, byte* bytes, nint count, int flags);
-
-    [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
-    public static partial nint Read(int descriptor, byte* bytes, nint count);
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     public static partial nint Write(SafeHandle descriptor, byte* bytes, nint count);

@@ -2,6 +2,7 @@ using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Http;
 using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server;
 using Trefoil.Node.Security;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Query;
@@ -75,6 +76,8 @@ public static class ConfigKeys
             c => c.LogFormat, (c, v) => c with { LogFormat = v }, "text", "json"),
         new Number("shutdown_delay_ms", "Time to keep serving after SIGTERM while /readyz and /health return 503.",
             0, 15_000, c => c.ShutdownDelayMs, (c, v) => c with { ShutdownDelayMs = v }),
+        new Number("io_threads", "Threads that run Redis commands, on Linux (0 = half of the cores, from 1 to 8).",
+            0, IoThreads.Max, c => c.IoThreads, (c, v) => c with { IoThreads = v }),
     ];
 
     private static ConfigKey[] Network() =>

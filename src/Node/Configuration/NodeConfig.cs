@@ -85,6 +85,9 @@ public sealed record NodeConfig
     /// <summary>Its name in <see cref="ClusterFile"/>; empty for the one that the file says.</summary>
     public string NodeId { get; init; } = "";
 
+    /// <summary>Threads that run the commands of Redis clients; 0: chosen from the number of cores.</summary>
+    public int IoThreads { get; init; }
+
     public int MaxClients { get => Number("maxclients"); init => this["maxclients"] = Format(value); }
 
     /// <summary>Bytes that keys and buffers may take, with Redis' units; 0: no limit.</summary>

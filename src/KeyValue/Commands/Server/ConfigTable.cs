@@ -226,7 +226,7 @@ internal static class ConfigTable
         Fixed("dbfilename", _ => "dump.rdb"),
         Fixed("cluster-enabled", _ => "yes"),
         Fixed("databases", _ => "1"),
-        Fixed("io-threads", _ => "1"),
+        Fixed("io-threads", server => Format(server.Threads.Count)),
         Fixed("daemonize", _ => "no"),
         Fixed("tls-port", _ => "0"),
         Fixed("replicaof", _ => "") with { Alias = "slaveof" },

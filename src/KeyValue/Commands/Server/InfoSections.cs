@@ -33,7 +33,12 @@ internal static class InfoSections
         text.Add("configured_hz", 10);
         text.Add("executable", Environment.ProcessPath ?? "");
         text.Add("config_file", "");
-        text.Add("io_threads_active", 0);
+        var threads = server.Threads;
+        text.Add("io_threads_active", threads.Count > 1 ? 1 : 0);
+        for (var i = 0; threads.Count > 1 && i < threads.Count; i++)
+        {
+            text.Add($"io_thread_{i}", $"clients={threads.ClientsOf(i)}");
+        }
     }
 
     public static void Clients(InfoText text, KeyValueServer server)

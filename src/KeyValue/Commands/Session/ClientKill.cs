@@ -52,6 +52,7 @@ internal static class ClientKill
         else
         {
             client.Abort();
+            client.Blocked?.Abandon(); // its own thread closes it later, and until then it must not pop anything
         }
     }
 

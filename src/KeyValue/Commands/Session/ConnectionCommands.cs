@@ -196,6 +196,7 @@ internal static class ConnectionCommands
     private static void Reset(CommandContext context)
     {
         context.Client.Reset(!context.Server.Guard.NeedsLogin);
+        context.Client.TakeMail(); // what another thread published until then
         context.Reply.Simple("RESET"u8);
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.PubSub;
 using Trefoil.Wire.Resp;
 
@@ -77,6 +78,12 @@ internal static class PubSubCommands
     /// <summary>Told even to clients that want no replies, as in Redis.</summary>
     private static void Tell(CommandContext context, string verb, byte[]? name, int count)
     {
+        if (verb.EndsWith("unsubscribe", StringComparison.Ordinal) && context.Client.Replies == ReplyMode.On)
+        {
+            // Another thread may just have published: after the confirmation its message would be taken for a reply.
+            context.Client.TakeMail();
+        }
+
         using var writer = new RespWriter { Protocol = context.Reply.Protocol };
         SubscriptionReply.Write(writer, verb, name, count);
         context.Client.Say(writer.Written);

@@ -24,7 +24,7 @@ public sealed class BlockingStressTests
     [Trait(Soak.Trait, "yes")]
     public async Task Every_element_is_popped_once_or_still_there(RespTransport transport)
     {
-        await using var service = await LoopbackServer.StartAsync(transport);
+        await using var service = await LoopbackServer.StartAsync(transport, threads: 4);
         var each = Soak.Times(500, 10_000);
         var poppers = Enumerable.Range(0, Poppers).Select(n => PopAsync(service, new Prng((ulong)n + 1))).ToList();
         var pushers = Enumerable.Range(0, Pushers).Select(n => PushAsync(service, n, each)).ToList();

@@ -29,7 +29,8 @@ public sealed class DepositionStressTests
         var opened = KeyStorage.Open(new GatedDisk(), new() { Follows = true, SegmentBytes = 50_000 }, keys, new Prng(1), TimeProvider.System);
         using var storage = Assert.IsType<KeyStorageResult.Opened>(opened).Storage;
         storage.Start(failure => throw failure);
-        await using var service = await LoopbackServer.StartAsync(transport, keys: keys, storage: storage, gate: new ServingGate());
+        await using var service = await LoopbackServer.StartAsync(
+            transport, keys: keys, storage: storage, gate: new ServingGate(), threads: 4);
         using var copy = new KeyReplica(service.Server, _ => { }) { HasPeers = true };
         using var stop = new CancellationTokenSource();
         var clients = Enumerable.Range(0, 3).Select(n => Task.Run(() => WriteAsync(service, n, stop.Token), CancellationToken.None)).ToArray();

@@ -17,6 +17,9 @@ namespace Trefoil.Unit.KeyValue.Transport;
 /// <summary>A server of one node that owns all slots, listening on a free port.</summary>
 internal sealed class LoopbackServer(KeyValueServer server, ScriptedCluster cluster, RespListener listener, IPEndPoint endpoint) : IAsyncDisposable
 {
+    private static readonly int DefaultThreads =
+        int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_TEST_IO_THREADS"), out var count) ? count : 1;
+
     public KeyValueServer Server { get; } = server;
 
     public ScriptedCluster Cluster { get; } = cluster;
@@ -27,10 +30,11 @@ internal sealed class LoopbackServer(KeyValueServer server, ScriptedCluster clus
 
     public static async Task<LoopbackServer> StartAsync(
         RespTransport transport, ScriptedCluster? cluster = null, Keyspace? keys = null, KeyStorage? storage = null,
-        ServingGate? gate = null, Tls? tls = null)
+        ServingGate? gate = null, Tls? tls = null, int? threads = null)
     {
+        var settings = new ServerSettings { IoThreads = threads ?? DefaultThreads };
         cluster ??= RespSession.Whole();
-        var server = new KeyValueServer(keys ?? new Keyspace(), cluster, TimeProvider.System, new ServerSettings(), new Prng(1), storage)
+        var server = new KeyValueServer(keys ?? new Keyspace(), cluster, TimeProvider.System, settings, new Prng(1), storage)
         {
             Gate = gate ?? ServingGate.AlwaysOpen(),
             Tls = tls,

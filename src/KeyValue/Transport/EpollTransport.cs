@@ -1,0 +1,38 @@
+using System.Net.Sockets;
+using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Server;
+
+namespace Trefoil.KeyValue.Transport;
+
+/// <summary>The RESP port on Linux: starts and stops its event loops.</summary>
+internal sealed class EpollTransport : IDisposable
+{
+    private readonly Socket _listener;
+    private readonly EpollLoop[] _loops;
+
+    public EpollTransport(KeyValueServer server, Socket listener)
+    {
+        _listener = listener;
+        _loops = new EpollLoop[server.Settings.IoThreads];
+        server.Threads = new IoThreads(_loops.Length);
+        var shared = _loops.Length > 1 ? new LoopLock() : null;
+        var acceptor = new EpollAcceptor(server, (int)listener.SafeHandle.DangerousGetHandle(), _loops);
+        for (var i = 0; i < _loops.Length; i++)
+        {
+            _loops[i] = new EpollLoop(server, i, shared, i == 0 ? acceptor : null);
+        }
+
+        server.Store.Log?.Released = OnReleased;
+        server.Gate.Woken = OnReleased;
+        Array.ForEach(_loops, loop => loop.Start());
+    }
+
+    /// <summary>The first loop stops first, so that no client is handed to one that has ended.</summary>
+    public void Dispose()
+    {
+        Array.ForEach(_loops, loop => loop.Dispose());
+        _listener.Dispose();
+    }
+
+    private void OnReleased() => Array.ForEach(_loops, static loop => loop.OnReleased());
+}
