@@ -266,7 +266,8 @@ soak() {
     build
     for project in "${test_projects[@]}"; do
         if [[ $project == Cluster ]]; then use_launcher; fi
-        TREFOIL_SOAK=1 "artifacts/bin/$project/debug/Trefoil.$project" -noLogo -noColor
+        TREFOIL_SOAK=1 TREFOIL_TEST_IO_THREADS=${TREFOIL_TEST_IO_THREADS:-4} \
+            "artifacts/bin/$project/debug/Trefoil.$project" -noLogo -noColor
     done
     local until=$((SECONDS + ${1:-60} * 60)) first=$RANDOM$RANDOM
     while ((SECONDS < until)); do

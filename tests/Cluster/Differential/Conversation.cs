@@ -14,15 +14,18 @@ internal sealed partial class Conversation : IDisposable
     private const int Rounds = 4;
 
     private readonly RawConnection _control;
+    private readonly RawConnection[] _probes; // one on each event loop
     private readonly RawConnection[] _clients;
     private readonly string[] _ids;
 
     /// <param name="port">Where the server is.</param>
     /// <param name="clients">How many talk.</param>
     /// <param name="protocol">2 or 3; 0: every second one speaks 3.</param>
-    public Conversation(int port, int clients, int protocol)
+    /// <param name="threads">The server's event loops. It must have no other clients, so that it assigns them in turn.</param>
+    public Conversation(int port, int clients, int protocol, int threads = 1)
     {
-        _control = new RawConnection(port);
+        _probes = [.. Enumerable.Range(0, threads).Select(_ => new RawConnection(port))];
+        _control = _probes[0];
         _clients = Enumerable.Range(0, clients).Select(_ => new RawConnection(port)).ToArray();
         _ids = new string[clients];
         for (var i = 0; i < clients; i++)
@@ -60,16 +63,16 @@ internal sealed partial class Conversation : IDisposable
 
     public void Dispose()
     {
-        _control.Dispose();
+        Array.ForEach(_probes, probe => probe.Dispose());
         Array.ForEach(_clients, client => client.Dispose());
     }
 
     private void Settle()
     {
-        for (var round = 0; round < Rounds; round++)
+        for (var round = 0; round < (_probes.Length == 1 ? Rounds : 2 * Rounds); round++)
         {
             // Administration: no monitor sees it.
-            _control.Call("CONFIG", "GET", "nope");
+            Array.ForEach(_probes, probe => probe.Call("CONFIG", "GET", "nope"));
         }
     }
 

@@ -39,7 +39,7 @@ public sealed class ConversationTests
         using var redis = await RedisServer.StartAsync();
         await using var trefoil = await EmbeddedServer.StartAsync();
         using var expected = new Conversation(redis.Port, Clients, protocol);
-        using var actual = new Conversation(trefoil.Port, Clients, protocol);
+        using var actual = new Conversation(trefoil.Port, Clients, protocol, trefoil.Threads);
         var words = new Words(new Prng((ulong)Seed), tame: true);
         var differences = new List<string>();
         var inTransaction = new bool[Clients];
@@ -104,9 +104,12 @@ public sealed class ConversationTests
         using var redis = await RedisServer.StartAsync();
         await using var trefoil = await EmbeddedServer.StartAsync();
         using var expected = new Conversation(redis.Port, Clients, protocol);
-        using var actual = new Conversation(trefoil.Port, Clients, protocol);
+        using var actual = new Conversation(trefoil.Port, Clients, protocol, trefoil.Threads);
         var differences = new List<string>();
-        foreach (var line in name switch { "monitoring" => ConversationScripts.Monitoring, "pausing" => ConversationScripts.Pausing, _ => ConversationScripts.Odds })
+
+        // The last step shows which of two paused writers ran first. Only one event loop promises that order.
+        var pausing = trefoil.Threads == 1 ? ConversationScripts.Pausing : ConversationScripts.Pausing[..^1];
+        foreach (var line in name switch { "monitoring" => ConversationScripts.Monitoring, "pausing" => pausing, _ => ConversationScripts.Odds })
         {
             var (client, command) = ConversationScripts.Parse(line);
             expected.Say(client, command);

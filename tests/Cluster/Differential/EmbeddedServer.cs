@@ -18,6 +18,8 @@ internal sealed class EmbeddedServer : IAsyncDisposable
 
     public int Port { get; }
 
+    public int Threads => _server.Settings.IoThreads;
+
     public static async Task<EmbeddedServer> StartAsync()
     {
         var random = new Prng(1);
@@ -30,7 +32,8 @@ internal sealed class EmbeddedServer : IAsyncDisposable
         };
         var topology = Topology.OneNode(self, ClusterId.Draw(random), "differential");
         var source = new StaticClusterSource(self.Id, topology);
-        var server = new KeyValueServer(new Keyspace(), source, TimeProvider.System, new ServerSettings(), random);
+        var settings = new ServerSettings { IoThreads = IoThreadSwitch.Count ?? 1 };
+        var server = new KeyValueServer(new Keyspace(), source, TimeProvider.System, settings, random);
         var listener = await RespListener.StartAsync(server, new IPEndPoint(IPAddress.Loopback, port), CancellationToken.None);
         return new EmbeddedServer(server, listener, port);
     }

@@ -18,7 +18,7 @@ public sealed class KillTests
     [Trait(Soak.Trait, "yes")]
     public async Task Killing_each_primary_in_turn_loses_no_acknowledged_write_and_disturbs_no_other_shard()
     {
-        await using var cluster = await TrefoilCluster.UpAsync("quorum");
+        await using var cluster = await TrefoilCluster.UpAsync("quorum", more: IoThreadSwitch.Four);
         using var load = new FailoverLoad(cluster, new LoadOptions());
 
         var figures = await new KillRounds(cluster, load).KillAsync(Soak.Times(3, 20), Print);

@@ -92,7 +92,7 @@ internal static class Tool
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach (var argument in arguments)
+        foreach (var argument in program == Trefoil ? IoThreadSwitch.Apply(arguments) : arguments)
         {
             start.ArgumentList.Add(argument);
         }

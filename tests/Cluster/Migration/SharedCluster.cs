@@ -13,7 +13,7 @@ public sealed class SharedCluster : IAsyncLifetime
     /// <inheritdoc/>
     public async ValueTask InitializeAsync()
     {
-        Cluster = await TrefoilCluster.UpAsync("quorum", more: LocalCluster.Steady);
+        Cluster = await TrefoilCluster.UpAsync("quorum", more: [.. LocalCluster.Steady, .. IoThreadSwitch.Four]);
         await Cluster.ReplicasSyncedAsync();
     }
 

@@ -14,7 +14,7 @@ public sealed class PublishingTests
     [Fact]
     public async Task A_message_is_heard_on_all_nodes_also_on_one_that_was_killed_and_came_back()
     {
-        await using var cluster = await LocalCluster.UpAsync(3);
+        await using var cluster = await LocalCluster.UpAsync(3, IoThreadSwitch.Four);
         using var publisher = new RawConnection(cluster.Resp(1));
         var listeners = cluster.Indexes.Select(node => new RawConnection(cluster.Resp(node))).ToArray();
         foreach (var listener in listeners)
