@@ -25,7 +25,7 @@ public class HotCommands
         .. Enumerable.Range(0, 100).SelectMany(i => new[] { $"HSET hash field:{i} {Value}", $"RPUSH list element:{i}", $"SADD set member:{i}", $"ZADD zset {i} member:{i}" }),
     ];
 
-    private readonly KeyValueServer _server = Whole();
+    private readonly KeyValueServer _server = Whole(new Keyspace());
     private Connection _client = null!;
     private byte[] _request = [];
 
@@ -77,14 +77,14 @@ public class HotCommands
         return reply;
     }
 
-    private static byte[] Encode(string command)
+    internal static byte[] Encode(string command)
     {
         var words = command.Split(' ');
         return Encoding.Latin1.GetBytes($"*{words.Length}\r\n" + string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n")));
     }
 
     /// <summary>A node that owns every slot.</summary>
-    private static KeyValueServer Whole()
+    internal static KeyValueServer Whole(Keyspace keys)
     {
         var random = new Prng(1);
         var machine = new TopologyMachine();
@@ -92,6 +92,6 @@ public class HotCommands
         var node = new NodeRecord { Id = self, ShardId = self, Endpoints = new NodeEndpoints("127.0.0.1", RespPort: 7000) };
         machine.Apply(1, new TopologyCommand.FoundCluster(new RequestId(self, 1), ClusterId.Draw(random), "bench", node));
         machine.Apply(2, new TopologyCommand.AssignSlots(new RequestId(self, 2), self, [new SlotRange(0, HashSlot.Count - 1)]));
-        return new KeyValueServer(new Keyspace(), new StaticClusterSource(self, machine.Topology), TimeProvider.System, new ServerSettings(), random);
+        return new KeyValueServer(keys, new StaticClusterSource(self, machine.Topology), TimeProvider.System, new ServerSettings(), random);
     }
 }

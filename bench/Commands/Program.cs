@@ -9,6 +9,12 @@ using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.Emit;
 using Trefoil.Commands;
 
+if (args is ["threads"])
+{
+    ThreadScaling.Print();
+    return 0;
+}
+
 // In this process: what is measured is the build that runs, with its settings, and no project is made for it.
 var config = ManualConfig.CreateEmpty()
     .AddJob(Job.ShortRun.WithToolchain(InProcessEmitToolchain.Instance))
