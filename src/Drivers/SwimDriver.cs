@@ -20,8 +20,6 @@ public sealed class SwimDriver : IDisposable
     /// <summary>Inputs between two ticks: a flood may delay a timer by no more than handling these.</summary>
     private const int MaxInputsPerTick = 512;
 
-    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(200);
-
     private readonly Swim _core;
     private readonly SwimSockets _sockets;
     private readonly SwimSeal _seal;
@@ -98,8 +96,13 @@ public sealed class SwimDriver : IDisposable
         _stopping = true;
         _inbox.Close();
         _owner.Join();
-        _receiver.Join();
-        _streams.Dispose();
+        _streams.Stop();
+        using (_sockets.Wake())
+        {
+            _receiver.Join();
+            _streams.Dispose();
+        }
+
         _addresses.Dispose();
         _sockets.Dispose();
     }
@@ -204,7 +207,7 @@ public sealed class SwimDriver : IDisposable
         {
             try
             {
-                if (_sockets.Udp.Poll(Slice, SelectMode.SelectRead))
+                if (_sockets.Udp.Poll(SwimSockets.LongestPoll, SelectMode.SelectRead) && !_stopping)
                 {
                     var length = _sockets.Udp.ReceiveFrom(buffer, ref from);
                     Receive(buffer.AsSpan(0, length), from);

@@ -18,6 +18,9 @@ public abstract record SwimBinding
 /// <summary>The UDP socket and the TCP listener of one node, on one port number.</summary>
 public sealed class SwimSockets : IDisposable
 {
+    /// <summary>The longest poll for input. It delays a stop only if <see cref="Wake"/> does not get through.</summary>
+    internal static readonly TimeSpan LongestPoll = TimeSpan.FromSeconds(2);
+
     private const int ReceiveBufferBytes = 1024 * 1024;
     private const int Backlog = 512;
 
@@ -57,6 +60,29 @@ public sealed class SwimSockets : IDisposable
     {
         Udp.Dispose();
         Listener.Dispose();
+    }
+
+    /// <summary>Ends the polls of both sockets with an empty datagram and a connection: closing them does not on every system.</summary>
+    /// <returns>The connecting socket, to be closed once the polling threads have ended.</returns>
+    internal Socket? Wake()
+    {
+        Socket? caller = null;
+        try
+        {
+            var self = LocalEndPoint;
+            var address = self.Address.Equals(IPAddress.Any) ? IPAddress.Loopback
+                : self.Address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
+                : self.Address;
+            Udp.SendTo([], new IPEndPoint(address, self.Port));
+            caller = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
+            caller.Connect(address, self.Port);
+        }
+        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        {
+            // Usually the connection is in progress. Otherwise the polls time out, or have ended already.
+        }
+
+        return caller;
     }
 
     private static SwimBinding BindOnce(IPAddress address, int port)

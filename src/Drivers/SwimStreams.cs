@@ -47,10 +47,13 @@ internal sealed class SwimStreams : IDisposable
         }
     }
 
+    /// <summary>Tells the threads to end, without waiting for them.</summary>
+    public void Stop() => _stop.Cancel();
+
     /// <inheritdoc/>
     public void Dispose()
     {
-        _stop.Cancel();
+        Stop();
         _acceptor.Join();
     }
 
@@ -101,7 +104,8 @@ internal sealed class SwimStreams : IDisposable
     {
         try
         {
-            return _sockets.Listener.Poll(Slice, SelectMode.SelectRead) ? _sockets.Listener.Accept() : null;
+            var isReady = _sockets.Listener.Poll(SwimSockets.LongestPoll, SelectMode.SelectRead);
+            return isReady && !_stop.IsCancellationRequested ? _sockets.Listener.Accept() : null;
         }
         catch (SocketException)
         {
