@@ -1,12 +1,19 @@
 namespace Trefoil.Rpc;
 
 /// <summary>Runs the anti-entropy sessions that a data model's plan schedules, a bounded number at a time.</summary>
+/// <remarks>
+/// It skips the ticks at which nothing is urgent and nothing has changed. Ticks fall on multiples of the clock, so the
+/// drivers of a process wake together.
+/// </remarks>
 /// <param name="maxSessions">Sessions that may run at once.</param>
 /// <param name="time">The clock.</param>
 /// <param name="faulted">Receives unexpected exceptions. They end neither the driver nor other sessions.</param>
 internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Action<Exception> faulted) : IAsyncDisposable
 {
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The longest time without a tick. Well below <see cref="LongestStall"/>, which is measured by ticks.</summary>
+    public static readonly TimeSpan IdleTick = TimeSpan.FromMilliseconds(500);
 
     /// <summary>After a longer stall, peers may have taken this node for dead and written without it.</summary>
     private static readonly TimeSpan LongestStall = TimeSpan.FromSeconds(2);
@@ -16,6 +23,7 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _sessions = [];
+    private readonly WakeSignal _changed = new();
     private readonly long _began = time.GetTimestamp();
     private Task _running = Task.CompletedTask;
 
@@ -30,29 +38,48 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
     /// <summary>Starts the loop.</summary>
     /// <param name="update">Updates the plan on each tick. Its flag is true on the first tick and after a stall.</param>
     /// <param name="next">Returns the next session that is due, or null. Called under <see cref="Gate"/>.</param>
+    /// <param name="urgent">
+    /// When the plan next needs a prompt tick. Called under <see cref="Gate"/>. Null if changes come without
+    /// <see cref="Wake"/>: then no tick is skipped.
+    /// </param>
     /// <param name="after">The first tick waits for this task.</param>
-    public void Start(Action<TimeSpan, bool> update, Func<TimeSpan, Func<Task>?> next, Task? after = null)
+    public void Start(
+        Action<TimeSpan, bool> update, Func<TimeSpan, Func<Task>?> next, Func<TimeSpan, TimeSpan>? urgent,
+        Task? after = null)
     {
         Stopping = _stop.Token;
         _running = Task.Run(async () =>
         {
             await (after ?? Task.CompletedTask).WaitAsync(Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            for (TimeSpan? last = null; !Stopping.IsCancellationRequested; await DelayAsync(Tick))
+            var dueBefore = TimeSpan.Zero;
+            for (TimeSpan? last = null; !Stopping.IsCancellationRequested;)
             {
-                var now = Now;
+                var (changed, now, dueAt) = (_changed.Reset(), Now, TimeSpan.Zero);
                 var wasAbsent = last is null || now - last > LongestStall;
                 last = now;
                 await GuardAsync(() =>
                 {
                     update(now, wasAbsent);
-                    BeginSessions(next, now);
+                    lock (Gate)
+                    {
+                        BeginSessions(next, now);
+                        dueAt = urgent?.Invoke(now) ?? now;
+                    }
+
                     return Task.CompletedTask;
                 });
+
+                // Urgency lasts one tick longer: a session may have ended just after the update.
+                await NextTickAsync(now, dueBefore < dueAt ? dueBefore : dueAt, changed);
+                dueBefore = dueAt;
             }
 
             await Task.WhenAll(_sessions);
         });
     }
+
+    /// <summary>The plan or its inputs have changed, so the next tick is not skipped. Any thread.</summary>
+    public void Wake() => _changed.Set();
 
     /// <summary>Runs work. If it throws, reports the exception and pauses instead of failing.</summary>
     public async Task GuardAsync(Func<Task> work)
@@ -84,15 +111,35 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
         _stop.Dispose();
     }
 
+    private async Task NextTickAsync(TimeSpan last, TimeSpan due, Task changed)
+    {
+        // A timer may fire a little early, and that tick must not run twice.
+        var earliest = last + (Tick / 2);
+        var idle = RoundUp(earliest, IdleTick);
+        var planned = UntilAsync(due < idle ? RoundUp(due > earliest ? due : earliest, Tick) : idle);
+        if (await Task.WhenAny(planned, changed) != planned)
+        {
+            var now = Now;
+            await Task.WhenAny(planned, UntilAsync(RoundUp(now > earliest ? now : earliest, Tick)));
+        }
+    }
+
+    private Task UntilAsync(TimeSpan instant) =>
+        Task.Delay(TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((instant - Now).TotalMilliseconds))), time, Stopping);
+
+    /// <summary>The first plan time from <paramref name="instant"/> on at which the clock is a multiple of a period.</summary>
+    private TimeSpan RoundUp(TimeSpan instant, TimeSpan period)
+    {
+        var past = (instant + time.GetElapsedTime(0, _began)).Ticks % period.Ticks;
+        return instant + TimeSpan.FromTicks((period.Ticks - past) % period.Ticks);
+    }
+
     private void BeginSessions(Func<TimeSpan, Func<Task>?> next, TimeSpan now)
     {
         _sessions.RemoveAll(session => session.IsCompleted);
-        lock (Gate)
+        while (_sessions.Count < maxSessions && next(now) is { } session)
         {
-            while (_sessions.Count < maxSessions && next(now) is { } session)
-            {
-                _sessions.Add(Task.Run(() => GuardAsync(session)));
-            }
+            _sessions.Add(Task.Run(() => GuardAsync(session)));
         }
     }
 }

@@ -68,6 +68,9 @@ public sealed class AssertionCluster : IDisposable
     /// <summary>Told of a member that did not take records which it should have.</summary>
     public Action<NodeId>? Missed { get; set; }
 
+    /// <summary>Called by <see cref="Changed"/>; must not block.</summary>
+    internal Action? MapChanged { get; set; }
+
     /// <summary>Why this node's clock cannot be trusted, and nothing is accepted here; null while it can.</summary>
     public string? ClockProblem { get; set; }
 
@@ -111,6 +114,8 @@ public sealed class AssertionCluster : IDisposable
         {
             _map = null;
         }
+
+        MapChanged?.Invoke();
     }
 
     /// <summary>A map that knows of a change of ranges; the present one if the news does not come in time.</summary>

@@ -28,6 +28,7 @@ public sealed class RangeSyncer : IAsyncDisposable
     private readonly RangeSizing _sizing;
     private readonly StrayRecords _strays;
     private ClusterMap? _planned; // the map that the plan was last updated from
+    private bool _isRaised; // a watermark, since the last update
     private TimeSpan _behindSince;
     private TimeSpan _sized;
     private Task _counting = Task.CompletedTask;
@@ -51,7 +52,8 @@ public sealed class RangeSyncer : IAsyncDisposable
         (cluster.AnswersAlone, cluster.OthersThroughMs) = (false, 0);
         cluster.Missed = node => Hurry(node);
         cluster.Compare = CompareAllAsync;
-        _driver.Start(Update, _ => Next());
+        cluster.MapChanged = _driver.Wake;
+        _driver.Start(Update, _ => Next(), _plan.NextUrgent);
     }
 
     /// <summary>True if owners have every record here of ranges that this node does not own.</summary>
@@ -75,7 +77,7 @@ public sealed class RangeSyncer : IAsyncDisposable
             Hurry(NodeId.None);
         }
 
-        var map = _planned = _cluster.Map;
+        var map = _cluster.Map;
         _trees.Follow(map.Ranges);
         if (_trees.IsWaiting)
         {
@@ -83,15 +85,25 @@ public sealed class RangeSyncer : IAsyncDisposable
             _counting = _counting.IsCompleted ? _driver.GuardAsync(() => Task.Run(_trees.Build)) : _counting;
         }
 
-        if (now - _sized >= SizingInterval && _resizing.IsCompleted)
+        if (now - _sized >= SizingInterval - (AntiEntropyDriver.Tick / 2) && _resizing.IsCompleted)
         {
             (_sized, _resizing) = (now, _driver.GuardAsync(() => ResizeAsync(map, now)));
         }
 
         lock (_driver.Gate)
         {
-            _plan.Update(RangeTargets.Of(map), now);
-            _cluster.OthersThroughMs = _watermarks.Lowest(map);
+            var isNew = !ReferenceEquals(map, _planned);
+            if (isNew)
+            {
+                _plan.Update(RangeTargets.Of(map), now);
+            }
+
+            if (isNew || _isRaised)
+            {
+                _cluster.OthersThroughMs = _watermarks.Lowest(map);
+            }
+
+            (_planned, _isRaised) = (map, false);
             SettleBacklog(map);
             if (_cluster.AnswersAlone || !_plan.IsCaughtUp(_behindSince))
             {
@@ -146,6 +158,7 @@ public sealed class RangeSyncer : IAsyncDisposable
             lock (_driver.Gate)
             {
                 _watermarks.Raise(pair, accepted);
+                _isRaised = true;
             }
         }
 
@@ -185,6 +198,8 @@ public sealed class RangeSyncer : IAsyncDisposable
         {
             _plan.Hurry(node, Now);
         }
+
+        _driver.Wake();
     }
 
     private async Task<bool> CompareAllAsync()

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Rpc;
 using Trefoil.Sharding;
 
 namespace Trefoil.Node.Cluster;
@@ -12,6 +13,7 @@ internal sealed class HandOverWatch(IClusterSource cluster) : IAsyncDisposable
 
     private readonly ConcurrentQueue<Func<string?>> _parts = [];
     private readonly CancellationTokenSource _stop = new();
+    private readonly WakeSignal _changed = new();
     private Task _running = Task.CompletedTask;
     private volatile string _unsent = Settling;
 
@@ -23,10 +25,15 @@ internal sealed class HandOverWatch(IClusterSource cluster) : IAsyncDisposable
     /// <summary>Registers something to hand over. Each call advances it and names what is left, or returns null.</summary>
     public void Add(Func<string?> part) => _parts.Enqueue(part);
 
-    public void Start(TimeProvider time) => _running = RunAsync(time);
+    public void Start(TimeProvider time)
+    {
+        cluster.TopologyChanged += _changed.Set;
+        _running = RunAsync(time);
+    }
 
     public async ValueTask DisposeAsync()
     {
+        cluster.TopologyChanged -= _changed.Set;
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
@@ -35,13 +42,14 @@ internal sealed class HandOverWatch(IClusterSource cluster) : IAsyncDisposable
     /// <summary>Nothing is left once two checks in a row say so: a request may have been under way at the first.</summary>
     private async Task RunAsync(TimeProvider time)
     {
-        using var timer = new PeriodicTimer(Interval, time);
-        for (var wasEmpty = false; await timer.WaitForNextTickAsync(_stop.Token);)
+        for (var wasEmpty = false; ;)
         {
+            var changed = _changed.Reset();
             var (topology, self) = (cluster.Topology, cluster.Self);
             var left = topology.IsLeaving(self) && topology.RangesOwnedBy(self) == 0 ? Check() : Settling;
             _unsent = left.Length > 0 || wasEmpty ? left : Settling;
             wasEmpty = left.Length == 0;
+            await (topology.IsLeaving(self) ? Task.Delay(Interval, time, _stop.Token) : changed.WaitAsync(_stop.Token));
         }
     }
 

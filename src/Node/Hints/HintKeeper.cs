@@ -12,8 +12,12 @@ internal sealed class HintKeeper : IAsyncDisposable
     private static readonly WriteSize MaxQueued = new(Bytes: 64 << 20);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Without hints, only a report of losses can become due.</summary>
+    private static readonly TimeSpan IdleTick = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
+    private readonly WakeSignal _posted = new();
     private readonly HintStore _store; // under _gate
     private readonly HintDelivery _delivery; // the same
     private readonly Func<HintParcel, CancellationToken, Task<bool>> _deliver;
@@ -86,6 +90,8 @@ internal sealed class HintKeeper : IAsyncDisposable
                 _store.Commit();
                 Publish();
             }
+
+            _posted.Set();
         }
         catch (IOException error)
         {
@@ -101,8 +107,11 @@ internal sealed class HintKeeper : IAsyncDisposable
         {
             while (true)
             {
+                var posted = _posted.Reset();
                 deliveries.AddRange(Due().Select(DeliverAsync));
-                await Task.WhenAny([.. deliveries, Task.Delay(Tick, _time, _stop.Token)]);
+                await (deliveries.Count == 0 && _pending.Count == 0
+                    ? Task.WhenAny(posted, Task.Delay(IdleTick, _time, _stop.Token))
+                    : Task.WhenAny([.. deliveries, Task.Delay(Tick, _time, _stop.Token)]));
                 foreach (var ended in deliveries.FindAll(delivery => delivery.IsCompleted))
                 {
                     deliveries.Remove(ended);

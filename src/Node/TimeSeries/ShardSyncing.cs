@@ -34,8 +34,9 @@ internal sealed class ShardSyncing(
         node.Calls.Add(new SchemaCalls(answers).Handlers);
         _askSchema = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request) : peers.AskAsync(peer, step.Request, ended);
-        var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell);
+        var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell, isWoken: true);
         stops.Push(syncer.DisposeAsync);
+        WakeOnNewMap(syncer.Wake);
         return syncer;
     }
 
@@ -51,8 +52,9 @@ internal sealed class ShardSyncing(
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request, ended) : AskAsync(peer.Rpc, step.Request, ended);
         var syncer = new ShardSyncer(
             new SyncSurroundings(map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules),
-            NewPrng(), node.Time, after, Tell);
+            NewPrng(), node.Time, after, Tell, isWoken: true);
         stops.Push(syncer.DisposeAsync);
+        WakeOnNewMap(syncer.Wake);
         node.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, placement).Handlers);
         node.Cluster.OnPeerLost(syncer.Repair);
         return syncer;
@@ -78,6 +80,14 @@ internal sealed class ShardSyncing(
         }
 
         return schema.Report.Failure is null && points.Report.Failure is null;
+    }
+
+    /// <summary><see cref="AgreedShards"/> subscribed earlier, so it has the new map by then.</summary>
+    private void WakeOnNewMap(Action wake)
+    {
+        node.Cluster.TopologyChanged += wake;
+        stops.Push(NodeHost.Stop(() => node.Cluster.TopologyChanged -= wake));
+        wake();
     }
 
     private async Task ActAsync(ShardOutcome outcome, CancellationToken ended)

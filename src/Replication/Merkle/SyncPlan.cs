@@ -97,6 +97,7 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         entry.CompleteSince = isComplete ? entry.Began : entry.CompleteSince;
         var pause = isComplete ? _interval : Backoff * (1 << Math.Min(entry.Failures, 7));
         entry.Due = entry.IsWanted ? now : now + (pause < _interval ? pause : _interval) + (_interval / 2 * random.Fraction() * (isComplete ? 1 : 0));
+        entry.IsRoutine = isComplete && !entry.IsWanted;
         entry.IsWanted = false;
     }
 
@@ -108,6 +109,7 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
             if (node.IsNone || pair.Node == node)
             {
                 entry.IsWanted = entry.IsUnderWay;
+                entry.IsRoutine = false;
                 entry.Due = entry.Due < now ? entry.Due : now;
             }
         }
@@ -140,6 +142,22 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         return true;
     }
 
+    /// <summary>When the plan next needs prompt attention, unless it changes.</summary>
+    /// <remarks>Nobody waits for the start or the end of a routine comparison, so it counts only while it is overdue.</remarks>
+    internal TimeSpan NextUrgent(TimeSpan now)
+    {
+        var next = TimeSpan.MaxValue;
+        foreach (var entry in _entries.Values)
+        {
+            if (entry.Due < next && (!entry.IsRoutine || (!entry.IsUnderWay && entry.Due <= now)))
+            {
+                next = entry.Due; // in the past while it is under way
+            }
+        }
+
+        return next;
+    }
+
     /// <summary>A node has everything that was here at this instant; null until each set was compared with it.</summary>
     internal TimeSpan? CompleteSince(NodeId node)
     {
@@ -162,6 +180,9 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
 
         /// <summary>It is to begin again as soon as it is over.</summary>
         public bool IsWanted { get; set; }
+
+        /// <summary>The last comparison went well, and nothing has called for another.</summary>
+        public bool IsRoutine { get; set; }
 
         public bool IsServing { get; set; }
     }

@@ -24,6 +24,9 @@ public sealed class SchemaComparisons(Prng random)
     /// <summary>Every other node has been asked, and those that are there have answered.</summary>
     public bool HasLooked => _map is { } map && map.Nodes.All(node => node.Id == map.Self || _looked.Contains(node.Id));
 
+    /// <inheritdoc cref="SyncPlan.NextUrgent"/>
+    internal TimeSpan NextUrgent(TimeSpan now) => _plan.NextUrgent(now);
+
     /// <summary>Takes in who there is.</summary>
     public void Follow(ShardRouter map, TimeSpan now)
     {

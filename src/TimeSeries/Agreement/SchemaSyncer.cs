@@ -24,19 +24,22 @@ public sealed class SchemaSyncer : IAsyncDisposable
     /// <param name="random">Spreads comparisons.</param>
     /// <param name="time">The clock.</param>
     public SchemaSyncer(Func<ShardRouter> router, SchemaAnswers here, SchemaPeers peers, Action<SchemaComparison> compared, Prng random, TimeProvider time)
-        : this(router, here, peers, compared, random, time, _ => { })
+        : this(router, here, peers, compared, random, time, _ => { }, isWoken: false)
     {
     }
 
     /// <summary>Also reports unexpected exceptions; the work that threw is retried either way.</summary>
+    /// <remarks>If <c>isWoken</c>, the map is not polled: the owner calls <see cref="Wake"/>.</remarks>
     internal SchemaSyncer(
         Func<ShardRouter> router, SchemaAnswers here, SchemaPeers peers, Action<SchemaComparison> compared, Prng random,
-        TimeProvider time, Action<Exception> faulted)
+        TimeProvider time, Action<Exception> faulted, bool isWoken)
     {
         ArgumentNullException.ThrowIfNull(time);
         (_here, _peers, _compared, _comparisons, _time) = (here, peers, compared, new SchemaComparisons(random), time);
         _driver = new AntiEntropyDriver(maxSessions: int.MaxValue, time, faulted); // The plan allows one per peer.
-        _driver.Start(Update, now => _comparisons.Begin(now) is { } due ? () => CompareAsync(due) : null);
+        _driver.Start(
+            Update, now => _comparisons.Begin(now) is { } due ? () => CompareAsync(due) : null,
+            isWoken ? _comparisons.NextUrgent : null);
 
         void Update(TimeSpan now, bool wasAbsent)
         {
@@ -49,6 +52,9 @@ public sealed class SchemaSyncer : IAsyncDisposable
 
     /// <summary>Completes when this node knows what was said while it was away, as far as the others that are there know it; at the latest after <see cref="SchemaPeers.Patience"/>.</summary>
     public Task Looked => Task.WhenAny(_looked.Task, Task.Delay(SchemaPeers.Patience, _time));
+
+    /// <summary>The map may have changed.</summary>
+    internal void Wake() => _driver.Wake();
 
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
     public ValueTask DisposeAsync() => _driver.DisposeAsync();

@@ -55,6 +55,10 @@ public sealed class ShardComparisons(Prng random)
     /// <summary>This node has what was written while it was away, as far as the others that are there have it.</summary>
     public bool HasCaughtUp => _map is not null && _plan.IsCaughtUp(_since + (2 * Settling));
 
+    /// <inheritdoc cref="SyncPlan.NextUrgent"/>
+    internal TimeSpan NextUrgent(TimeSpan now) =>
+        _plan.NextUrgent(now) is var next && _again is { } again && again < next ? again : next;
+
     /// <summary>This node was not there until now, or others may have thought so: they wrote without it.</summary>
     public void Return(TimeSpan now)
     {

@@ -41,18 +41,21 @@ public sealed class ShardSyncer : IAsyncDisposable
     /// <param name="time">The clock.</param>
     /// <param name="after">Nothing is compared before it completes.</param>
     public ShardSyncer(SyncSurroundings surroundings, Prng random, TimeProvider time, Task after)
-        : this(surroundings, random, time, after, _ => { })
+        : this(surroundings, random, time, after, _ => { }, isWoken: false)
     {
     }
 
     /// <summary>Also reports unexpected exceptions; the work that threw is retried either way.</summary>
-    internal ShardSyncer(SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted)
+    /// <remarks>If <c>isWoken</c>, the map is not polled: the owner calls <see cref="Wake"/>.</remarks>
+    internal ShardSyncer(
+        SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted, bool isWoken)
     {
         ArgumentNullException.ThrowIfNull(time);
         (_surroundings, _comparisons) = (surroundings, new ShardComparisons(random));
         _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted);
         _driver.Start(
-            Update, now => _comparisons.Begin(now, surroundings.Clock()) is { } due ? () => CompareAsync(due) : null, after);
+            Update, now => _comparisons.Begin(now, surroundings.Clock()) is { } due ? () => CompareAsync(due) : null,
+            isWoken ? _comparisons.NextUrgent : null, after);
     }
 
     /// <summary>This node has what was written while it was away; false for seconds after a start or a pause: other owners know more until then.</summary>
@@ -76,7 +79,12 @@ public sealed class ShardSyncer : IAsyncDisposable
         {
             _comparisons.CompareAll(Now);
         }
+
+        Wake();
     }
+
+    /// <summary>The map may have changed.</summary>
+    internal void Wake() => _driver.Wake();
 
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
     public ValueTask DisposeAsync() => _driver.DisposeAsync();
