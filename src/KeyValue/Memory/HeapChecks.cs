@@ -28,6 +28,10 @@ internal static unsafe class HeapChecks
     [field: ThreadStatic]
     public static bool MovesEverything { get => IsOn && field; set; }
 
+    /// <summary>This thread frees large values itself, so that <see cref="Balance"/> counts them.</summary>
+    [field: ThreadStatic]
+    public static bool FreesAtOnce { get => IsOn && field; set; }
+
     public static void Require(bool condition, string fault)
     {
         if (!condition)

@@ -17,7 +17,8 @@ internal sealed class ExpiryQueue
     /// <summary>Bytes of a place.</summary>
     public const int PlaceSize = sizeof(long) + sizeof(uint);
 
-    private const int ObjectSize = 32;
+    /// <summary>Managed bytes of this object.</summary>
+    public const int ObjectSize = 32;
 
     private NativeArray<Place> _places;
 

@@ -94,6 +94,12 @@ internal static class Garbage
     /// <summary>One thread at a time does the work. It is not the pool's, which a large flush would hold up.</summary>
     private static void Post(Action work)
     {
+        if (HeapChecks.FreesAtOnce)
+        {
+            work();
+            return;
+        }
+
         Pending.Enqueue(work);
         if (Interlocked.Increment(ref _pendingCount) == 1)
         {

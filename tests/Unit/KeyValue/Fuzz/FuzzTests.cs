@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
+using Trefoil.Unit.KeyValue.Memory;
 using Trefoil.Unit.Testing;
 using Trefoil.Unit.Wire.Rdb;
 using Trefoil.Wire.Rdb;
@@ -145,6 +146,7 @@ public sealed class FuzzTests
         var random = new Prng((ulong)Seed);
         var (heap, served) = (0L, 0L);
         var done = 0;
+        using var native = new HeapWatch();
         while (done < inputs)
         {
             using (var server = new FuzzedServer())
@@ -156,6 +158,8 @@ public sealed class FuzzTests
                 }
 
                 served += server.Served;
+                server.Server.Store.Discard();
+                Assert.True(native.Bytes == 0, $"seed {Seed}: {native.Bytes} native bytes leaked before input {done}");
             }
 
             if (heap == 0)

@@ -14,9 +14,25 @@ public sealed class MemoryGoalTests
     {
         var growth = await HeapGrowth.MeasureAsync(Build);
         var (perKey, accounted) = (growth.Grown / (double)Keys, growth.Bytes / (double)Keys);
-        Assert.InRange(perKey, 100, 140);
-        Assert.InRange(accounted, perKey * 0.9, perKey * 1.1);
+        Assert.InRange(perKey, accounted, 105); // with the tables themselves and the free blocks of slabs
+        Assert.InRange(accounted, 86, 98);
     }
+
+    [Fact]
+    public void The_sizes_of_managed_objects_are_those_that_are_accounted()
+    {
+        var space = new Keyspace();
+        Assert.Equal(SlotTable.ObjectSize, SizeOf(() => new SlotTable(space, 0)));
+        Assert.Equal(ExpiryQueue.ObjectSize, SizeOf(() => new ExpiryQueue()));
+    }
+
+    /// <summary>The least of several tries: the runtime may allocate during one.</summary>
+    private static long SizeOf(Func<object> create) => Enumerable.Range(0, 5).Min(_ =>
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        GC.KeepAlive(create());
+        return GC.GetAllocatedBytesForCurrentThread() - before;
+    });
 
     private static void Build(Keyspace space)
     {

@@ -3,6 +3,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
+using Trefoil.Unit.KeyValue.Memory;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Store;
@@ -40,6 +41,7 @@ public sealed class SlotTableModelTests
 
     private static void Run(IEnumerable<Step> steps)
     {
+        using var heap = new HeapWatch();
         var space = new Keyspace();
         var table = space.Table(3);
         var model = new Dictionary<string, (string Value, long ExpireAt)>();
@@ -55,7 +57,9 @@ public sealed class SlotTableModelTests
         }
 
         space.ExpireCycle(now, TimeSpan.FromMinutes(1));
+        HeapWatch.Defragment(table);
         AssertEqual(space, table, model, now);
+        heap.AssertAccountedBy(table);
     }
 
     private static void Expire(Dictionary<string, (string Value, long ExpireAt)> model, long now)

@@ -2,6 +2,7 @@ using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.KeyValue.Values;
+using Trefoil.Unit.KeyValue.Memory;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Values;
@@ -17,6 +18,7 @@ public sealed class HashValueTests
                    select (kind, field, length);
         Prop.ForAll(step.ListOf().ToArbitrary(), steps =>
         {
+            using var heap = new HeapWatch();
             var hash = HashValue.Create([]);
             var model = new List<KeyValuePair<string, string>>();
             foreach (var (kind, number, length) in steps)
@@ -43,14 +45,19 @@ public sealed class HashValueTests
                 }
             }
 
+            var copy = hash.Copy("copy"u8);
+            HeapWatch.Defragment(hash.Entry);
             Assert.Equal(model, Pairs(hash));
+            Assert.Equal(model, Pairs(copy));
             Assert.Equal(model.Count, hash.Count);
+            heap.Free(hash.Entry, copy.Entry);
         }).Check(Config.QuickThrowOnFailure.WithMaxTest(300).WithEndSize(200));
     }
 
     [Fact]
     public void The_513th_field_and_the_65_byte_value_leave_the_packed_form_and_lose_nothing()
     {
+        using var heap = new HeapWatch();
         var wide = HashValue.Create([]);
         for (var i = 0; i < 2000; i++)
         {
@@ -58,6 +65,7 @@ public sealed class HashValueTests
             Assert.True(wide.Set(Encoding.ASCII.GetBytes($"field:{i}"), Encoding.ASCII.GetBytes($"{i}")));
         }
 
+        HeapWatch.Defragment(wide.Entry);
         Assert.Equal(2000, Pairs(wide).Count);
         Assert.True(wide.TryGet("field:1234"u8, out var value));
         Assert.Equal("1234", Encoding.ASCII.GetString(value));
@@ -69,11 +77,13 @@ public sealed class HashValueTests
         Assert.False(deep.IsPacked);
         Assert.True(deep.TryGet("a"u8, out value));
         Assert.Equal(64, value.Length);
+        heap.Free(wide.Entry, deep.Entry);
     }
 
     [Fact]
     public void Scanning_a_large_hash_returns_every_field_that_stays_while_it_grows()
     {
+        using var heap = new HeapWatch();
         var hash = HashValue.Create([]);
         for (var i = 0; i < 1000; i++)
         {
@@ -96,6 +106,7 @@ public sealed class HashValueTests
         while (cursor != 0);
 
         Assert.Superset(Enumerable.Range(0, 1000).Select(i => $"field:{i}").ToHashSet(), seen);
+        heap.Free(hash.Entry);
     }
 
     private static List<KeyValuePair<string, string>> Pairs(HashValue hash)

@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
+using Trefoil.Unit.KeyValue.Memory;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Values;
@@ -14,6 +15,7 @@ public sealed class ListValueTests
     [InlineData(4, 20_000)]
     public void A_list_agrees_with_a_model_over_any_sequence_of_operations(ulong seed, int longest)
     {
+        using var heap = new HeapWatch();
         var random = new Prng(seed);
         var list = ListValue.Create([]);
         var model = new List<string>();
@@ -49,19 +51,22 @@ public sealed class ListValueTests
                     break;
             }
 
-            Assert.Equal(model.Count, list.Count);
+            Assert.Equal((model.Count, heap.Bytes), (list.Count, list.Bytes));
             if (step % 50 == 0)
             {
+                HeapWatch.Defragment(list.Entry);
                 Check(model, list, random);
             }
         }
 
         Check(model, list, random);
+        heap.Free(list.Entry);
     }
 
     [Fact]
     public void A_list_that_only_moves_on_keeps_its_size()
     {
+        using var heap = new HeapWatch();
         var list = ListValue.Create([]);
         for (var i = 0; i < 100_000; i++)
         {
@@ -74,11 +79,13 @@ public sealed class ListValueTests
         }
 
         Assert.InRange(list.Bytes, 15 * 1000, 25 * 1000);
+        heap.Free(list.Entry);
     }
 
     [Fact]
     public void What_a_list_accounts_for_follows_its_elements()
     {
+        using var heap = new HeapWatch();
         var list = ListValue.Create(new byte[16]);
         var empty = list.Bytes;
         for (var i = 0; i < 10_000; i++)
@@ -89,6 +96,7 @@ public sealed class ListValueTests
         Assert.InRange(list.Bytes, 10_000 * 66, 10_000 * 66 * 2);
         list.RemoveRange(0, 10_000);
         Assert.Equal(empty, list.Bytes);
+        heap.Free(list.Entry);
     }
 
     private static void Check(List<string> model, ListValue list, Prng random)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
+using Trefoil.Unit.KeyValue.Memory;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Values;
@@ -15,6 +16,7 @@ public sealed class SetValueTests
     [InlineData(4, 2000, 0.0)]
     public void A_set_agrees_with_a_model_in_every_form(ulong seed, int span, double words)
     {
+        using var heap = new HeapWatch();
         var random = new Prng(seed);
         var set = SetValue.Create([]);
         var model = new HashSet<string>();
@@ -33,16 +35,22 @@ public sealed class SetValueTests
             }
 
             Assert.Equal(model.Contains(member), set.Contains(bytes));
-            Assert.Equal(model.Count, set.Count);
+            Assert.Equal((model.Count, heap.Bytes), (set.Count, set.Bytes));
+            if (step % 100 == 0)
+            {
+                HeapWatch.Defragment(set.Entry);
+            }
         }
 
         Assert.Equal(model.Order(StringComparer.Ordinal), Members(set).Order(StringComparer.Ordinal));
         Assert.Contains(Encoding.ASCII.GetString(set.Random(random)), model);
+        heap.Free(set.Entry);
     }
 
     [Fact]
     public void Integers_stay_sorted_until_the_513th_or_a_word()
     {
+        using var heap = new HeapWatch();
         var set = SetValue.Create([]);
         for (var i = 512; i > 0; i--)
         {
@@ -63,11 +71,13 @@ public sealed class SetValueTests
         few.Remove("seven"u8);
         few.Remove("7"u8);
         Assert.Equal(["-9223372036854775808"], Members(few));
+        heap.Free(set.Entry, few.Entry);
     }
 
     [Fact]
     public void Scanning_a_large_set_returns_every_member_that_stays_while_it_grows()
     {
+        using var heap = new HeapWatch();
         var set = SetValue.Create([]);
         for (var i = 0; i < 1000; i++)
         {
@@ -90,6 +100,7 @@ public sealed class SetValueTests
         while (cursor != 0);
 
         Assert.Superset(Enumerable.Range(0, 1000).Select(i => $"member:{i}").ToHashSet(), seen);
+        heap.Free(set.Entry);
     }
 
     private static List<string> Members(SetValue set)

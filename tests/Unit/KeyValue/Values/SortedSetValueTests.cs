@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
+using Trefoil.Unit.KeyValue.Memory;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Values;
@@ -16,6 +17,7 @@ public sealed class SortedSetValueTests
     [InlineData(4, 40_000)]
     public void A_sorted_set_agrees_with_a_model_over_any_sequence_of_operations(ulong seed, int span)
     {
+        using var heap = new HeapWatch();
         var random = new Prng(seed);
         var set = SortedSetValue.Create([]);
         var model = new Dictionary<string, double>();
@@ -34,7 +36,11 @@ public sealed class SortedSetValueTests
                 Assert.Equal(model.Remove(member), set.Remove(bytes));
             }
 
-            Assert.Equal(model.Count, set.Count);
+            Assert.Equal((model.Count, heap.Bytes), (set.Count, set.Bytes));
+            if (step % 5000 == 0)
+            {
+                HeapWatch.Defragment(set.Entry);
+            }
         }
 
         var ordered = Check(model, set);
@@ -47,11 +53,14 @@ public sealed class SortedSetValueTests
             ordered.RemoveRange(rank, count);
             Assert.Equal(ordered, Walk(set.Range(0, set.Count, reverse: false)));
         }
+
+        heap.Free(set.Entry);
     }
 
     [Fact]
     public void The_129th_member_and_the_65_byte_member_leave_the_packed_form()
     {
+        using var heap = new HeapWatch();
         var wide = SortedSetValue.Create([]);
         for (var i = 0; i < 1000; i++)
         {
@@ -65,11 +74,13 @@ public sealed class SortedSetValueTests
         Assert.True(deep.IsPacked);
         deep.Set(new byte[65], 1);
         Assert.False(deep.IsPacked);
+        heap.Free(wide.Entry, deep.Entry);
     }
 
     [Fact]
     public void Ascending_scores_take_full_leaves_and_lose_nothing_when_the_lowest_leave()
     {
+        using var heap = new HeapWatch();
         var set = SortedSetValue.Create([]);
         for (var i = 0; i < 100_000; i++)
         {
@@ -85,6 +96,39 @@ public sealed class SortedSetValueTests
         Assert.Equal(50_000, set.At(0).Score);
         Assert.Equal(99_999, set.At(49_999).Score);
         Assert.Equal(1234, set.RankOf(ScoreBound.Below(51_234)));
+        heap.Free(set.Entry);
+    }
+
+    /// <summary>Separators outlive their members, and new members fall before, between and on them.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(-1)]
+    public void A_tree_of_three_levels_stays_in_order_while_runs_of_members_leave_and_return(int direction)
+    {
+        using var heap = new HeapWatch();
+        var (random, set, model) = (new Prng(5), SortedSetValue.Create([]), new SortedSet<int>());
+        for (var round = 0; round < 40; round++)
+        {
+            var (first, count) = round % 20 == 0 ? (0, 9000) : (random.Below(9000), random.Below(1500));
+            foreach (var score in Enumerable.Range(first, count).Select(number => number * direction))
+            {
+                Assert.Equal(model.Add(score), set.Set(BitConverter.GetBytes(score), score));
+            }
+
+            var rank = random.Chance(0.3) ? 0 : random.Below(model.Count);
+            var gone = model.Skip(rank).Take(random.Below(3000)).ToList();
+            set.RemoveRange(rank, gone.Count);
+            model.ExceptWith(gone);
+            var walked = set.Range(set.Count - 1, set.Count, reverse: true);
+            foreach (var score in model.Reverse())
+            {
+                Assert.True(walked.MoveNext() && BitConverter.ToInt32(walked.Current.Member) == score);
+            }
+
+            Assert.Equal(model.Count(score => score < first * direction), set.RankOf(ScoreBound.Below(first * direction)));
+        }
+
+        heap.Free(set.Entry);
     }
 
     private static List<(double Score, string Member)> Check(Dictionary<string, double> model, SortedSetValue set)
