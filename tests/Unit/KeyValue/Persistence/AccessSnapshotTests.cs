@@ -44,6 +44,7 @@ public sealed class AccessSnapshotTests
         Assert.True(await done);
         var again = KeyBook.Open(disk).Keys;
         Assert.InRange(again.Clock.IdleSeconds(again.Table(HashSlot.Of("k"u8)).Peek("k"u8, 0).Clock), 0, 10);
+        GC.KeepAlive(again);
     }
 
     private static void Set(KeyBook book, uint clock)

@@ -4,20 +4,28 @@ using FsCheck.Fluent;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
+using Trefoil.Unit.KeyValue.Memory;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Persistence;
 
-public sealed class ValueCodecTests
+public sealed class ValueCodecTests : IDisposable
 {
     private const long Now = 1_000_000;
+
+    private readonly Keyspace _keys = new();
+
+    /// <summary>Their entries are valid until the test ends.</summary>
+    private readonly List<SlotTable> _tables = [];
+
+    public void Dispose() => _tables.ForEach(table => table.Clear());
 
     [Fact]
     public void Strings_come_back_with_their_expiry() => Prop.ForAll<byte[], int>((bytes, ttl) =>
     {
-        var table = new Keyspace().Table(0);
+        var table = NewTable();
         var expireAtMs = ttl > 0 ? Now + ttl : KeyedValue.NoExpiry;
         table.SetString("k"u8, bytes ?? [], expireAtMs);
         var copy = Copy(table);
@@ -27,7 +35,7 @@ public sealed class ValueCodecTests
     [Fact]
     public void Integers_come_back_as_integers() => Prop.ForAll<long>(value =>
     {
-        var table = new Keyspace().Table(0);
+        var table = NewTable();
         table.SetInteger("k"u8, value, KeyedValue.NoExpiry);
         var copy = Copy(table);
         return copy.IsInteger && copy.Integer == value;
@@ -36,7 +44,7 @@ public sealed class ValueCodecTests
     [Fact]
     public void Hashes_come_back() => Prop.ForAll<Dictionary<string, string>>(fields =>
     {
-        var table = new Keyspace().Table(0);
+        var table = NewTable();
         foreach (var (field, value) in fields.Append(new("always", "one")))
         {
             table.SetField("k"u8, table.Find("k"u8, Now).Hash, Encoding.UTF8.GetBytes(field), Encoding.UTF8.GetBytes(value ?? ""));
@@ -69,7 +77,7 @@ public sealed class ValueCodecTests
             }
         }
 
-        var table = new Keyspace().Table(0);
+        var table = NewTable();
         table.Restore(ValueCodec.Read(writer.Written, "k"u8, KeyedValue.NoExpiry)!.Value, default);
         var (before, after) = (table.Find("k"u8, Now), Copy(table));
         return before.Type == after.Type && Elements(before).SequenceEqual(Elements(after))
@@ -86,7 +94,9 @@ public sealed class ValueCodecTests
     [InlineData("", "nothing")]
     public void What_is_no_value_is_refused(string hex, string why)
     {
+        using var heap = new HeapWatch();
         Assert.True(ValueCodec.Read(Convert.FromHexString(hex), "k"u8, KeyedValue.NoExpiry) is null, why);
+        Assert.Equal(0, heap.Bytes);
     }
 
     [Fact]
@@ -142,13 +152,19 @@ public sealed class ValueCodecTests
         return found;
     }
 
-    private static KeyEntry Copy(SlotTable table)
+    private SlotTable NewTable()
+    {
+        _tables.Add(new SlotTable(_keys, 0));
+        return _tables[^1];
+    }
+
+    private KeyEntry Copy(SlotTable table)
     {
         using var writer = new RdbWriter();
         var entry = table.Find("k"u8, Now);
         ValueCodec.WritePayload(writer, entry);
         Assert.True(DumpPayload.TryOpen(writer.Written, out var value));
-        var copy = new Keyspace().Table(0);
+        var copy = NewTable();
         copy.Restore(ValueCodec.Read(value, "k"u8, entry.ExpireAtMs)!.Value, value);
         return copy.Find("k"u8, Now);
     }

@@ -123,6 +123,7 @@ public sealed class EvictionTests
         Assert.InRange(counter, 100, 200);
         space.Clock.Advance(50 * 60_000);
         Assert.Equal(counter - 50, space.Clock.Frequency(space.Table(0).Peek("key"u8, 0).Clock));
+        GC.KeepAlive(space);
     }
 
     private static Keyspace Filled(Func<int, bool> expiring)
