@@ -9,8 +9,8 @@ namespace Trefoil.KeyValue.Values;
 /// <summary>Finds entries by key: extendible hashing (Fagin et al. 1979) over <see cref="BucketPage"/>s.</summary>
 /// <remarks>
 /// The first bits of a hash choose the page, and the next 16 are the tag. A page grows by about a quarter at a time,
-/// and splits once it is 16 KiB, so no step rehashes the whole index. Entries can be walked in hash order, which
-/// gives SCAN its guarantee: a cursor means "every lower hash was returned", and growth moves no entry across it.
+/// and splits once it is 16 KiB, so no step rehashes the whole index. Sparse pages merge again. Entries can be walked
+/// in hash order, which gives SCAN its guarantee: a cursor means "every lower hash was returned", at any size.
 /// This is a mutable struct, embedded in its owner. A copy takes over its memory.
 /// </remarks>
 internal struct HashIndex
@@ -22,6 +22,9 @@ internal struct HashIndex
     public const int PositionSize = 10;
 
     private const int SplitBuckets = 256;
+
+    /// <summary>Two halves merge at this many entries: a quarter of what splits a page.</summary>
+    private const int MergeCount = SplitBuckets * (BucketPage.BucketWords - 1) / 4;
     private const int DepthLimit = 32 - BucketPage.TagBits;
 
     /// <summary>The only page while there is no directory; default afterwards.</summary>
@@ -102,6 +105,10 @@ internal struct HashIndex
         {
             Resize(location.Hash);
         }
+
+        while (_depth > 0 && TryMerge(location.Hash))
+        {
+        }
     }
 
     /// <summary>
@@ -123,10 +130,14 @@ internal struct HashIndex
                 {
                     if (found.Count >= count && (i == 0 || words[i].Tag != words[i - 1].Tag))
                     {
-                        return page.HashOf(from, words[i].Tag);
+                        return Math.Max(from, page.HashOf(from, words[i].Tag));
                     }
 
-                    found.Add(words[i].Entry);
+                    // A cursor from before a merge can point between the hashes of one tag.
+                    if (page.HashOf(from, words[i].Tag) >= from || KeyHash.Of(words[i].Entry.Key) >= from)
+                    {
+                        found.Add(words[i].Entry);
+                    }
                 }
             }
         }
@@ -321,6 +332,69 @@ internal struct HashIndex
 
         _root = default;
         _depth++;
+    }
+
+    /// <summary>Undoes <see cref="Split"/> if both halves are sparse. Tags only lose a bit, so no key is read.</summary>
+    private bool TryMerge(uint hash)
+    {
+        if (PageOf(hash) is not { Count: <= MergeCount, Depth: var depth })
+        {
+            return false;
+        }
+
+        var bit = 1u << (32 - depth);
+        var (low, high) = (PageOf(hash & ~bit), PageOf(hash | bit));
+        if (low.Depth != high.Depth || low.Count + high.Count > MergeCount)
+        {
+            return false;
+        }
+
+        var merged = new BucketPage(BucketsFor(low.Count + high.Count));
+        Bytes += merged.Bytes - low.Buckets.Bytes - high.Buckets.Bytes;
+        Absorb(low.Buckets, 0);
+        Absorb(high.Buckets, 1u << BucketPage.TagBits);
+        Store(hash, new Page { Buckets = merged, Count = low.Count + high.Count, Depth = depth - 1 });
+        if (depth == _depth)
+        {
+            TryHalveDirectory();
+        }
+
+        return true;
+
+        void Absorb(BucketPage half, uint side)
+        {
+            for (var i = 0; i < half.Length; i++)
+            {
+                if (half[i].Entry is { Exists: true } entry)
+                {
+                    merged.Insert((side | half[i].Tag) >> 1, entry);
+                }
+            }
+
+            half.Free();
+        }
+    }
+
+    private void TryHalveDirectory()
+    {
+        var half = 1 << (_depth - 1);
+        for (var i = 0; i < half; i++)
+        {
+            if (_directory[2 * i].Depth == _depth)
+            {
+                return;
+            }
+        }
+
+        for (var i = 0; i < half; i++)
+        {
+            _directory[i] = _directory[2 * i];
+        }
+
+        _root = --_depth == 0 ? _directory[0] : default;
+        Bytes -= _directory.Bytes;
+        _directory.Resize(_depth == 0 ? 0 : half);
+        Bytes += _directory.Bytes;
     }
 
     /// <summary>Where an entry is; valid until the next insertion or removal.</summary>
