@@ -15,7 +15,7 @@ public sealed partial class SlotTable
         {
             hash = HashValue.Create(key);
             hash.Set(field, value);
-            Put(KeyHash.Of(key), default, hash.Entry);
+            Put(hash.Entry);
             return true;
         }
 

@@ -16,7 +16,7 @@ public sealed partial class SlotTable
         {
             list = ListValue.Create(key);
             list.Insert(0, element);
-            Put(KeyHash.Of(key), default, list.Entry);
+            Put(list.Entry);
             return list;
         }
 

@@ -18,7 +18,7 @@ public sealed partial class SlotTable
             Record(EffectKind.AddMember, key, member);
             existing = set = SetValue.Create(key);
             set.Add(member);
-            Put(KeyHash.Of(key), default, set.Entry);
+            Put(set.Entry);
             return true;
         }
 

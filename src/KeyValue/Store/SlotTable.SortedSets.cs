@@ -18,7 +18,7 @@ public sealed partial class SlotTable
         {
             existing = set = SortedSetValue.Create(key);
             set.Set(member, score);
-            Put(KeyHash.Of(key), default, set.Entry);
+            Put(set.Entry);
             return true;
         }
 
@@ -74,6 +74,11 @@ public sealed partial class SlotTable
         {
             case EffectKind.SetScore:
                 var score = BitConverter.Int64BitsToDouble(effect.Number());
+                if (double.IsNaN(score))
+                {
+                    return false;
+                }
+
                 SetScore(effect.Key, ref set, effect.Bytes(), score);
                 return true;
             case EffectKind.RemoveScore:

@@ -258,6 +258,13 @@ public sealed partial class SlotTable
         return found;
     }
 
+    /// <summary>Takes over the entry, in the place of whatever its key holds.</summary>
+    private void Put(Entry entry)
+    {
+        var hash = KeyHash.Of(entry.Key);
+        Put(hash, _index.Find(hash, entry.Key), entry);
+    }
+
     /// <summary>Takes over the entry: inserts it, or puts it in the place of the one that was found.</summary>
     private void Put(uint hash, HashIndex.Location found, Entry entry)
     {

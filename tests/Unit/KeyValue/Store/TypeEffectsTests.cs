@@ -1,9 +1,12 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Storage;
+using Trefoil.Unit.KeyValue.Memory;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Store;
@@ -19,6 +22,7 @@ public sealed class TypeEffectsTests
     [InlineData(3)]
     public void A_store_replayed_from_its_log_equals_the_one_that_wrote_it(ulong seed)
     {
+        using var heap = new HeapWatch();
         var disk = new MemoryDisk();
         var space = new Keyspace();
         var wal = Open(disk, (_, _) => { });
@@ -42,6 +46,51 @@ public sealed class TypeEffectsTests
         }
 
         Assert.Equal(0, space.Bytes);
+        heap.AssertAccountedBy(replayed.Table(Slot));
+    }
+
+    /// <summary>With two entries of one key, defragmentation would leave a freed one in the index.</summary>
+    [Theory]
+    [InlineData((int)EffectKind.SetField, EntryType.Hash)]
+    [InlineData((int)EffectKind.PushTail, EntryType.List)]
+    [InlineData((int)EffectKind.AddMember, EntryType.Set)]
+    [InlineData((int)EffectKind.SetScore, EntryType.SortedSet)]
+    public void An_effect_on_a_key_of_another_type_replaces_it(int kind, EntryType type)
+    {
+        using var heap = new HeapWatch();
+        var space = new Keyspace();
+        space.Table(Slot).SetString("k"u8, "v"u8, KeyedValue.NoExpiry);
+
+        Assert.True(space.Apply(1, Effect((EffectKind)kind, score: 1)));
+
+        Assert.Equal((1, type), (space.Count, space.Table(Slot).Find("k"u8, 0).Type));
+        heap.AssertAccountedBy(space.Table(Slot));
+    }
+
+    /// <summary>It has no place in the order, so its removal would leave a freed entry in the tree.</summary>
+    [Fact]
+    public void An_effect_with_a_score_that_is_no_number_is_refused()
+    {
+        var space = new Keyspace();
+        Assert.False(space.Apply(1, Effect(EffectKind.SetScore, double.NaN)));
+        Assert.Equal(0, space.Count);
+    }
+
+    private static byte[] Effect(EffectKind kind, double score)
+    {
+        var effect = new EffectWriter();
+        effect.Begin(Slot, kind, "k"u8);
+        if (kind == EffectKind.SetScore)
+        {
+            effect.Number(BitConverter.DoubleToInt64Bits(score));
+        }
+        else if (kind == EffectKind.SetField)
+        {
+            effect.Bytes("field"u8);
+        }
+
+        effect.Bytes("member"u8);
+        return effect.Written.ToArray();
     }
 
     private delegate void Recorded(ulong lsn, ReadOnlySpan<byte> record);
@@ -185,6 +234,7 @@ public sealed class TypeEffectsTests
             contents.Add($"{Encoding.ASCII.GetString(key)} {entry.Type} {string.Join(',', parts.Concat(members.Order(StringComparer.Ordinal)))}");
         }
 
+        GC.KeepAlive(space);
         contents.Sort(StringComparer.Ordinal);
         return contents;
     }
