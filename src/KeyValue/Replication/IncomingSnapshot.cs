@@ -74,10 +74,10 @@ internal sealed class IncomingSnapshot(
 
     private void Run(ulong transfer, IDiskFile file)
     {
-        var isGood = false;
+        var (isGood, aside) = (false, keys.Another());
         try
         {
-            isGood = TryInstall(file);
+            isGood = TryInstall(file, aside);
         }
         catch (DiskFailure failure)
         {
@@ -91,13 +91,14 @@ internal sealed class IncomingSnapshot(
             throw;
         }
 
+        aside.Discard(); // The next try may come long before a collection would free a refused copy.
         _installing = false;
         post(new ReplicaInput.Installed(transfer, isGood));
     }
 
-    private bool TryInstall(IDiskFile file)
+    private bool TryInstall(IDiskFile file, Keyspace aside)
     {
-        if (!TryLoad(file, out var aside, out var load))
+        if (!TryLoad(file, aside, out var load))
         {
             return false;
         }
@@ -125,9 +126,8 @@ internal sealed class IncomingSnapshot(
     }
 
     /// <summary>Whole, of a primary, and durable: then it may count. A disk that cannot hold it costs nothing but this try.</summary>
-    private bool TryLoad(IDiskFile file, out Keyspace aside, out SnapshotLoad load)
+    private bool TryLoad(IDiskFile file, Keyspace aside, out SnapshotLoad load)
     {
-        aside = keys.Another();
         load = SnapshotLoad.None;
         try
         {

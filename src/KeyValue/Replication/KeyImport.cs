@@ -61,6 +61,7 @@ internal sealed class KeyImport(KeyValueServer server, KeyStorage storage)
         var load = SnapshotReader.Load(storage.Disk, SnapshotFiles.Import, aside, workers, limit);
         if ((limit is { IsExceeded: true } ? "it does not fit. Raise the memory limit" : load.Refusal) is { } problem)
         {
+            aside.Discard();
             Refuse(problem);
             return;
         }

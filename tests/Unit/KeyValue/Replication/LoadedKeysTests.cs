@@ -4,6 +4,7 @@ using Trefoil.Node.Recovery;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;
+using Trefoil.Unit.KeyValue.Memory;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Rdb;
 using Xunit;
@@ -45,6 +46,19 @@ public sealed class LoadedKeysTests
             "it is renamed", () => restored.Disk.Exists(SnapshotFiles.NotImported), TimeSpan.FromSeconds(20));
         restored.Lead(Cluster, 5);
         Assert.Equal(1, restored.Keys.Count);
+    }
+
+    [Fact]
+    public void A_restored_backup_that_does_not_fit_is_kept_aside_and_leaves_nothing_in_memory()
+    {
+        using var restored = Copy.Open(
+            Backup(), adjust: options => options with { HasPeers = true, MemoryRoom = 100_000 });
+        using var heap = new HeapWatch();
+
+        restored.Lead(Cluster, 5);
+
+        Assert.True(restored.Disk.Exists(SnapshotFiles.NotImported));
+        Assert.Equal((0, 0), (restored.Keys.Count, heap.Bytes));
     }
 
     [Fact]
@@ -102,8 +116,12 @@ public sealed class LoadedKeysTests
         primary.Replica.MakeSnapshot(1);
         primary.Replica.ReadSnapshot(1, 0, 1 << 20, bytes);
 
-        replica.Replica.Receive(1, 0, bytes.Written);
-        replica.Replica.Install(1);
+        using (var heap = new HeapWatch())
+        {
+            replica.Replica.Receive(1, 0, bytes.Written);
+            replica.Replica.Install(1);
+            Assert.Equal(0, heap.Bytes);
+        }
 
         Assert.Equal(new ReplicaInput.Installed(1, false), replica.Told());
         Assert.Contains("no memory for its primary's keys", Assert.Single(warnings));
