@@ -26,6 +26,23 @@ public class HashSlotTests
         }
     }
 
+    [Fact]
+    public void The_checksum_of_every_length_is_that_of_the_bitwise_definition()
+    {
+        var (random, bytes, remainder) = (new Prng(3), new byte[300], 0);
+        for (var length = 1; length <= bytes.Length; length++)
+        {
+            bytes[length - 1] = (byte)random.Below(256);
+            remainder ^= bytes[length - 1] << 8;
+            for (var bit = 0; bit < 8; bit++)
+            {
+                remainder = (remainder << 1) ^ (remainder >= 0x8000 ? 0x11021 : 0);
+            }
+
+            Assert.Equal(remainder, Crc16.Of(bytes.AsSpan(0, length)));
+        }
+    }
+
     /// <summary>Slots computed with Python's <c>binascii.crc_hqx</c>.</summary>
     [Theory]
     [InlineData("", "", 0)]
