@@ -24,11 +24,11 @@ internal sealed class Timings
     }
 
     /// <summary>For a histogram that only one thread writes.</summary>
-    public void RecordUnshared(long nanos)
+    public void RecordUnshared(long nanos, int count = 1)
     {
         ref var bucket = ref BucketOf(nanos);
-        bucket.Nanos += nanos;
-        bucket.Count++;
+        bucket.Nanos += nanos * count;
+        bucket.Count += count;
     }
 
     /// <summary>A histogram for another writer, which <see cref="Read"/> includes. One caller at a time.</summary>

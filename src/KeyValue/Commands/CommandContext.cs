@@ -15,12 +15,14 @@ public sealed class CommandContext
     private byte[] _source = [];
     private int _origin;
     private ArgumentRange[] _ranges = [];
+    private int _firstRange;
 
     internal CommandContext(Connection client, KeyValueServer server)
     {
         Client = client;
         Server = server;
         Store = server.Store;
+        Timer = new CommandTimer(this, server);
     }
 
     /// <summary>Number of arguments, the command's name included.</summary>
@@ -32,7 +34,7 @@ public sealed class CommandContext
         get
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count);
-            ref readonly var range = ref _ranges[index];
+            ref readonly var range = ref _ranges[_firstRange + index];
             return new ReadOnlySpan<byte>(_source, _origin + range.Start, range.Length);
         }
     }
@@ -61,7 +63,10 @@ public sealed class CommandContext
     /// <summary>Where the keys of the command being routed stand; filled by whoever needs it, when it needs it.</summary>
     internal List<(int Position, KeySpecification Specification)> Keys { get; } = [];
 
-    internal long StartedTicks { get; set; }
+    /// <summary>The slot of argument 1, if the command was parsed ahead and that is its first key; else -1.</summary>
+    internal int ParsedSlot { get; private set; } = -1;
+
+    internal CommandTimer Timer { get; }
 
     /// <summary>Where commands are counted; held only during <see cref="CommandLoop.Run"/>.</summary>
     internal StatisticsShard Shard { get; set; } = null!;
@@ -95,7 +100,7 @@ public sealed class CommandContext
     }
 
     /// <summary>The arguments alone.</summary>
-    internal CommandArguments Words => new(_source.AsSpan(_origin), _ranges.AsSpan(0, Count));
+    internal CommandArguments Words => new(_source.AsSpan(_origin), _ranges.AsSpan(_firstRange, Count));
 
     /// <summary>True if argument <paramref name="index"/> is <paramref name="upper"/> in any case (ASCII).</summary>
     public bool Is(int index, ReadOnlySpan<byte> upper) => Ascii.EqualsIgnoreCase(this[index], upper);
@@ -113,8 +118,8 @@ public sealed class CommandContext
         var length = 0;
         for (var i = 0; i < Count; i++)
         {
-            ranges[i] = new ArgumentRange(length, _ranges[i].Length);
-            length += _ranges[i].Length;
+            ranges[i] = new ArgumentRange(length, this[i].Length);
+            length += this[i].Length;
         }
 
         var arguments = new byte[length];
@@ -140,5 +145,18 @@ public sealed class CommandContext
         _origin = origin;
         _ranges = ranges;
         Count = count;
+        (_firstRange, ParsedSlot) = (0, -1);
+    }
+
+    /// <summary>Makes a command of the batch the one in this context.</summary>
+    internal void Take(byte[] source, int origin, CommandBatch batch, in ParsedCommand command)
+    {
+        // Comparing is cheaper than the write barrier, and within a batch they rarely change.
+        if (_source != source || _ranges != batch.Ranges)
+        {
+            (_source, _ranges) = (source, batch.Ranges);
+        }
+
+        (_origin, _firstRange, Count, ParsedSlot) = (origin, command.FirstRange, command.Count, command.Slot);
     }
 }

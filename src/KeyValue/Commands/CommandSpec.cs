@@ -57,6 +57,9 @@ public sealed class CommandSpec
     /// <summary>It needs no isolation from other event loops, although it has no keys.</summary>
     internal bool IsConcurrent { get; init; }
 
+    /// <summary>It has a key and takes about constant time. Redis does not call SET fast, since it may free a value.</summary>
+    internal bool IsQuick { get; set; }
+
     internal NameIndex? SubcommandIndex { get; set; }
 
     /// <summary>It changes keys, or would be sent to replicas all the same: Redis has a flag for that (may_replicate), but COMMAND does not show it.</summary>

@@ -60,6 +60,7 @@ public sealed class CommandTable
             }
 
             row.Subcommands = children;
+            row.IsQuick = row.Keys.First == 1 && (row.Has(CommandFlags.Fast) || row.Name == "set");
             served.Add(row);
         }
 

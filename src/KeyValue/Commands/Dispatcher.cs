@@ -13,6 +13,9 @@ namespace Trefoil.KeyValue.Commands;
 /// <summary>From arguments to handler: lookup → arity → authentication → slot → owner → run under the slot's lock. Redis' processCommand.</summary>
 internal sealed class Dispatcher
 {
+    /// <summary>A command with a longer reply is timed alone, because copying the reply takes time.</summary>
+    private const int SmallReplyBytes = 1024;
+
     private readonly KeyValueServer _server;
     private readonly CommandTable _table;
     private readonly Router _router;
@@ -32,11 +35,15 @@ internal sealed class Dispatcher
     /// <summary>MULTI and EXEC.</summary>
     public TransactionRunner Transactions { get; }
 
-    public void Run(CommandContext context)
+    /// <summary>Runs, queues, parks or refuses the command in the context.</summary>
+    /// <param name="context">Has the arguments.</param>
+    /// <param name="named">What argument 0 stands for; null if unknown.</param>
+    /// <param name="sharesClock">See <see cref="CommandTimer"/>.</param>
+    public void Run(CommandContext context, CommandSpec? named, bool sharesClock)
     {
         var mark = context.Reply.Length;
         var view = _server.View;
-        var spec = Find(context);
+        var spec = named is { SubcommandIndex: null } ? named : Find(context, named);
         if (spec is null || Refuse(context, spec) || (context.Slot = _router.Route(context, spec, view)) == Router.Refused
             || (_server.Memory.IsExceeded && RefuseGrowth(context, spec)) || _copies.Refuse(context, spec, view)
             || !MayQueue(context, spec, view) || RefuseListener(context, spec))
@@ -58,8 +65,11 @@ internal sealed class Dispatcher
             return;
         }
 
-        context.Command = spec;
-        context.Client.LastCommand = spec;
+        if (context.Command != spec || context.Client.LastCommand != spec)
+        {
+            context.Command = context.Client.LastCommand = spec;
+        }
+
         if (context.Client.Transaction is not null && !TransactionCommands.IsImmediate(spec))
         {
             Transactions.Queue(context, spec);
@@ -74,19 +84,17 @@ internal sealed class Dispatcher
             return; // It comes again, as if it had not been here: ASKING still holds.
         }
 
-        // One reading of the clock per command: where one ends the next begins, so a command's time includes its parsing.
-        var now = _server.Time.GetTimestamp();
         if (ran)
         {
+            Note(context, spec, mark, sharesClock && context.Reply.Length - mark <= SmallReplyBytes);
             Tell(context, spec, name);
-            Note(context, spec, mark, now - context.StartedTicks);
         }
         else
         {
+            context.Timer.Start();
             _server.Statistics.Rejected(context, spec, mark);
         }
 
-        context.StartedTicks = now;
         EndAsking(context, spec);
     }
 
@@ -213,22 +221,16 @@ internal sealed class Dispatcher
         }
 
         Tell(context, spec);
-        var now = _server.Time.GetTimestamp();
-        Note(context, spec, mark, now - context.StartedTicks);
-        context.StartedTicks = now;
+        Note(context, spec, mark, sharesClock: false);
     }
 
-    private void Note(CommandContext context, CommandSpec spec, int mark, long ticks)
+    private void Note(CommandContext context, CommandSpec spec, int mark, bool sharesClock)
     {
-        _server.Statistics.Ran(context, spec, mark, ticks);
+        context.Timer.Ran(spec, sharesClock);
+        _server.Statistics.Answered(context, spec, mark);
         if (spec.IsAudited)
         {
             AdminAudit.Record(context, spec);
-        }
-
-        if (ticks >= _server.SlowTicks)
-        {
-            _server.NoteSlow(context, spec, ticks);
         }
     }
 
@@ -283,16 +285,15 @@ internal sealed class Dispatcher
         context.Client.WrittenLsn = table.LastLsn;
     }
 
-    private CommandSpec? Find(CommandContext context)
+    private CommandSpec? Find(CommandContext context, CommandSpec? spec)
     {
-        var spec = _table.Find(context[0]);
         if (spec is null)
         {
             context.Reply.Error(Unknown(context));
             return null;
         }
 
-        if (spec.Subcommands.Count == 0 || context.Count == 1)
+        if (context.Count == 1)
         {
             return spec;
         }

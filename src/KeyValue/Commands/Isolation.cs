@@ -26,7 +26,7 @@ internal static class Isolation
 
         loops.RunAlone();
         context.NowMs = context.Server.NowMs;
-        context.StartedTicks = context.Server.Time.GetTimestamp();
+        context.Timer.Start();
         return true;
     }
 

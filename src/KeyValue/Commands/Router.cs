@@ -24,24 +24,27 @@ internal sealed class Router(KeyValueServer server)
     /// <summary>The slot of the command's keys if this node serves it, <see cref="Keyless"/>, or <see cref="Refused"/> with the error written.</summary>
     public int Route(CommandContext context, CommandSpec spec, ClusterView view)
     {
-        if (spec.KeySpecs.Count == 0)
+        var slot = context.ParsedSlot;
+        return slot >= 0 && spec.Keys.Last == 1 && !spec.Has(CommandFlags.MovableKeys) && view.Owns(slot) && view.IsUp
+            ? slot
+            : RouteKeys(context, spec, view);
+    }
+
+    private int RouteKeys(CommandContext context, CommandSpec spec, ClusterView view)
+    {
+        if (spec.KeySpecs.Count == 0 || spec.Keys.First >= context.Count)
         {
             return Keyless;
         }
 
         int slot;
-        if (spec.Keys.First >= context.Count)
-        {
-            return Keyless;
-        }
-
         if (spec.Keys.First == 0 || spec.Has(CommandFlags.MovableKeys))
         {
             slot = SlotOfFoundKeys(context, spec, view);
         }
         else
         {
-            slot = HashSlot.Of(context[spec.Keys.First]);
+            slot = context.ParsedSlot >= 0 ? context.ParsedSlot : HashSlot.Of(context[spec.Keys.First]);
             var last = spec.Keys.Last < 0 ? context.Count + spec.Keys.Last : spec.Keys.Last;
             if (last > spec.Keys.First)
             {

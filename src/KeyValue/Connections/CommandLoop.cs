@@ -63,22 +63,24 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
         }
 
         var shard = client.Context.Shard = server.Statistics.Hold();
+        var batch = CommandBatch.Rent();
         try
         {
-            return RunAll(buffer, ref start, end, slice);
+            return RunAll(batch, buffer, ref start, end, slice);
         }
         finally
         {
+            client.Context.Timer.Settle();
+            batch.Return();
             shard.Release();
         }
     }
 
-    private LoopState RunAll(byte[] buffer, ref int start, int end, int slice)
+    private LoopState RunAll(CommandBatch batch, byte[] buffer, ref int start, int end, int slice)
     {
-        var (context, began) = (client.Context, start);
+        var (context, sliceEnd) = (client.Context, (long)start + slice);
         var nowMs = server.NowMs;
         context.NowMs = nowMs;
-        context.StartedTicks = server.Time.GetTimestamp();
         client.LastInteractionMs = nowMs;
         client.ParkedUntil = _resumed ? client.ParkedUntil : 0;
         _resumed = false;
@@ -97,34 +99,27 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
 
         while (start < end)
         {
-            if (start - began > slice)
+            var first = start;
+            if (first > sliceEnd)
             {
                 return LoopState.Full;
             }
 
-            var status = _parser.Read(new ReadOnlySpan<byte>(buffer, start, end - start), out var consumed);
-            if (status == ParseStatus.Incomplete)
+            // A login may lift the parser's limits, so nothing is parsed ahead before it. Others change between runs.
+            var commands = _parser.IsBetweenCommands && !_parser.Unauthenticated
+                ? batch.Read(buffer.AsSpan(start, end - start), _parser.Limits.MaxBulk, context)
+                : default;
+            var state = commands.IsEmpty
+                ? RunOne(context, buffer, ref start, end)
+                : RunBatch(batch, commands, buffer, ref start, sliceEnd);
+            if (state != LoopState.Hungry)
+            {
+                return state;
+            }
+
+            if (start == first)
             {
                 break;
-            }
-
-            if (status == ParseStatus.Error)
-            {
-                client.Output.Error(_parser.Error);
-                client.CloseAfterReply = true;
-                return LoopState.Closing;
-            }
-
-            var first = start;
-            start += consumed;
-            if (status == ParseStatus.Command && Execute(context, buffer, first) is var state and not LoopState.Hungry)
-            {
-                if (_parked)
-                {
-                    start = first;
-                }
-
-                return state;
             }
         }
 
@@ -171,6 +166,7 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     private LoopState RunOn(CommandContext context)
     {
         var mark = client.Output.Length;
+        context.Timer.Start();
         context.AnswerDeferred();
         server.Dispatcher.Transactions.Continue(context);
         if (context.Deferred is { } work)
@@ -208,16 +204,67 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
         return LoopState.Deferred;
     }
 
-    private LoopState Execute(CommandContext context, byte[] buffer, int first)
+    private LoopState RunBatch(
+        CommandBatch batch, ReadOnlySpan<ParsedCommand> commands, byte[] buffer, ref int start, long sliceEnd)
     {
-        var line = _parser.Line;
-        context.Arguments(line ?? buffer, line is null ? first : 0, _parser.Ranges, _parser.Count);
+        var context = client.Context;
+        context.Timer.Start();
+        foreach (ref readonly var command in commands)
+        {
+            if (start > sliceEnd)
+            {
+                return LoopState.Full;
+            }
+
+            context.Take(buffer, start, batch, command);
+            var state = Execute(context, command.Spec, command.SharesClock);
+            start += _parked ? 0 : command.Length;
+            if (state != LoopState.Hungry)
+            {
+                return state;
+            }
+
+            if (!command.SharesClock)
+            {
+                context.Timer.Settle();
+            }
+        }
+
+        return LoopState.Hungry;
+    }
+
+    /// <summary>Takes whatever comes next: a line, an error, a large command. Consumes nothing if it is incomplete.</summary>
+    private LoopState RunOne(CommandContext context, byte[] buffer, ref int start, int end)
+    {
+        var status = _parser.Read(new ReadOnlySpan<byte>(buffer, start, end - start), out var consumed);
+        if (status == ParseStatus.Error)
+        {
+            client.Output.Error(_parser.Error);
+            client.CloseAfterReply = true;
+            return LoopState.Closing;
+        }
+
+        var state = LoopState.Hungry;
+        if (status == ParseStatus.Command)
+        {
+            var line = _parser.Line;
+            context.Arguments(line ?? buffer, line is null ? start : 0, _parser.Ranges, _parser.Count);
+            context.Timer.Start();
+            state = Execute(context, server.Table.Find(context[0]), sharesClock: false);
+        }
+
+        start += _parked ? 0 : consumed;
+        return state;
+    }
+
+    private LoopState Execute(CommandContext context, CommandSpec? named, bool sharesClock)
+    {
         context.Deferred = null;
         var output = client.Output;
         var mark = output.Length;
         try
         {
-            server.Dispatcher.Run(context);
+            server.Dispatcher.Run(context, named, sharesClock);
         }
         catch (ReplyTooLongException)
         {

@@ -19,7 +19,8 @@ internal sealed class LatencyHistogram
     /// <summary>Recorded calls.</summary>
     public long Total => _counts.Sum();
 
-    public void Record(long nanoseconds) => _counts[IndexOf((ulong)Math.Clamp(nanoseconds, 1, Highest))]++;
+    public void Record(long nanoseconds, int calls = 1) =>
+        _counts[IndexOf((ulong)Math.Clamp(nanoseconds, 1, Highest))] += calls;
 
     public void Add(LatencyHistogram other)
     {

@@ -109,9 +109,13 @@ public sealed class ServerStatistics(TimeProvider time)
         return sum is { Total: > 0 } ? sum : null;
     }
 
-    internal void Ran(CommandContext context, CommandSpec spec, int mark, long ticks)
+    /// <summary>Counts calls of this many ticks each.</summary>
+    internal void Ran(CommandContext context, CommandSpec spec, long ticks, int calls) =>
+        context.Shard.Ran(spec, ticks, calls, _nanosecondsPerTick, TracksLatency);
+
+    /// <summary>Counts the reply from <paramref name="mark"/> on of a command that ran, if it is an error.</summary>
+    internal void Answered(CommandContext context, CommandSpec spec, int mark)
     {
-        context.Shard.Ran(spec, ticks, _nanosecondsPerTick, TracksLatency);
         if (IsError(context.Reply, mark))
         {
             context.Shard[spec].Failed++;

@@ -19,20 +19,20 @@ internal sealed class StatisticsShard(Timings durations)
 
     public void Release() => Volatile.Write(ref _isHeld, 0);
 
-    /// <summary>Counts a call of this many ticks.</summary>
-    public void Ran(CommandSpec spec, long ticks, long nanosecondsPerTick, bool tracksLatency)
+    /// <summary>Counts calls of this many ticks each.</summary>
+    public void Ran(CommandSpec spec, long ticks, int calls, long nanosecondsPerTick, bool tracksLatency)
     {
         ref var command = ref this[spec];
-        command.Calls++;
-        command.Ticks += ticks;
+        command.Calls += calls;
+        command.Ticks += ticks * calls;
         if (tracksLatency)
         {
-            (command.Latencies ??= new LatencyHistogram()).Record(ticks * nanosecondsPerTick);
+            (command.Latencies ??= new LatencyHistogram()).Record(ticks * nanosecondsPerTick, calls);
         }
 
         if (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly | CommandFlags.PubSub) && !spec.Has(CommandFlags.Admin))
         {
-            durations.RecordUnshared(ticks * nanosecondsPerTick);
+            durations.RecordUnshared(ticks * nanosecondsPerTick, calls);
         }
     }
 

@@ -57,6 +57,9 @@ public sealed class CommandParser
     /// <summary>True between the pieces of one command.</summary>
     public bool InCommand => _remaining != NotStarted;
 
+    /// <summary>It has looked at no part of the next command, be that an array or a line.</summary>
+    internal bool IsBetweenCommands => _position == 0;
+
     /// <summary>Looks for one command at the start of <paramref name="input"/>; <paramref name="consumed"/> is 0 unless it was found.</summary>
     public ParseStatus Read(ReadOnlySpan<byte> input, out int consumed)
     {

@@ -22,6 +22,12 @@ internal static class RespFormat
             span[1] = (byte)('0' + value);
             digits = 1;
         }
+        else if ((ulong)value < 100)
+        {
+            var (tens, ones) = Math.DivRem((uint)value, 10);
+            (span[1], span[2]) = ((byte)('0' + tens), (byte)('0' + ones));
+            digits = 2;
+        }
         else
         {
             Utf8Formatter.TryFormat(value, span[1..], out digits);

@@ -73,6 +73,31 @@ public sealed class CommandParserTests
     }
 
     [Fact]
+    public void What_is_parsed_ahead_is_what_the_parser_would_find()
+    {
+        var command = "*3\r\n$3\r\nSET\r\n$10\r\n0123456789\r\n$0\r\n\r\n"u8.ToArray();
+        var ranges = new ArgumentRange[4];
+        Assert.Equal(command.Length, WholeCommand.Read(command, 10, ranges, out _));
+        Assert.Equal(0, WholeCommand.Read(command, 9, ranges, out _));
+        Assert.Equal(0, WholeCommand.Read(command, 10, ranges.AsSpan(0, 2), out _));
+        Assert.Equal(0, WholeCommand.Read("*1\r\n$4294967297\r\na\r\n"u8, long.MaxValue, ranges, out _));
+        for (var at = 0; at < command.Length; at++)
+        {
+            Assert.Equal(0, WholeCommand.Read(command.AsSpan(0, at), 10, ranges, out _));
+            for (var value = 0; value < 256; value++)
+            {
+                byte[] bytes = [.. command[..at], (byte)value, .. command[(at + 1)..], .. command];
+                if (WholeCommand.Read(bytes, long.MaxValue, ranges, out var count) is > 0 and var length)
+                {
+                    var parser = new CommandParser();
+                    Assert.Equal((ParseStatus.Command, length), (parser.Read(bytes, out var consumed), consumed));
+                    Assert.Equal(parser.Ranges[..parser.Count], ranges[..count]);
+                }
+            }
+        }
+    }
+
+    [Fact]
     public void A_half_received_bulk_says_how_many_bytes_it_needs()
     {
         var parser = new CommandParser();
