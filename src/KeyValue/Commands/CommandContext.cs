@@ -4,6 +4,7 @@ using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
@@ -16,6 +17,7 @@ public sealed class CommandContext
     private int _origin;
     private ArgumentRange[] _ranges = [];
     private int _firstRange;
+    private uint _parsedHash;
 
     internal CommandContext(Connection client, KeyValueServer server)
     {
@@ -99,6 +101,9 @@ public sealed class CommandContext
         answer?.Invoke();
     }
 
+    /// <summary>The <see cref="KeyHash"/> of an argument.</summary>
+    internal uint HashOf(int index) => index == 1 && ParsedSlot >= 0 ? _parsedHash : KeyHash.Of(this[index]);
+
     /// <summary>The arguments alone.</summary>
     internal CommandArguments Words => new(_source.AsSpan(_origin), _ranges.AsSpan(_firstRange, Count));
 
@@ -158,5 +163,6 @@ public sealed class CommandContext
         }
 
         (_origin, _firstRange, Count, ParsedSlot) = (origin, command.FirstRange, command.Count, command.Slot);
+        _parsedHash = command.Hash;
     }
 }

@@ -57,7 +57,7 @@ public sealed class CommandSpec
     /// <summary>It needs no isolation from other event loops, although it has no keys.</summary>
     internal bool IsConcurrent { get; init; }
 
-    /// <summary>It has a key and takes about constant time. Redis does not call SET fast, since it may free a value.</summary>
+    /// <summary>It has a key and takes about constant time: what Redis calls fast, and SET.</summary>
     internal bool IsQuick { get; set; }
 
     internal NameIndex? SubcommandIndex { get; set; }

@@ -22,7 +22,7 @@ internal sealed class CommandTimer(CommandContext context, KeyValueServer server
 
     private readonly long _maxShare = server.Time.TimestampFrequency * MaxShareMicros / 1_000_000;
 
-    /// <summary>The lowest threshold at which runs share a reading; never with a clock that the kernel's does not follow.</summary>
+    /// <summary>The lowest slow threshold at which runs share a reading; null with a virtual clock.</summary>
     private readonly long? _sharesFrom = OperatingSystem.IsLinux() && server.Time == TimeProvider.System
         ? server.Time.TimestampFrequency * CoarseStepMs / 1000
         : null;

@@ -1,4 +1,6 @@
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -69,13 +71,40 @@ internal sealed class CommandBatch
             {
                 var key = input.Slice(ranges[1].Start, ranges[1].Length);
                 command.Slot = HashSlot.Of(key);
+                context.Store.PrefetchTable(command.Slot);
+                command.Hash = KeyHash.Of(key);
             }
 
             used += arguments;
             input = input[length..];
         }
 
+        if (count > 1)
+        {
+            Prefetch(commands[..count], context.Store);
+        }
+
         return commands[..count];
+    }
+
+    /// <summary>A table leads to a bucket and that to an entry. Each stage is started for all before the next.</summary>
+    private static void Prefetch(ReadOnlySpan<ParsedCommand> commands, Keyspace store)
+    {
+        foreach (ref readonly var command in commands)
+        {
+            if (command.Slot >= 0)
+            {
+                store.ExistingTable(command.Slot)?.PrefetchBucket(command.Hash);
+            }
+        }
+
+        foreach (ref readonly var command in commands)
+        {
+            if (command.Slot >= 0)
+            {
+                store.ExistingTable(command.Slot)?.PrefetchEntry(command.Hash);
+            }
+        }
     }
 }
 
@@ -96,6 +125,9 @@ internal struct ParsedCommand
 
     /// <summary>The slot of argument 1 if that is its first key, else -1.</summary>
     public int Slot;
+
+    /// <summary>The hash of that key, if there is a slot.</summary>
+    public uint Hash;
 
     /// <summary>It is quick and small, and the next one is the same command (see <see cref="CommandTimer"/>).</summary>
     public bool SharesClock;

@@ -233,7 +233,7 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
         return LoopState.Hungry;
     }
 
-    /// <summary>Takes whatever comes next: a line, an error, a large command. Consumes nothing if it is incomplete.</summary>
+    /// <summary>Takes what comes next: a line, an error, a large command. Consumes nothing if incomplete.</summary>
     private LoopState RunOne(CommandContext context, byte[] buffer, ref int start, int end)
     {
         var status = _parser.Read(new ReadOnlySpan<byte>(buffer, start, end - start), out var consumed);

@@ -126,6 +126,9 @@ internal readonly unsafe struct BucketPage
             var entry = (byte*)(bucket[BitOperations.TrailingZeroCount(matches)] & AddressMask);
             Prefetch.Line(entry);
             Prefetch.Line(entry + BucketSize);
+
+            // Entries are not aligned, so one of up to 128 bytes may reach into a third line.
+            Prefetch.Line(entry + (2 * BucketSize) - 1);
         }
         else
         {

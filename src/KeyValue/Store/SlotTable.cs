@@ -50,9 +50,12 @@ public sealed partial class SlotTable
     public long Misses { get; private set; }
 
     /// <summary>Looks a key up for a command that changes it or asks about it; an expired key is removed first.</summary>
-    internal KeyEntry Find(ReadOnlySpan<byte> key, long nowMs)
+    internal KeyEntry Find(ReadOnlySpan<byte> key, long nowMs) => FindHashed(KeyHash.Of(key), key, nowMs);
+
+    /// <summary>As <see cref="Find"/>, for a caller that has the key's hash.</summary>
+    internal KeyEntry FindHashed(uint hash, ReadOnlySpan<byte> key, long nowMs)
     {
-        var found = Locate(KeyHash.Of(key), key, nowMs);
+        var found = Locate(hash, key, nowMs);
         if (!found.Found)
         {
             return default;
@@ -67,9 +70,12 @@ public sealed partial class SlotTable
     internal bool Contains(ReadOnlySpan<byte> key, long nowMs) => Locate(KeyHash.Of(key), key, nowMs).Found;
 
     /// <summary>As <see cref="Find"/>, counted as a hit or miss: for commands that read values.</summary>
-    internal KeyEntry Read(ReadOnlySpan<byte> key, long nowMs)
+    internal KeyEntry Read(ReadOnlySpan<byte> key, long nowMs) => ReadHashed(KeyHash.Of(key), key, nowMs);
+
+    /// <summary>As <see cref="Read"/>, for a caller that has the key's hash.</summary>
+    internal KeyEntry ReadHashed(uint hash, ReadOnlySpan<byte> key, long nowMs)
     {
-        var entry = Find(key, nowMs);
+        var entry = FindHashed(hash, key, nowMs);
         Tally(entry.Exists);
         return entry;
     }
@@ -91,7 +97,12 @@ public sealed partial class SlotTable
 
     /// <summary>Makes the key hold this string, whatever it held; <see cref="KeyedValue.NoExpiry"/> for no expiry.</summary>
     /// <remarks><paramref name="looked"/>: the command has looked the key up before and so counted its use.</remarks>
-    internal void SetString(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, bool looked = false)
+    internal void SetString(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, bool looked = false) =>
+        SetHashed(KeyHash.Of(key), key, value, expireAtMs, looked);
+
+    /// <summary>As <see cref="SetString"/>, for a caller that has the key's hash.</summary>
+    internal void SetHashed(
+        uint hash, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, bool looked = false)
     {
         if (IntegerText.TryParse(value, out var integer))
         {
@@ -100,7 +111,6 @@ public sealed partial class SlotTable
         }
 
         Record(EffectKind.SetString, key, expireAtMs, value);
-        var hash = KeyHash.Of(key);
         var found = _index.Find(hash, key);
         Overwriting(found, looked);
         if (found.Found)

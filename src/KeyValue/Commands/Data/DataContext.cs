@@ -11,11 +11,13 @@ internal static class DataContext
     /// <summary>The table of the command's slot; its lock is held.</summary>
     public static SlotTable Table(this CommandContext context) => context.Store.Table(context.Slot);
 
-    /// <summary>Looks up the key at argument 1, to be changed.</summary>
-    public static KeyEntry Find(this CommandContext context) => context.Table().Find(context[1], context.NowMs);
+    /// <summary>Looks up the key at an argument, to be changed.</summary>
+    public static KeyEntry Find(this CommandContext context, int index = 1) =>
+        context.Table().FindHashed(context.HashOf(index), context[index], context.NowMs);
 
-    /// <summary>Looks up the key at argument 1, to be read; counts the hit or miss.</summary>
-    public static KeyEntry Read(this CommandContext context) => context.Table().Read(context[1], context.NowMs);
+    /// <summary>Looks up the key at an argument, to be read; counts the hit or miss.</summary>
+    public static KeyEntry Read(this CommandContext context, int index = 1) =>
+        context.Table().ReadHashed(context.HashOf(index), context[index], context.NowMs);
 
     /// <summary>Looks up the key at argument 1 to say something about it, which is no use of it; counts the hit or miss.</summary>
     public static KeyEntry Peek(this CommandContext context) => context.Table().Peek(context[1], context.NowMs);
@@ -60,11 +62,11 @@ internal static class DataContext
     /// Looks up the value of this type at an argument's key, to be changed; null if there is no such key. False after replying WRONGTYPE.
     /// </summary>
     public static bool TryFind<T>(this CommandContext context, int index, out T? value)
-        where T : struct, IKeyedValue<T> => TryValue(context, context.Table().Find(context[index], context.NowMs), out value);
+        where T : struct, IKeyedValue<T> => TryValue(context, context.Find(index), out value);
 
     /// <summary>As <see cref="TryFind"/>, to be read; counts the hit or miss.</summary>
     public static bool TryRead<T>(this CommandContext context, int index, out T? value)
-        where T : struct, IKeyedValue<T> => TryValue(context, context.Table().Read(context[index], context.NowMs), out value);
+        where T : struct, IKeyedValue<T> => TryValue(context, context.Read(index), out value);
 
     /// <summary>Reads an integer argument within bounds, or replies <paramref name="error"/>, whatever is wrong with it.</summary>
     public static bool TryInteger(this CommandContext context, int index, long smallest, out long value, ReadOnlySpan<byte> error)

@@ -9,7 +9,7 @@ internal static class SetCommands
     {
         if (context.Count == 3)
         {
-            context.Table().SetString(context[1], context[2], KeyedValue.NoExpiry);
+            context.Table().SetHashed(context.HashOf(1), context[1], context[2], KeyedValue.NoExpiry);
             context.Reply.Ok();
             return;
         }
@@ -33,7 +33,8 @@ internal static class SetCommands
         var refused = before.Exists ? options.IfAbsent : options.IfPresent;
         if (!refused)
         {
-            context.Table().SetString(context[1], context[2], options.KeepExpiry ? before.ExpireAtMs : expireAtMs, looked: !options.Get);
+            expireAtMs = options.KeepExpiry ? before.ExpireAtMs : expireAtMs;
+            context.Table().SetHashed(context.HashOf(1), context[1], context[2], expireAtMs, looked: !options.Get);
         }
 
         if (!options.Get)
@@ -47,7 +48,7 @@ internal static class SetCommands
         var absent = !context.Find().Exists;
         if (absent)
         {
-            context.Table().SetString(context[1], context[2], KeyedValue.NoExpiry);
+            context.Table().SetHashed(context.HashOf(1), context[1], context[2], KeyedValue.NoExpiry);
         }
 
         context.Reply.Integer(absent ? 1 : 0);
@@ -61,7 +62,7 @@ internal static class SetCommands
     {
         if (SetOptions.TryExpireAt(context, 2, seconds, absolute: false, out var expireAtMs))
         {
-            context.Table().SetString(context[1], context[3], expireAtMs);
+            context.Table().SetHashed(context.HashOf(1), context[1], context[3], expireAtMs);
             context.Reply.Ok();
         }
     }

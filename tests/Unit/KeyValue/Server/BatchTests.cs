@@ -58,7 +58,7 @@ public sealed class BatchTests
         first.Call("CONFIG SET requirepass secret");
         var wide = Encode("SADD s 1 2 3 4 5 6 7 8 9 10");
         using RespSession stranger = first.Another(), user = first.Another();
-        Assert.EndsWith("unauthenticated multibulk length\r\n", stranger.Send(Encode("GET a") + wide), StringComparison.Ordinal);
+        Assert.Matches("^-NOAUTH.*\n-ERR.*unauthenticated multibulk length", stranger.Send(Encode("GET a") + wide));
         Assert.Equal("+OK\r\n:10\r\n", user.Send(Encode("AUTH secret") + wide));
     }
 
