@@ -13,6 +13,19 @@ internal static class DoubleText
     /// <summary>A whole argument (Redis' <c>string2d</c>): no space before or after, no NaN, neither overflow nor underflow to zero.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double value)
     {
+        // Most scores are integers, and a double holds those of up to 15 digits exactly.
+        if (text.Length is > 0 and <= 15 && !text.ContainsAnyExceptInRange((byte)'0', (byte)'9'))
+        {
+            var integer = 0L;
+            foreach (var digit in text)
+            {
+                integer = (integer * 10) + (digit - '0');
+            }
+
+            value = integer;
+            return true;
+        }
+
         value = 0;
         return !text.IsEmpty && !IsSpace(text[0])
             && Prefix(text, out value, out var outOfRange) == text.Length && !outOfRange && !double.IsNaN(value);

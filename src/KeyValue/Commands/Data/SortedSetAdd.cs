@@ -107,7 +107,8 @@ internal static class SortedSetAdd
     {
         for (var i = 2; i < context.Count; i++)
         {
-            var option = context.Is(i, "NX"u8) ? Option.Nx
+            var option = context[i] is [<= (byte)'9', ..] ? Option.None // The usual case: a score.
+                : context.Is(i, "NX"u8) ? Option.Nx
                 : context.Is(i, "XX"u8) ? Option.Xx
                 : context.Is(i, "GT"u8) ? Option.Gt
                 : context.Is(i, "LT"u8) ? Option.Lt
