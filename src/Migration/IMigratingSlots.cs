@@ -26,11 +26,19 @@ public interface IMigratingSlots
     void StopReading(MigrationId id);
 
     /// <summary>
-    /// Source: appends, as framed records of at most about 64 KiB unless one value is larger, what makes an empty slot equal to this one. Under the
-    /// slot's lock, hence at one moment.
+    /// Source: appends, as framed records of at most about 64 KiB unless one value is larger, what makes an empty slot equal to this one as it is
+    /// at one moment.
     /// </summary>
     /// <returns>An LSN: records of this slot above it are not in the copy, those at or below it are.</returns>
     ulong CopySlot(int slot, ByteWriter target);
+
+    /// <summary>
+    /// Source: as <see cref="CopySlot"/>, but appends only the next part of the copy, and is called again for the same
+    /// slot until it is complete. <see cref="Read"/> goes on meanwhile, and what it passes of this slot becomes part of
+    /// the copy. <see cref="StopReading"/> gives it up.
+    /// </summary>
+    /// <returns>Null: there is more. Else the LSN that <see cref="CopySlot"/> returns.</returns>
+    ulong? CopySlice(MigrationId id, int slot, ByteWriter target) => CopySlot(slot, target);
 
     /// <summary>
     /// Source: appends the framed records from <paramref name="nextLsn"/> on that concern these slots and are newer than

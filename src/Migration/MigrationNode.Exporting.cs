@@ -141,8 +141,12 @@ public sealed partial class MigrationNode
             }
             else if (_bucket.Allows(_now))
             {
-                attempt.Copied(_slots.CopySlot(attempt.NextSlot, fresh));
-                attempt.CopiedAt = _now;
+                if (_slots.CopySlice(export.Record.Id, attempt.NextSlot, fresh) is { } lsn)
+                {
+                    attempt.Copied(lsn);
+                    attempt.CopiedAt = _now;
+                }
+
                 _bucket.Take(fresh.Length - before);
             }
             else

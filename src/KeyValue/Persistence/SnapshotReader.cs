@@ -151,7 +151,7 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
                 default:
                     ReadKey(ref rdb, type, expireAtMs, clock, ref _key);
                     (expireAtMs, clock) = (KeyedValue.NoExpiry, null);
-                    _keys++;
+                    Interlocked.Increment(ref _keys);
                     break;
             }
         }

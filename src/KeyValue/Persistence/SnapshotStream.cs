@@ -8,12 +8,15 @@ namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>A snapshot on its way to a client (SYNC): the same bytes as the file, made while they are sent.</summary>
 /// <remarks>
-/// A thread of its own writes slot after slot and waits at each chunk until the one before it has been taken, so a slow client costs two
-/// chunks of memory and no command waits for it. Where the end is a mark says, as the length is not known when the stream begins.
+/// A thread of its own writes slot after slot and waits while its chunks are not taken, so no command waits for a slow
+/// client. A mark says where the end is, as the length is not known when the stream begins.
 /// </remarks>
 internal sealed class SnapshotStream : IDiskFile
 {
-    private readonly Channel<byte[]> _chunks = Channel.CreateBounded<byte[]>(1);
+    /// <summary>Below the size at which an array goes to the large object heap.</summary>
+    private const int ChunkBytes = 64 << 10;
+
+    private readonly Channel<byte[]> _chunks = Channel.CreateBounded<byte[]>(16);
     private readonly CancellationTokenSource _stop = new();
 
     private SnapshotStream()
@@ -52,7 +55,12 @@ internal sealed class SnapshotStream : IDiskFile
     /// <inheritdoc/>
     public void Write(long offset, ReadOnlySpan<byte> source)
     {
-        _chunks.Writer.WriteAsync(source.ToArray(), _stop.Token).AsTask().GetAwaiter().GetResult();
+        for (var at = 0; at < source.Length; at += ChunkBytes)
+        {
+            var chunk = source.Slice(at, Math.Min(ChunkBytes, source.Length - at)).ToArray();
+            _chunks.Writer.WriteAsync(chunk, _stop.Token).AsTask().GetAwaiter().GetResult();
+        }
+
         Length = offset + source.Length;
     }
 

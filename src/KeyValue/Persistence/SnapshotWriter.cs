@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Unicode;
+using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
@@ -10,16 +11,17 @@ using Trefoil.Wire.Rdb;
 namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>Writes all keys as an RDB file that a Redis loads too; each slot as it is at one LSN, which stands in front of it.</summary>
-/// <remarks>
-/// No fork and no copy: a slot is written into memory under its lock, then the lock is gone and the bytes go to the file. A command waits at
-/// most as long as its own slot takes: about a microsecond per small key, a second per GB if one slot holds so much.
-/// </remarks>
-internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : IDisposable
+/// <remarks>No fork: a <see cref="SlotReader"/> reads each slot in slices. The file is written between them.</remarks>
+internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink, IDisposable
 {
     private const int FlushBytes = 1 << 20;
     private readonly RdbWriter _rdb = new();
     private readonly RdbWriter _section = new();
+    private readonly RdbWriter _slice = new();
     private ulong _crc;
+
+    /// <summary>A slot is buffered up to about this length; a longer one goes to the file as it is read.</summary>
+    public int SectionBytes { get; init; } = 7 << 20;
 
     /// <summary>Keys written so far.</summary>
     public long Keys { get; private set; }
@@ -39,7 +41,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : IDisposabl
     /// <summary>Writes the whole file and syncs it. False if <paramref name="cancelled"/> said so first.</summary>
     /// <param name="coveredLsn">Every record up to here is in it, whatever the slots' own LSNs.</param>
     /// <param name="nowMs">For the field that says when it was made, milliseconds since 1970.</param>
-    /// <param name="cancelled">Asked once per slot.</param>
+    /// <param name="cancelled">Asked before each slot and between its slices, with no lock held.</param>
     public bool Run(ulong coveredLsn, long nowMs, Func<bool> cancelled)
     {
         _rdb.Header();
@@ -61,15 +63,9 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : IDisposabl
         _rdb.ResizeDb(keys.TotalCount, keys.ExpiringCount);
         for (var slot = 0; slot < HashSlot.Count; slot++)
         {
-            if (cancelled())
+            if (cancelled() || (keys.ExistingTable(slot) is { } table && !WriteSlot(table, cancelled)))
             {
                 return false;
-            }
-
-            WriteSlot(slot);
-            if (_rdb.Length >= FlushBytes)
-            {
-                Flush();
             }
         }
 
@@ -84,51 +80,104 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : IDisposabl
     {
         _rdb.Dispose();
         _section.Dispose();
+        _slice.Dispose();
     }
 
-    private void WriteSlot(int slot)
+    void ISlotSink.Write(KeyEntry entry)
     {
-        if (keys.ExistingTable(slot) is not { } table)
+        WriteKey(entry.Key, entry.Type, entry.ExpireAtMs, entry.Clock);
+        ValueCodec.WriteBody(_slice, entry);
+    }
+
+    void ISlotSink.Begin(ValueHead head)
+    {
+        WriteKey(head.Key, head.Type, head.ExpireAtMs, head.Clock);
+        _slice.Count((ulong)head.Count);
+    }
+
+    void ISlotSink.Add(ValueHead head, ReadOnlySpan<byte> element, ReadOnlySpan<byte> value)
+    {
+        if (head.Type == EntryType.String)
         {
+            _slice.Raw(element);
             return;
         }
 
-        ulong lsn;
-        lock (table)
+        _slice.String(element);
+        if (head.Type == EntryType.Hash)
         {
-            lsn = table.LastLsn;
-            if (lsn == 0 && table.Count == 0)
+            _slice.String(value);
+        }
+        else
+        {
+            _slice.Raw(value);
+        }
+    }
+
+    void ISlotSink.End(ValueHead head)
+    {
+    }
+
+    /// <summary>False if it was cancelled.</summary>
+    private bool WriteSlot(SlotTable table, Func<bool> cancelled)
+    {
+        using var reader = new SlotReader(table);
+        if (reader is { Lsn: 0, Count: 0 })
+        {
+            return true;
+        }
+
+        LastLsn = Math.Max(LastLsn, reader.Lsn);
+        var (more, isStreamed) = (true, false);
+        while (more)
+        {
+            more = reader.Read(this);
+            _section.Raw(_slice.Written);
+            _slice.Clear();
+            if (!isStreamed && (!more || _section.Length >= SectionBytes))
             {
-                return;
+                // The length lets a loader hand the slot to another thread. After 0 it reads the keys itself.
+                WriteSlotField(table.Slot, reader.Lsn, more ? 0 : _section.Length);
+                isStreamed = more;
             }
 
-            foreach (var entry in table.Entries())
+            if (isStreamed || !more)
             {
-                if (entry.ExpireAtMs != KeyedValue.NoExpiry)
-                {
-                    _section.ExpireTimeMs(entry.ExpireAtMs);
-                }
+                Append(_section.Written);
+                _section.Clear();
+            }
 
-                Use(entry);
-                _section.Byte(ValueCodec.TypeOf(entry));
-                _section.String(entry.Key);
-                ValueCodec.WriteBody(_section, entry);
-                Keys++;
+            if (more && cancelled())
+            {
+                return false;
             }
         }
 
-        LastLsn = Math.Max(LastLsn, lsn);
+        return true;
+    }
 
-        // The length lets a reader hand the slot to another thread without reading it.
+    private void WriteSlotField(int slot, ulong lsn, int bytes)
+    {
         Span<byte> value = stackalloc byte[3 * 21];
-        Utf8.TryWrite(value, CultureInfo.InvariantCulture, $"{slot} {lsn} {_section.Length}", out var length);
+        Utf8.TryWrite(value, CultureInfo.InvariantCulture, $"{slot} {lsn} {bytes}", out var length);
         _rdb.Aux("trefoil-slot"u8, value[..length]);
-        _rdb.Raw(_section.Written);
-        _section.Clear();
+    }
+
+    private void WriteKey(ReadOnlySpan<byte> key, EntryType type, long expireAtMs, uint clock)
+    {
+        if (expireAtMs != KeyedValue.NoExpiry)
+        {
+            _slice.ExpireTimeMs(expireAtMs);
+        }
+
+        Use(clock);
+        _slice.Byte(ValueCodec.TypeOf(type));
+        _slice.String(key);
+        Keys++;
     }
 
     /// <summary>As Redis does: how long idle or how often used, if evictions go by it.</summary>
-    private void Use(KeyEntry entry)
+    private void Use(uint clock)
     {
         if (!keys.Clock.IsUsed)
         {
@@ -137,21 +186,38 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : IDisposabl
 
         if (keys.Clock.CountsAccesses)
         {
-            _section.Byte(RdbOpcode.Frequency);
-            _section.Byte((byte)keys.Clock.Frequency(entry.Clock));
+            _slice.Byte(RdbOpcode.Frequency);
+            _slice.Byte((byte)keys.Clock.Frequency(clock));
         }
         else
         {
-            _section.Byte(RdbOpcode.Idle);
-            _section.Count((ulong)keys.Clock.IdleSeconds(entry.Clock));
+            _slice.Byte(RdbOpcode.Idle);
+            _slice.Count((ulong)keys.Clock.IdleSeconds(clock));
         }
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        if (_rdb.Length + bytes.Length < FlushBytes)
+        {
+            _rdb.Raw(bytes);
+            return;
+        }
+
+        Flush();
+        Put(bytes);
     }
 
     private void Flush()
     {
-        file.Write(Bytes, _rdb.Written);
-        _crc = Crc64.Append(_crc, _rdb.Written);
-        Bytes += _rdb.Length;
+        Put(_rdb.Written);
         _rdb.Clear();
+    }
+
+    private void Put(ReadOnlySpan<byte> bytes)
+    {
+        file.Write(Bytes, bytes);
+        _crc = Crc64.Append(_crc, bytes);
+        Bytes += bytes.Length;
     }
 }

@@ -148,7 +148,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
                 Publish(writer.Bytes);
             }
         }
-#pragma warning disable CA1031 // Whatever it is (a full disk, a slot beyond 2 GiB): a snapshot that fails costs nothing but itself.
+#pragma warning disable CA1031 // Whatever it is (a full disk, too little memory): a snapshot that fails costs nothing but itself.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

@@ -13,14 +13,16 @@ namespace Trefoil.KeyValue.Persistence;
 internal static class ValueCodec
 {
     /// <summary>The type byte under which <see cref="WriteBody"/> writes this value.</summary>
-    public static byte TypeOf(KeyEntry entry) => entry.Type switch
+    public static byte TypeOf(KeyEntry entry) => TypeOf(entry.Type);
+
+    public static byte TypeOf(EntryType type) => type switch
     {
         EntryType.String => RdbType.String,
         EntryType.Hash => RdbType.Hash,
         EntryType.List => RdbType.List,
         EntryType.Set => RdbType.Set,
         EntryType.SortedSet => RdbType.SortedSet,
-        _ => throw new InvalidOperationException($"No RDB form for {entry.Type}."),
+        _ => throw new InvalidOperationException($"No RDB form for {type}."),
     };
 
     /// <summary>The value without its type, key and expiry.</summary>

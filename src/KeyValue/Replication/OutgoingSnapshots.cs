@@ -104,7 +104,7 @@ internal sealed class OutgoingSnapshots(
             isGood = writer.Run(covered, time.GetUtcNow().ToUnixTimeMilliseconds(), () => snapshot.IsDropped);
             (bytes, last) = (writer.Bytes, Math.Max(covered, writer.LastLsn));
         }
-#pragma warning disable CA1031 // Whatever it is (a full disk, a slot beyond 2 GiB): the core tries again, and nothing else is harmed.
+#pragma warning disable CA1031 // Whatever it is (a full disk, too little memory): the core tries again, and nothing else is harmed.
         catch (Exception)
 #pragma warning restore CA1031
         {

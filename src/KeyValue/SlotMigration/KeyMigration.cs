@@ -25,8 +25,10 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     private readonly Keyspace _keys;
     private readonly KeyLog _log;
     private readonly SlotCopy _copy = new();
+    private readonly ByteWriter _slice = new();
     private readonly SlotImport _import;
     private readonly SortedSet<MigrationId> _reading = [];
+    private readonly Dictionary<MigrationId, SlotExport> _exports = [];
     private long _flushes;
 
     /// <summary>The store of <paramref name="server"/>, which has a <see cref="KeyStorage"/>.</summary>
@@ -59,6 +61,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     /// <inheritdoc/>
     public void StopReading(MigrationId id)
     {
+        EndExport(id);
         if (_reading.Remove(id))
         {
             _log.EndReading();
@@ -66,24 +69,33 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     }
 
     /// <inheritdoc/>
-    /// <remarks>Commands of the slot wait meanwhile: about a microsecond per small key.</remarks>
     public ulong CopySlot(int slot, ByteWriter target)
     {
         ArgumentNullException.ThrowIfNull(target);
-        var table = _keys.Table(slot);
-        lock (table)
+        using var export = new SlotExport(_keys.Table(slot), _copy, _slice, _log.BacklogLimit);
+        while (export.Write(target))
         {
-            if (SlotCopy.Problem(table) is { } problem)
-            {
-                SlotCopy.WriteExcuse(problem, target);
-            }
-            else
-            {
-                _copy.Write(table, target);
-            }
-
-            return table.LastLsn;
         }
+
+        return export.Lsn;
+    }
+
+    /// <inheritdoc/>
+    public ulong? CopySlice(MigrationId id, int slot, ByteWriter target)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        if (!_exports.TryGetValue(id, out var export))
+        {
+            _exports[id] = export = new SlotExport(_keys.Table(slot), _copy, _slice, _log.BacklogLimit);
+        }
+
+        if (export.Write(target))
+        {
+            return null;
+        }
+
+        EndExport(id);
+        return export.Lsn;
     }
 
     /// <inheritdoc/>
@@ -91,9 +103,12 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     {
         ArgumentNullException.ThrowIfNull(copiedTo);
         ArgumentNullException.ThrowIfNull(target);
+        var export = _exports.Values.FirstOrDefault(export => ranges.Contains(export.Slot));
         for (var (start, last) = (target.Length, LastLsn); nextLsn <= last && target.Length - start < maxBytes;)
         {
-            if (!_log.Visit(ref nextLsn, Math.Min(LookBytes, maxBytes - (target.Length - start)), (lsn, record) => Take(lsn, record, ranges, copiedTo, target)))
+            var bytes = Math.Min(LookBytes, maxBytes - (target.Length - start));
+            if (!_log.Visit(ref nextLsn, bytes, (lsn, record) => Take(lsn, record, ranges, copiedTo, export, target))
+                || export is { IsOverrun: true })
             {
                 return false;
             }
@@ -201,31 +216,41 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
 
     private void EndReading()
     {
-        foreach (var _ in _reading)
+        foreach (var id in _reading.ToArray())
         {
-            _log.EndReading();
+            StopReading(id);
         }
-
-        _reading.Clear();
     }
 
-    private void Take(ulong lsn, ReadOnlySpan<byte> record, IReadOnlyList<SlotRange> ranges, Func<int, ulong> copiedTo, ByteWriter target)
+    private void EndExport(MigrationId id)
+    {
+        if (_exports.Remove(id, out var export))
+        {
+            export.Dispose();
+        }
+    }
+
+    private void Take(
+        ulong lsn, ReadOnlySpan<byte> record, IReadOnlyList<SlotRange> ranges, Func<int, ulong> copiedTo,
+        SlotExport? export, ByteWriter target)
     {
         var slot = BinaryPrimitives.ReadUInt16LittleEndian(record);
         if (slot == AllSlots && record.Length == RecordHeader)
         {
             foreach (var each in ranges.Slots())
             {
-                if (copiedTo(each) < lsn)
+                if (TargetOf(each) is { } frames)
                 {
-                    _copy.WriteEmpty(each, target);
+                    _copy.WriteEmpty(each, frames);
                 }
             }
         }
-        else if (slot < HashSlot.Count && ranges.Contains(slot) && copiedTo(slot) < lsn)
+        else if (slot < HashSlot.Count && ranges.Contains(slot) && TargetOf(slot) is { } frames)
         {
-            target.UInt32((uint)record.Length);
-            target.Raw(record);
+            frames.UInt32((uint)record.Length);
+            frames.Raw(record);
         }
+
+        ByteWriter? TargetOf(int of) => of == export?.Slot ? export.Hold(lsn) : copiedTo(of) < lsn ? target : null;
     }
 }

@@ -12,7 +12,8 @@ namespace Trefoil.KeyValue.SlotMigration;
 /// <summary>A slot's contents as records: what makes an empty slot equal to it. For one thread.</summary>
 /// <remarks>
 /// Records of many keys, so that each costs little, and none much longer than <see cref="RecordBytes"/>, so that nobody waits long for whoever applies one: a
-/// value that is larger comes in pieces, as the commands that could have made it. Only a single string, element or member is not cut.
+/// value that is larger comes in pieces, as the commands that could have made it. An element or member is never cut, and
+/// a string only by a <see cref="RecordSink"/>.
 /// How long ago or how often a key was used stays behind.
 /// </remarks>
 internal sealed class SlotCopy : IDisposable
@@ -20,13 +21,7 @@ internal sealed class SlotCopy : IDisposable
     /// <summary>A record is closed once it is so long.</summary>
     public const int RecordBytes = 64 << 10;
 
-    /// <summary>
-    /// A slot is copied at one moment, into memory and under its lock: one that takes more, as accounted, would make everybody wait too long. Within
-    /// what a buffer that doubles can hold, with what waits to be sent.
-    /// </summary>
-    public const long MaxSlotBytes = 1000L << 20;
-
-    /// <summary>Stands where other records name their slot: the source cannot go on, and the rest says why.</summary>
+    /// <summary>Stands where other records name their slot: an older source cannot go on, and the rest says why.</summary>
     private const ushort Excuse = 65533;
 
     private readonly EffectWriter _record = new();
@@ -39,28 +34,11 @@ internal sealed class SlotCopy : IDisposable
     /// <summary>Keys, and the elements of unordered collections, are sorted: equal data gives equal bytes.</summary>
     public bool IsSorted { get; init; }
 
-    /// <summary>Called with the target after each record, so that it can be emptied.</summary>
-    public Action<ByteWriter>? Closed { get; init; }
-
-    /// <summary>Why a slot cannot be copied, or null; may be asked without its lock.</summary>
-    public static string? Problem(SlotTable table) => table.Bytes <= MaxSlotBytes ? null
-        : $"ERR Slot {table.Slot} takes {table.Bytes} bytes, more than the {MaxSlotBytes} that can be copied at one moment: move its keys with MIGRATE";
-
     /// <summary>What the source says instead of a copy, if this is that; null for any other record.</summary>
     public static string? ExcuseIn(ReadOnlySpan<byte> record)
     {
         var reader = new ByteReader(record);
         return reader.UInt16() == Excuse && reader.Text(MigrationRecord.MaxMessageBytes) is var text && reader.Ended ? text : null;
-    }
-
-    /// <summary>Appends, framed, instead of a copy why there is none: whoever applies it ends the migration.</summary>
-    public static void WriteExcuse(string text, ByteWriter target)
-    {
-        var record = new ByteWriter();
-        record.UInt16(Excuse);
-        record.Text(text);
-        target.UInt32((uint)record.Length);
-        target.Raw(record.Written);
     }
 
     /// <summary>Appends all of the slot, framed (<c>[u32 length][record]</c>); the slot's lock is held.</summary>
@@ -142,7 +120,7 @@ internal sealed class SlotCopy : IDisposable
                 fields.Sort(static (left, right) => left.Field.AsSpan().SequenceCompareTo(right.Field));
                 foreach (var field in fields)
                 {
-                    Piece(slot, EffectKind.SetField, entry, field.Field.Length + field.Value.Length, target);
+                    Piece(slot, EffectKind.SetField, entry.Key, field.Field.Length + field.Value.Length, target);
                     _record.Bytes(field.Field);
                     _record.Bytes(field.Value);
                 }
@@ -154,7 +132,7 @@ internal sealed class SlotCopy : IDisposable
                 members.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
                 foreach (var member in members)
                 {
-                    Piece(slot, EffectKind.AddMember, entry, member.Length, target);
+                    Piece(slot, EffectKind.AddMember, entry.Key, member.Length, target);
                     _record.Bytes(member);
                 }
 
@@ -162,7 +140,7 @@ internal sealed class SlotCopy : IDisposable
             case EntryType.Hash:
                 foreach (var field in entry.Hash!)
                 {
-                    Piece(slot, EffectKind.SetField, entry, field.Field.Length + field.Value.Length, target);
+                    Piece(slot, EffectKind.SetField, entry.Key, field.Field.Length + field.Value.Length, target);
                     _record.Bytes(field.Field);
                     _record.Bytes(field.Value);
                 }
@@ -171,7 +149,7 @@ internal sealed class SlotCopy : IDisposable
             case EntryType.List:
                 foreach (var element in entry.List!)
                 {
-                    Piece(slot, EffectKind.PushTail, entry, element.Length, target);
+                    Piece(slot, EffectKind.PushTail, entry.Key, element.Length, target);
                     _record.Bytes(element);
                 }
 
@@ -179,7 +157,7 @@ internal sealed class SlotCopy : IDisposable
             case EntryType.Set:
                 foreach (var member in entry.Set!)
                 {
-                    Piece(slot, EffectKind.AddMember, entry, member.Length, target);
+                    Piece(slot, EffectKind.AddMember, entry.Key, member.Length, target);
                     _record.Bytes(member);
                 }
 
@@ -187,7 +165,7 @@ internal sealed class SlotCopy : IDisposable
             default:
                 foreach (var member in entry.SortedSet!)
                 {
-                    Piece(slot, EffectKind.SetScore, entry, member.Member.Length, target);
+                    Piece(slot, EffectKind.SetScore, entry.Key, member.Member.Length, target);
                     _record.Number(BitConverter.DoubleToInt64Bits(member.Score));
                     _record.Bytes(member.Member);
                 }
@@ -202,10 +180,12 @@ internal sealed class SlotCopy : IDisposable
         }
     }
 
-    private void Piece(int slot, EffectKind kind, KeyEntry entry, int bytes, ByteWriter target)
+    /// <summary>Begins an effect whose arguments take about so many bytes, and returns where they go.</summary>
+    public EffectWriter Piece(int slot, EffectKind kind, ReadOnlySpan<byte> key, int bytes, ByteWriter target)
     {
         Room(bytes, target);
-        _record.Begin(slot, kind, entry.Key);
+        _record.Begin(slot, kind, key);
+        return _record;
     }
 
     /// <summary>Closes the record if so much more would make it too long.</summary>
@@ -225,7 +205,6 @@ internal sealed class SlotCopy : IDisposable
             target.UInt32((uint)_record.Length);
             target.Raw(_record.Written);
             _record.Clear();
-            Closed?.Invoke(target);
         }
     }
 }

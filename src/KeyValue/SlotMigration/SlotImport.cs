@@ -1,5 +1,8 @@
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Slices;
+using Trefoil.KeyValue.Values;
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.SlotMigration;
@@ -13,6 +16,9 @@ internal sealed class SlotImport(KeyValueServer server)
 {
     private const string OutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
+    /// <summary>A longer string is applied in pieces: the log is locked while a record is appended or written.</summary>
+    private const int HugeBytes = 1 << 20;
+
     /// <summary>How often somebody who waits for the gate looks whether it matters any more.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(5);
 
@@ -25,6 +31,17 @@ internal sealed class SlotImport(KeyValueServer server)
         if (effect.Failed || effect.IsClearAll)
         {
             return SlotCopy.ExcuseIn(record) ?? Unknown(record);
+        }
+
+        if (record.Length > HugeBytes && effect.Next() && effect.Kind == EffectKind.SetString)
+        {
+            var expireAtMs = effect.Number();
+            var text = effect.Bytes();
+            if (text.Length > HugeBytes && effect.Key.Length < SlotCopy.RecordBytes && !effect.Next() && !effect.Failed)
+            {
+                var head = new ValueHead(effect.Key.ToArray(), EntryType.String, text.Length, expireAtMs, 0);
+                return ApplyInPieces(effect.Slot, head, text);
+            }
         }
 
         if (!server.Memory.TryMakeAllRoom())
@@ -69,6 +86,32 @@ internal sealed class SlotImport(KeyValueServer server)
                 }
             }
         }
+    }
+
+    /// <summary>For a SET that came during the copy, or a string from an older source. No client sees it yet.</summary>
+    private string? ApplyInPieces(int slot, ValueHead head, ReadOnlySpan<byte> text)
+    {
+        using var copy = new SlotCopy();
+        var frames = new ByteWriter();
+        ISlotSink sink = new RecordSink(copy, slot, frames);
+        copy.Piece(slot, EffectKind.Remove, head.Key, 0, frames);
+        sink.Begin(head);
+        for (var at = 0; at < text.Length; at += SlotCopy.RecordBytes, frames.Clear())
+        {
+            sink.Add(head, text.Slice(at, Math.Min(SlotCopy.RecordBytes, text.Length - at)), default);
+            copy.Close(frames);
+            for (var records = new ByteReader(frames.Written); records.Remaining > 0;)
+            {
+                if (Apply(records.Raw((int)records.UInt32())) is { } refusal)
+                {
+                    return refusal;
+                }
+            }
+
+            server.Store.Log!.Commit();
+        }
+
+        return null;
     }
 
     /// <summary>Waits at a shut gate; false once there is nothing to wait for: another node is the primary, or the server stops.</summary>

@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Slices;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
@@ -31,6 +32,8 @@ public sealed partial class Keyspace
 
     /// <summary>Where changes are recorded; null while recovery applies what was recorded before, and in a store that forgets.</summary>
     internal KeyLog? Log { get; set; }
+
+    internal SliceLimits SliceLimits { get; set; } = SliceLimits.Default;
 
     /// <summary>LSN of the newest record, 0 if nothing is recorded.</summary>
     internal ulong LastLsn => Log?.LastLsn ?? 0;

@@ -15,7 +15,7 @@ public sealed partial class SlotTable
         AbortWatches();
         ForgetExpiries();
         _owner.CountChanged(_slot, other._index.Count - _index.Count);
-        Garbage.Retire(_index);
+        RetireAll();
         (_index, _expiries) = (other._index, other._expiries);
         (Bytes, ExpiringCount, LastLsn) = (other.Bytes, other.ExpiringCount, other.LastLsn);
         _owner.NextExpiryChanged(_slot, _expiries?.NextMs ?? KeyedValue.NoExpiry);

@@ -24,6 +24,7 @@ public sealed partial class SlotTable
         var hash = KeyHash.Of(to);
         Put(hash, _index.Find(hash, to), entry);
         entry.Clock = clock;
+        Readers?.Renamed(key, to);
         return true;
     }
 

@@ -163,9 +163,10 @@ public sealed partial class SlotTable
         return BeginEffect(kind, key);
     }
 
-    /// <summary>Tells those who watch the key or wait for it.</summary>
+    /// <summary>Tells those who read the slot, watch the key or wait for it.</summary>
     private void Changed(ReadOnlySpan<byte> key)
     {
+        Readers?.Changing(key);
         if (_watches is not null)
         {
             BreakWatches(key);

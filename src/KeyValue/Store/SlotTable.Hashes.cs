@@ -19,6 +19,7 @@ public sealed partial class SlotTable
             return true;
         }
 
+        Readers?.ChangingMember(hash.Entry, field, removes: false);
         var before = hash.Bytes;
         var created = hash.Set(field, value);
         Bytes += hash.Bytes - before;
@@ -28,6 +29,7 @@ public sealed partial class SlotTable
     /// <summary>Removes a field; with the last one goes the key. False if there was no such field.</summary>
     internal bool RemoveField(HashValue hash, ReadOnlySpan<byte> field)
     {
+        Readers?.ChangingMember(hash.Entry, field, removes: true);
         var before = hash.Bytes;
         if (!hash.Remove(field))
         {

@@ -20,6 +20,7 @@ public sealed partial class SlotTable
             return list;
         }
 
+        Readers?.Splicing(list, atHead ? 0 : list.Count, removed: 0, inserts: true);
         var before = list.Bytes;
         list.Insert(atHead ? 0 : list.Count, element);
         Bytes += list.Bytes - before;
@@ -30,6 +31,7 @@ public sealed partial class SlotTable
     internal void InsertElement(ListValue list, int index, ReadOnlySpan<byte> element)
     {
         Record(EffectKind.InsertElement, list.Key, index, element);
+        Readers?.Splicing(list, index, removed: 0, inserts: true);
         var before = list.Bytes;
         list.Insert(index, element);
         Bytes += list.Bytes - before;
@@ -39,6 +41,7 @@ public sealed partial class SlotTable
     internal void SetElement(ListValue list, int index, ReadOnlySpan<byte> element)
     {
         Record(EffectKind.SetElement, list.Key, index, element);
+        Readers?.Splicing(list, index, removed: 1, inserts: true);
         var before = list.Bytes;
         list.Replace(index, element);
         Bytes += list.Bytes - before;
@@ -60,7 +63,12 @@ public sealed partial class SlotTable
         }
 
         var before = list.Bytes;
-        list.RemoveRange(index, count);
+        if (Readers is null)
+        {
+            list.RemoveRange(index, count);
+        }
+
+        Readers?.RemoveElements(list, index, count);
         Bytes += list.Bytes - before;
     }
 

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 
@@ -7,6 +8,14 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>Walking the keys of a slot.</summary>
 public sealed partial class SlotTable
 {
+    /// <summary>Those who read the slot in slices, if any. They must hear of a change before it is made.</summary>
+    internal SlotReaders? Readers { get; set; }
+
+    internal SliceLimits SliceLimits => _owner.SliceLimits;
+
+    /// <summary>For reading, until the next mutation.</summary>
+    internal HashIndex Index => _index;
+
     /// <summary>Copies of up to <paramref name="limit"/> keys, expired ones that nobody met yet included (CLUSTER GETKEYSINSLOT).</summary>
     public List<byte[]> Keys(int limit)
     {

@@ -22,6 +22,7 @@ public sealed partial class SlotTable
             return true;
         }
 
+        Readers?.ChangingMember(set.Entry, member, removes: false);
         var before = set.Bytes;
         if (!set.Add(member))
         {
@@ -36,6 +37,7 @@ public sealed partial class SlotTable
     /// <summary>Removes a member; with the last one goes the key. False if there was no such member.</summary>
     internal bool RemoveMember(SetValue set, ReadOnlySpan<byte> member)
     {
+        Readers?.ChangingMember(set.Entry, member, removes: true);
         var before = set.Bytes;
         if (!set.Remove(member))
         {

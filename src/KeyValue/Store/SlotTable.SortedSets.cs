@@ -22,6 +22,7 @@ public sealed partial class SlotTable
             return true;
         }
 
+        Readers?.ChangingMember(set.Entry, member, removes: false);
         var before = set.Bytes;
         var created = set.Set(member, score);
         Bytes += set.Bytes - before;
@@ -31,6 +32,7 @@ public sealed partial class SlotTable
     /// <summary>Removes a member; with the last one goes the key. False if there was no such member.</summary>
     internal bool RemoveScore(SortedSetValue set, ReadOnlySpan<byte> member)
     {
+        Readers?.ChangingMember(set.Entry, member, removes: true);
         var before = set.Bytes;
         if (!set.Remove(member))
         {
@@ -62,6 +64,7 @@ public sealed partial class SlotTable
             return;
         }
 
+        Readers?.RemovingRanks(set, rank, count);
         var before = set.Bytes;
         set.RemoveRange(rank, count);
         Bytes += set.Bytes - before;

@@ -27,7 +27,7 @@ public sealed partial class SlotTable
     public int Count => _index.Count;
 
     /// <summary>Heap bytes of this object.</summary>
-    internal const int ObjectSize = 168;
+    internal const int ObjectSize = 176;
 
     /// <summary>Bytes allocated for keys, values, the index and the queue of expiries: all that goes when the keys go.</summary>
     public long Bytes
@@ -116,7 +116,7 @@ public sealed partial class SlotTable
         if (found.Found)
         {
             var before = found.Entry.ExpireAtMs;
-            if (found.Entry.TryOverwrite(value, expireAtMs))
+            if (Readers is null && found.Entry.TryOverwrite(value, expireAtMs))
             {
                 ExpiryChanged(hash, before, expireAtMs);
                 return;
@@ -206,6 +206,7 @@ public sealed partial class SlotTable
         Span<byte> digits = stackalloc byte[IntegerText.MaxLength];
         var entry = found.Found ? found.Entry : default;
         var before = new KeyEntry(entry);
+        Readers?.Writing(key, before, offset, bytes.Length);
         var old = before.Exists ? before.Text(digits) : default;
         var length = Math.Max(old.Length, offset + bytes.Length);
         if (!before.Exists || before.IsInteger || !entry.TryGrow(length))
@@ -245,7 +246,7 @@ public sealed partial class SlotTable
         }
 
         _owner.CountChanged(_slot, -_index.Count);
-        Garbage.Retire(_index);
+        RetireAll();
         _index = default;
         ForgetExpiries();
         Bytes = 0;
@@ -287,7 +288,7 @@ public sealed partial class SlotTable
             Bytes += KeyedValue.BytesOf(entry) - KeyedValue.BytesOf(old);
             entry.Clock = clock.CountsAccesses ? old.Clock : clock.Initial;
             found.Entry = entry;
-            Garbage.Retire(old);
+            Retire(old);
         }
         else
         {
@@ -301,7 +302,27 @@ public sealed partial class SlotTable
         ExpiryChanged(hash, before, entry.ExpireAtMs);
     }
 
-    private void Take(HashIndex.Location found) => Garbage.Retire(Detach(found));
+    private void Take(HashIndex.Location found) => Retire(Detach(found));
+
+    private void Retire(Entry entry)
+    {
+        if (Readers?.Retain(entry) != true)
+        {
+            Garbage.Retire(entry);
+        }
+    }
+
+    /// <summary>Gives the index away; the caller replaces it.</summary>
+    private void RetireAll()
+    {
+        if (Readers is null)
+        {
+            Garbage.Retire(_index);
+        }
+
+        Readers?.Retain(_index);
+        Readers = null;
+    }
 
     /// <summary>Takes an entry out of the table; the caller owns it.</summary>
     private Entry Detach(HashIndex.Location found)
@@ -309,6 +330,7 @@ public sealed partial class SlotTable
         var entry = found.Entry;
         var index = _index.Bytes;
         _index.Remove(found);
+        Readers?.Removed(entry.Key);
         Bytes -= KeyedValue.BytesOf(entry) + index - _index.Bytes;
         _owner.CountChanged(_slot, -1);
         ExpiryGone(entry.ExpireAtMs);

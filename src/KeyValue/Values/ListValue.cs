@@ -125,7 +125,8 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
     }
 
     /// <summary>Takes out <paramref name="count"/> elements from <paramref name="index"/> on.</summary>
-    public void RemoveRange(int index, int count)
+    /// <remarks>They are appended to <paramref name="into"/>, if given. Whole chunks move without a copy.</remarks>
+    public void RemoveRange(int index, int count, ListValue? into = null)
     {
         if (count == 0)
         {
@@ -139,10 +140,12 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
             var taken = Math.Min(count, strings.Count - position);
             if (taken == strings.Count && IsChunked)
             {
+                into?.TakeChunk(this, chunk);
                 RemoveChunk(chunk);
             }
             else
             {
+                into?.Append(strings, position, taken);
                 var before = strings.Bytes;
                 strings.Remove(strings.OffsetOf(position), taken);
                 Changed(-taken, strings.Bytes - before);
@@ -249,6 +252,30 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
 
         Chunks.Insert(at, strings);
         Changed(strings.Count, strings.Bytes);
+    }
+
+    /// <summary>Appends a chunk of another list, and leaves an empty one there.</summary>
+    private void TakeChunk(ListValue other, int chunk)
+    {
+        var strings = other.Chunks[chunk];
+        other.Chunks[chunk] = default;
+        other.Changed(-strings.Count, -strings.Bytes);
+        if (Count == 0)
+        {
+            State.Packed = strings;
+        }
+        else
+        {
+            AddChunk(ChunkCount, strings);
+        }
+    }
+
+    private void Append(in PackedStrings strings, int position, int count)
+    {
+        for (var offset = strings.OffsetOf(position); count > 0; count--, offset = strings.Next(offset))
+        {
+            Insert(Count, strings.At(offset));
+        }
     }
 
     private void RemoveChunk(int at)

@@ -1,6 +1,8 @@
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -8,12 +10,12 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Copies slots for a backup, each at one moment under its lock.</summary>
+/// <summary>Copies slots for a backup, each as it is at one moment.</summary>
 internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
 {
     private const int AnswerBytes = 2 << 20;
 
-    /// <summary>A larger slot is not sorted, which would hold its clients up, and goes to a file.</summary>
+    /// <summary>A larger slot is not sorted, which takes a second copy in memory, and goes to a file.</summary>
     private const long LargeSlotBytes = 8 << 20;
 
     public ReadOnlyMemory<byte> Count(ReadOnlySpan<byte> request)
@@ -102,10 +104,12 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
     private bool TryAdd(Copy copy, int slot, ClusterView first)
     {
         var table = server.Store.ExistingTable(slot);
+        SlotReader reader;
+        bool isLarge;
         lock (table ?? (object)copy.Positions)
         {
             var view = server.View;
-            var (importers, isLarge) = (ImportersOf(view, slot), table?.Bytes > LargeSlotBytes);
+            (var importers, isLarge) = (ImportersOf(view, slot), table?.Bytes > LargeSlotBytes);
 
             // A slot that is frozen may have another owner already, who has acknowledged writes.
             if (RoleIn(view, slot) != copy.Role || RoleIn(first, slot) != copy.Role || !copy.HasRoom
@@ -118,32 +122,67 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
             copy.Importers = importers;
             copy.Position = Math.Max(copy.Position, table?.LastLsn ?? 0);
             copy.Positions.Add(copy.Position);
-            if (table is not null && (copy.Role != SlotRole.None || server.Store.IsHidden(slot)))
+            if (table is null || (copy.Role == SlotRole.None && !server.Store.IsHidden(slot)))
             {
-                Write(copy, table, isLarge);
+                return true;
             }
 
-            return true;
+            if (table.Bytes <= table.SliceLimits.Work / 2)
+            {
+                copy.Sorted.Write(table, copy.Frames);
+                return true;
+            }
+
+            reader = new SlotReader(table);
         }
+
+        using (reader)
+        {
+            if (isLarge)
+            {
+                WriteToFile(copy, reader, slot);
+            }
+            else
+            {
+                WriteSorted(copy, reader, slot);
+            }
+        }
+
+        return true;
     }
 
-    private void Write(Copy copy, SlotTable table, bool isLarge)
+    /// <summary>Sorts a private copy of the slot, so that no client waits for that.</summary>
+    private static void WriteSorted(Copy copy, SlotReader reader, int slot)
     {
-        if (!isLarge)
+        var table = copy.Scratch.Value.Table(slot);
+        var frames = copy.Slice;
+        var sink = new RecordSink(copy.Sorted, slot, frames);
+        for (var more = true; more; frames.Clear())
         {
-            copy.Sorted.Write(table, copy.Frames);
-            return;
+            more = sink.Write(reader);
+            for (var records = new ByteReader(frames.Written); records.Remaining > 0;)
+            {
+                for (var effect = new EffectReader(records.Raw((int)records.UInt32())); effect.Next();)
+                {
+                    table.Apply(ref effect);
+                }
+            }
         }
 
-        copy.File = files.Create();
-        using var large = new SlotCopy { IsPlain = true, Closed = Spill };
-        large.Write(table, copy.Frames);
+        copy.Sorted.Write(table, copy.Frames);
+        table.Clear();
+    }
 
-        void Spill(ByteWriter frames)
+    private void WriteToFile(Copy copy, SlotReader reader, int slot)
+    {
+        copy.File = files.Create();
+        using var plain = new SlotCopy { IsPlain = true };
+        var sink = new RecordSink(plain, slot, copy.Frames) { KeepsStringsWhole = true };
+        for (var more = true; more; copy.Frames.Clear())
         {
-            files.Write(copy.File, copy.FileBytes, frames.WrittenMemory);
-            copy.FileBytes += frames.Length;
-            frames.Clear();
+            more = sink.Write(reader);
+            files.Write(copy.File, copy.FileBytes, copy.Frames.WrittenMemory);
+            copy.FileBytes += copy.Frames.Length;
         }
     }
 
@@ -163,6 +202,10 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
         public NodeId[] Importers { get; set; } = [];
 
         public SlotCopy Sorted { get; } = new() { IsPlain = true, IsSorted = true };
+
+        public Lazy<Keyspace> Scratch { get; } = new(() => new Keyspace());
+
+        public ByteWriter Slice { get; } = new();
 
         public ByteWriter Frames { get; } = new();
 

@@ -112,12 +112,6 @@ internal static class MigrationArguments
                 context.Reply.Error($"ERR I am already migrating slot {slot}.");
                 return false;
             }
-
-            if (context.Store.ExistingTable(slot) is { } table && SlotCopy.Problem(table) is { } problem)
-            {
-                context.Reply.Error(problem);
-                return false;
-            }
         }
 
         return true;

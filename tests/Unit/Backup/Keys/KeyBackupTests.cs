@@ -1,7 +1,9 @@
 using Trefoil.Backup;
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Slices;
 using Trefoil.Primitives;
+using Trefoil.Unit.KeyValue.Slices;
 using Xunit;
 
 namespace Trefoil.Unit.Backup.Keys;
@@ -77,6 +79,23 @@ public sealed class KeyBackupTests
         }
 
         Assert.Distinct(digests);
+    }
+
+    [Fact]
+    public async Task A_slot_gives_the_same_records_in_slices_as_at_once()
+    {
+        using var source = new LoneKeys();
+        new BusySlot(source.Node, new Prng(1)).Fill();
+        source.Do("SET", "{a}text", new string('t', 20_000), "EX", "1000");
+        source.Node.Keys.SliceLimits = SliceLimits.Default with { Work = int.MaxValue };
+        using var atOnce = await source.BackUpAsync();
+        source.Node.Keys.SliceLimits = BusySlot.Tiny;
+        using var inSlices = await source.BackUpAsync();
+        Assert.Equal(atOnce.Records, inSlices.Records);
+
+        source.Do("SETRANGE", "{a}text", $"{9 << 20}", "the slot now goes through a file");
+        using var large = await source.BackUpAsync();
+        Assert.Equal(source.Node.Contents(), await LoneKeys.RestoredAsync(large));
     }
 
     [Fact]

@@ -59,12 +59,13 @@ public sealed class SlotImportTests
     }
 
     [Fact]
-    public void What_the_source_says_instead_of_a_copy_is_why_the_migration_ends()
+    public void What_an_older_source_says_instead_of_a_copy_is_why_the_migration_ends()
     {
         using var shards = new TwoShards();
-        var frames = new ByteWriter();
-        Trefoil.KeyValue.SlotMigration.SlotCopy.WriteExcuse("ERR Slot 5 is too large", frames);
-        Assert.Equal("ERR Slot 5 is too large", shards.To.Apply(Assert.Single(TwoShards.Records(frames))));
+        var record = new ByteWriter();
+        record.UInt16(65533);
+        record.Text("ERR Slot 5 is too large");
+        Assert.Equal("ERR Slot 5 is too large", shards.To.Apply(record.Written));
     }
 
     [Fact]

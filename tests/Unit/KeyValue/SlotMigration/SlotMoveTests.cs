@@ -101,8 +101,8 @@ public sealed class SlotMoveTests
         var bytes = new ByteWriter();
         shards.From.CopySlot(TwoShards.SlotOf("a"), bytes);
         var records = TwoShards.Records(bytes);
-        Assert.Single(records, record => record.Length > 70_000);
-        Assert.InRange(records.Count, 10, 40);
+        Assert.DoesNotContain(records, record => record.Length > 70_000);
+        Assert.InRange(records.Count, 10, 80);
         shards.MoveAll(TwoShards.SlotsOf("a"));
         Assert.Equal(0, shards.Source.Keys.Count);
         Assert.Equal(3000 + 8, shards.Target.Keys.Count);

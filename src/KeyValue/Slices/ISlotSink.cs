@@ -1,0 +1,30 @@
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
+
+namespace Trefoil.KeyValue.Slices;
+
+/// <summary>What precedes the elements of a large value.</summary>
+/// <param name="Key">Its key.</param>
+/// <param name="Type">Its type.</param>
+/// <param name="Count">Its elements, or the bytes of a string.</param>
+/// <param name="ExpireAtMs">As <see cref="KeyEntry.ExpireAtMs"/>.</param>
+/// <param name="Clock">As <see cref="KeyEntry.Clock"/>.</param>
+internal sealed record ValueHead(byte[] Key, EntryType Type, int Count, long ExpireAtMs, uint Clock);
+
+/// <summary>Encodes what a <see cref="SlotReader"/> reads. It runs under the slot's lock, so it does no I/O.</summary>
+/// <remarks>No other key comes between <see cref="Begin"/> and <see cref="End"/>.</remarks>
+internal interface ISlotSink
+{
+    /// <summary>A small value, whole.</summary>
+    void Write(KeyEntry entry);
+
+    void Begin(ValueHead head);
+
+    /// <summary>The next element of a large value, or the next bytes of a string.</summary>
+    /// <param name="head">What <see cref="Begin"/> got.</param>
+    /// <param name="element">A field, member or list element, or the bytes.</param>
+    /// <param name="value">A field's value, or a score as a little-endian double; else empty.</param>
+    void Add(ValueHead head, ReadOnlySpan<byte> element, ReadOnlySpan<byte> value);
+
+    void End(ValueHead head);
+}

@@ -1,0 +1,168 @@
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Slices;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Unit.KeyValue.Replication;
+using Xunit;
+
+namespace Trefoil.Unit.KeyValue.Slices;
+
+/// <summary>Random writes to one slot, mostly to a few values that are large under <see cref="Tiny"/> limits.</summary>
+internal sealed class BusySlot(Copy node, Prng random)
+{
+    private const int Elements = 60;
+    private const string Types = "hezlt";
+
+    private static readonly string Padding = new('.', 64);
+
+    /// <summary>A few elements per slice.</summary>
+    public static SliceLimits Tiny { get; } = new(Work: 1000, LargeBytes: 1000, Pauses: false);
+
+    public static int Slot { get; } = HashSlot.Of("a"u8);
+
+    /// <summary>Off: no FLUSHALL, whose keys another thread frees.</summary>
+    public bool Flushes { get; init; } = true;
+
+    public SlotTable Table => node.Keys.Table(Slot);
+
+    /// <summary>Makes two large values of each type and some small ones, in the place of what is there.</summary>
+    public void Fill()
+    {
+        for (var i = 0; i < 2; i++)
+        {
+            Call(["DEL", .. Types.Select(type => $"{{a}}{type}{i}")]);
+            Call(["HSET", $"{{a}}h{i}", .. Many(() => [Member(), Number(99)])]);
+            Call(["SADD", $"{{a}}e{i}", .. Many(() => [Member()])]);
+            Call(["ZADD", $"{{a}}z{i}", .. Many(() => [Score(), Member()])]);
+            Call(["RPUSH", $"{{a}}l{i}", .. Many(() => [Member(), Number(3), Member(), Member() + Padding + Padding])]);
+            Call("SET", $"{{a}}t{i}", Text());
+            Call("EXPIRE", Key(AnyType()), "1000");
+        }
+
+        Call(["MSET", .. Many(() => [SmallKey(), Number(1000)])]);
+        node.Server.CommitLog();
+    }
+
+    /// <summary>Runs up to so many commands.</summary>
+    public void Write(int most)
+    {
+        for (var count = random.Below(most + 1); count > 0; count--)
+        {
+            Call((random.Below(12) switch
+            {
+                0 => AnyValue(),
+                1 or 2 => Small(),
+                3 or 4 => Members(),
+                5 or 6 => Scores(),
+                7 => Bytes(),
+                _ => List(),
+            }).Split(' '));
+        }
+
+        node.Server.CommitLog();
+    }
+
+    private string AnyValue()
+    {
+        var type = AnyType();
+        return random.Below(60) switch
+        {
+            0 when Flushes => "FLUSHALL",
+            1 or 2 => $"DEL {Key(type)}",
+            3 => $"PEXPIREAT {Key(type)} 1",
+            4 => $"SET {Key(type)} 1",
+            5 => $"SUNIONSTORE {Key(type)} {Key('e')} {Key('e')}",
+            6 => Evict(),
+            7 or 8 => MoveEverything(),
+            < 13 => $"COPY {Key(type)} {Key(type)} REPLACE",
+            < 28 => $"RENAME {Key(type)} {Key(type)}",
+            < 45 => $"EXPIRE {Key(type)} {1000 + random.Below(1000)}",
+            _ => $"PERSIST {Key(type)}",
+        };
+    }
+
+    private string Small() => random.Below(7) switch
+    {
+        0 => $"DEL {SmallKey()}",
+        1 => $"INCR {SmallKey()}",
+        2 => $"APPEND {SmallKey()} 1",
+        3 => $"RENAME {SmallKey()} {SmallKey()}",
+        4 => $"{Pick("SADD", "SREM", "RPUSH")} {SmallKey()} {Number(2)}",
+        5 => $"{Pick("HSET", "ZADD")} {SmallKey()} {Number(2)} {Number(2)}",
+        _ => $"SET {SmallKey()} {Pick("a", "b", "7")}",
+    };
+
+    private string Members() => random.Below(6) switch
+    {
+        0 => $"HSET {Key('h')} {Member()} {Number(999)}",
+        1 => $"HINCRBY {Key('h')} {Member()} 1",
+        2 => $"HDEL {Key('h')} {Member()}",
+        3 => $"SADD {Key('e')} {Member()}",
+        4 => $"SMOVE {Key('e')} {Key('e')} {Member()}",
+        _ => $"SPOP {Key('e')} {Pick("1", "2", "3", "30")}",
+    };
+
+    private string Scores() => random.Below(8) switch
+    {
+        0 => $"ZREM {Key('z')} {Member()}",
+        1 => $"{Pick("ZPOPMIN", "ZPOPMAX")} {Key('z')} {Number(4)}",
+        2 => $"ZREMRANGEBYRANK {Key('z')} {Number(Elements)} {Number(Elements / 2)}",
+        _ => $"ZADD {Key('z')} {Score()} {Member()}",
+    };
+
+    private string Bytes() => random.Below(8) switch
+    {
+        0 => $"SET {Key('t')} {Text()} KEEPTTL",
+        1 => $"APPEND {Key('t')} {Member()}",
+        2 => $"SETBIT {Key('t')} {Number(8 * 14_000)} 1",
+        _ => $"SETRANGE {Key('t')} {Number(14_000)} {Text()[..random.Below(5000)]}x",
+    };
+
+    private string List() => random.Below(12) switch
+    {
+        0 or 1 => $"{Pick("LPUSH", "RPUSH")} {Key('l')} {Member()} {Number(3)}",
+        2 or 3 or 4 => $"{Pick("LPOP", "RPOP")} {Key('l')} {1 + random.Below(3)}",
+        5 or 6 => $"LSET {Key('l')} {Number(4 * Elements)} {Member()}",
+        7 or 8 => $"LINSERT {Key('l')} {Pick("BEFORE", "AFTER")} {Member()} {Number(3)}",
+        9 => $"LREM {Key('l')} {random.Below(13) - 6} {Number(3)}",
+        10 => $"LTRIM {Key('l')} {Number(random.Below(6) == 0 ? 200 : 12)} -{1 + random.Below(20)}",
+        _ => $"LMOVE {Key('l')} {Key('l')} {Pick("LEFT", "RIGHT")} {Pick("LEFT", "RIGHT")}",
+    };
+
+    private string Evict()
+    {
+        node.Keys.EvictOne(EvictionPolicy.AllKeysRandom, 1);
+        return "PING";
+    }
+
+    private string MoveEverything()
+    {
+        HeapChecks.MovesEverything = true;
+        new Defragmenter(node.Keys).RunPass();
+        HeapChecks.MovesEverything = false;
+        return "PING";
+    }
+
+    private void Call(params string[] words) =>
+        Assert.DoesNotMatch(
+            "^-(?!WRONGTYPE|ERR (no such key|index out|source and dest|value is not an int))", node.Session.Call(words));
+
+    private static IEnumerable<string> Many(Func<string[]> words) =>
+        Enumerable.Range(0, Elements).SelectMany(_ => words());
+
+    private char AnyType() => Types[random.Below(Types.Length)];
+
+    private string Key(char type) => $"{{a}}{type}{Number(3)}";
+
+    private string SmallKey() => $"{{a}}{Number(Elements)}";
+
+    private string Member() => Number(Elements) + Padding;
+
+    private string Score() => random.Below(10) == 0 ? Pick("-inf", "inf", "0.5") : Number(10);
+
+    private string Text() => new((char)('a' + random.Below(26)), 13_000);
+
+    private string Number(int bound) => $"{random.Below(bound)}";
+
+    private string Pick(params string[] words) => words[random.Below(words.Length)];
+}
