@@ -72,7 +72,9 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
     public void Start(Topology first, bool offered)
     {
         (_saved, _inWork, _syncWanted, _grew) = (0, false, false, false);
-        var keys = new Keyspace(random.Next());
+
+        // One key per slice, so that writes fall between the slices of a migration.
+        var keys = new Keyspace(random.Next()) { SliceLimits = new(Work: 1, LargeBytes: 64, Pauses: false) };
         var options = new KeyStorageOptions { Sync = world.Plan.Sync, Follows = true, SegmentBytes = world.Plan.SegmentBytes, Background = Background };
         var opened = KeyStorage.Open(world.Sabotage.KeyDisk(node, Disk), options, keys, random.Fork(), _time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
