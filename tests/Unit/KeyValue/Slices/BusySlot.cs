@@ -20,9 +20,6 @@ internal sealed class BusySlot(Copy node, Prng random)
 
     public static int Slot { get; } = HashSlot.Of("a"u8);
 
-    /// <summary>Off: no FLUSHALL, whose keys another thread frees.</summary>
-    public bool Flushes { get; init; } = true;
-
     public SlotTable Table => node.Keys.Table(Slot);
 
     /// <summary>Makes two large values of each type and some small ones, in the place of what is there.</summary>
@@ -67,7 +64,7 @@ internal sealed class BusySlot(Copy node, Prng random)
         var type = AnyType();
         return random.Below(60) switch
         {
-            0 when Flushes => "FLUSHALL",
+            0 => "FLUSHALL",
             1 or 2 => $"DEL {Key(type)}",
             3 => $"PEXPIREAT {Key(type)} 1",
             4 => $"SET {Key(type)} 1",

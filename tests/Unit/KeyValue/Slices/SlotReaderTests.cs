@@ -1,12 +1,12 @@
 using System.Text;
 using Trefoil.KeyValue.Commands.Server;
-using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Storage;
+using Trefoil.Unit.KeyValue.Memory;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.SlotMigration;
 using Trefoil.Unit.Testing;
@@ -115,8 +115,8 @@ public sealed class SlotReaderTests
     {
         var random = new Prng(1);
         using var node = Start(new MemoryDisk(), BusySlot.Tiny, appendOnly: false);
-        var slot = new BusySlot(node, random) { Flushes = false };
-        var before = HeapChecks.Balance;
+        var slot = new BusySlot(node, random);
+        using var heap = new HeapWatch();
         using var copy = new SlotCopy();
         for (var round = 0; round < 8; round++)
         {
@@ -126,11 +126,11 @@ public sealed class SlotReaderTests
             for (var step = 0; sink.Write(finishing); step++)
             {
                 slot.Write(step < 20 ? 20 : 0);
+                node.Session.Call(step == 10 && round % 4 == 0 ? "FLUSHALL" : "PING");
             }
         }
 
-        slot.Table.Keys(int.MaxValue).ForEach(key => slot.Table.Remove(key, long.MinValue));
-        Assert.Equal(before, HeapChecks.Balance);
+        heap.AssertAccountedBy(slot.Table);
     }
 
     private static void ReadWhileWriting(ulong seed, int writes, int rounds)
