@@ -61,7 +61,11 @@ internal static class ValueCodec
     /// for none), ready for <see cref="SlotTable.Restore"/>; null with the reader's failure set if it is malformed, empty, holds something
     /// twice, or is of a kind that this server does not have. The caller owns the entry.
     /// </summary>
-    public static Entry? ReadBody(scoped ref RdbReader reader, byte type, ReadOnlySpan<byte> key, long expireAtMs)
+    /// <exception cref="InsufficientMemoryException">
+    /// The heap is full and <paramref name="needsRoom"/>. That is for clients: logs and snapshots have their own limit.
+    /// </exception>
+    public static Entry? ReadBody(
+        scoped ref RdbReader reader, byte type, ReadOnlySpan<byte> key, long expireAtMs, bool needsRoom = false)
     {
         if (!reader.TryBegin(type, out var kind))
         {
@@ -75,11 +79,27 @@ internal static class ValueCodec
 
         var entry = kind switch
         {
-            RdbKind.Hash => ReadHash(ref reader, HashValue.Create(key, expireAtMs)),
-            RdbKind.List => ReadList(ref reader, ListValue.Create(key, expireAtMs)),
-            RdbKind.Set => ReadSet(ref reader, SetValue.Create(key, expireAtMs)),
-            _ => ReadSortedSet(ref reader, SortedSetValue.Create(key, expireAtMs)),
+            RdbKind.Hash => HashValue.Create(key, expireAtMs).Entry,
+            RdbKind.List => ListValue.Create(key, expireAtMs).Entry,
+            RdbKind.Set => SetValue.Create(key, expireAtMs).Entry,
+            _ => SortedSetValue.Create(key, expireAtMs).Entry,
         };
+        try
+        {
+            _ = kind switch
+            {
+                RdbKind.Hash => ReadHash(ref reader, new(entry), needsRoom),
+                RdbKind.List => ReadList(ref reader, new(entry), needsRoom),
+                RdbKind.Set => ReadSet(ref reader, new(entry), needsRoom),
+                _ => ReadSortedSet(ref reader, new(entry), needsRoom),
+            };
+        }
+        catch (Exception failure) when (failure is IOException or InsufficientMemoryException)
+        {
+            Garbage.Retire(entry);
+            throw;
+        }
+
         if (reader.Failure is not null)
         {
             Garbage.Retire(entry);
@@ -90,10 +110,10 @@ internal static class ValueCodec
     }
 
     /// <summary>Reads type and body that fill <paramref name="bytes"/> exactly, as a payload without its footer; null as for <see cref="ReadBody"/>.</summary>
-    public static Entry? Read(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, long expireAtMs)
+    public static Entry? Read(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, long expireAtMs, bool needsRoom = false)
     {
         var reader = new RdbReader(bytes);
-        var entry = reader.TryByte(out var type) ? ReadBody(ref reader, type, key, expireAtMs) : null;
+        var entry = reader.TryByte(out var type) ? ReadBody(ref reader, type, key, expireAtMs, needsRoom) : null;
         if (entry is not null && reader.Remaining > 0)
         {
             Garbage.Retire(entry.Value);
@@ -156,11 +176,10 @@ internal static class ValueCodec
     }
 
     /// <summary>Compressed elements can be a hundred times the size of their payload.</summary>
-    private static void RequireRoom(Entry unfinished)
+    private static void RequireRoom(bool needsRoom)
     {
-        if (!SlabHeap.HasRoom(0))
+        if (needsRoom && !SlabHeap.HasRoom(0))
         {
-            KeyedValue.Free(unfinished);
             throw new InsufficientMemoryException("A value does not fit into the memory limit.");
         }
     }
@@ -177,11 +196,11 @@ internal static class ValueCodec
             : Entry.Create(key, text, expireAtMs);
     }
 
-    private static Entry ReadHash(scoped ref RdbReader reader, HashValue hash)
+    private static Entry ReadHash(scoped ref RdbReader reader, HashValue hash, bool needsRoom)
     {
         while (reader.TryNextField(out var field, out var value))
         {
-            RequireRoom(hash.Entry);
+            RequireRoom(needsRoom);
             if (!hash.Set(field, value))
             {
                 reader.Fail("a field that appears twice in a hash");
@@ -196,11 +215,11 @@ internal static class ValueCodec
         return hash.Entry;
     }
 
-    private static Entry ReadList(scoped ref RdbReader reader, ListValue list)
+    private static Entry ReadList(scoped ref RdbReader reader, ListValue list, bool needsRoom)
     {
         while (reader.TryNext(out var element))
         {
-            RequireRoom(list.Entry);
+            RequireRoom(needsRoom);
             list.Insert(list.Count, element);
         }
 
@@ -212,11 +231,11 @@ internal static class ValueCodec
         return list.Entry;
     }
 
-    private static Entry ReadSet(scoped ref RdbReader reader, SetValue set)
+    private static Entry ReadSet(scoped ref RdbReader reader, SetValue set, bool needsRoom)
     {
         while (reader.TryNext(out var member))
         {
-            RequireRoom(set.Entry);
+            RequireRoom(needsRoom);
             if (!set.Add(member))
             {
                 reader.Fail("a member that appears twice in a set");
@@ -231,11 +250,11 @@ internal static class ValueCodec
         return set.Entry;
     }
 
-    private static Entry ReadSortedSet(scoped ref RdbReader reader, SortedSetValue set)
+    private static Entry ReadSortedSet(scoped ref RdbReader reader, SortedSetValue set, bool needsRoom)
     {
         while (reader.TryNextMember(out var member, out var score))
         {
-            RequireRoom(set.Entry);
+            RequireRoom(needsRoom);
             if (!set.Set(member, score))
             {
                 reader.Fail("a member that appears twice in a sorted set");

@@ -86,7 +86,7 @@ internal static class DumpCommands
     {
         try
         {
-            if (ValueCodec.Read(value, context[1], expireAtMs) is { } entry)
+            if (ValueCodec.Read(value, context[1], expireAtMs, needsRoom: true) is { } entry)
             {
                 return entry;
             }

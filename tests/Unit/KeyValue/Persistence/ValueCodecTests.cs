@@ -1,11 +1,15 @@
 using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
+using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Memory;
 using Trefoil.Unit.KeyValue.Server;
+using Trefoil.Unit.KeyValue.Store;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
@@ -112,6 +116,39 @@ public sealed class ValueCodecTests : IDisposable
         session.Call("DEL", "h");
         session.Call("DEL", "other{h}");
         Assert.Equal(0, session.Server.Store.Bytes);
+    }
+
+    [Fact]
+    public void A_file_that_fails_within_a_value_leaves_nothing_allocated()
+    {
+        using var heap = new HeapWatch();
+        var reads = 0;
+        Assert.Throws<IOException>(() =>
+        {
+            var reader = new RdbReader(100, (_, _) => reads++ == 0 ? new byte[] { 2, 1, (byte)'a' } : throw new IOException());
+            ValueCodec.ReadBody(ref reader, RdbType.List, "k"u8, KeyedValue.NoExpiry);
+        });
+        Assert.Equal(0, heap.Bytes);
+    }
+
+    /// <summary>The limit is the process's, so the assertions run in a child.</summary>
+    [Fact]
+    public async Task A_full_heap_refuses_a_client_but_not_a_value_that_is_in_the_log() =>
+        Assert.NotEqual(0, (await HeapGrowth.MeasureAsync(RestoreIntoFullHeap)).Bytes);
+
+    private static void RestoreIntoFullHeap(Keyspace space)
+    {
+        SlabHeap.Limit = 0;
+        var effect = new EffectWriter();
+        effect.Begin(HashSlot.Of("k"u8), EffectKind.Restore, "k"u8);
+        effect.Number(KeyedValue.NoExpiry);
+        effect.Bytes([RdbType.List, 1, 1, (byte)'a']);
+        Assert.True(space.Apply(1, effect.Written));
+
+        using var session = new RespSession(space);
+        var payload = Encoding.Latin1.GetString(Bulk(session, "DUMP", "k"));
+        Assert.StartsWith("-OOM", session.Call("RESTORE", "other", "0", payload), StringComparison.Ordinal);
+        Assert.Equal((1, space.Bytes), (space.Count, SlabHeap.AllocatedBytes));
     }
 
     private static byte[] Bulk(RespSession session, params string[] words)
