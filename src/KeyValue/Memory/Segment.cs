@@ -13,7 +13,7 @@ internal sealed unsafe class Segment
     private const int Pages = Size / PageSize;
     private const int HeaderPages = (Pages * (sizeof(ushort) + Slab.DescriptorSize) / PageSize) + 1;
 
-    private const byte Clean = 0;
+    // States of a page; 0 is clean.
     private const byte Dirty = 1;
     private const byte Used = 2;
 
@@ -83,7 +83,7 @@ internal sealed unsafe class Segment
     {
         var end = _states.AsSpan().LastIndexOf(Dirty) + 1;
         var first = Math.Max(end - pages, _states.AsSpan(0, end).LastIndexOfAnyExcept(Dirty) + 1);
-        _states.AsSpan(first..end).Fill(Clean);
+        _states.AsSpan(first..end).Clear();
         DirtyPages -= end - first;
         if (_usedPages == 0 && DirtyPages == 0)
         {

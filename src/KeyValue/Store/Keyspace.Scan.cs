@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
