@@ -124,6 +124,8 @@ internal readonly unsafe struct Entry(byte* address)
 
     public bool Is(Entry? other) => other is { } that && that.Address == address;
 
+    public void Prefetch() => Memory.Prefetch.Line(address);
+
     public void MarkInParts() => *address |= InPartsFlag;
 
     /// <summary>Writes a string and its expiry in place, if they take exactly the room that is there.</summary>

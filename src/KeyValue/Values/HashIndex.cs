@@ -298,6 +298,7 @@ internal struct HashIndex
         var (bit, high) = (1u << (31 - page.Depth), 0);
         for (var i = 0; i < hashes.Length; i++)
         {
+            page.Buckets[Math.Min(i + 16, hashes.Length - 1)].Entry.Prefetch();
             hashes[i] = page.Buckets[i].Entry is { Exists: true } entry ? KeyHash.Of(entry.Key) : 0;
             high += (hashes[i] & bit) == 0 ? 0 : 1;
         }
