@@ -88,8 +88,9 @@ public sealed class AccessTests
         using var session = new RespSession();
         session.Call("SET small 1");
         session.Call("SET", "large", new string('x', 10_000));
-        Assert.InRange(Number(session.Call("MEMORY USAGE small")), 40, 100);
-        Assert.InRange(Number(session.Call("MEMORY USAGE large")), 10_000, 10_100);
+        // The entry, rounded up to its size class, and ten bytes in the index.
+        Assert.Equal(30, Number(session.Call("MEMORY USAGE small")));
+        Assert.Equal(10_250, Number(session.Call("MEMORY USAGE large")));
         Assert.Equal("$-1\r\n", session.Call("MEMORY USAGE none"));
     }
 
