@@ -124,7 +124,12 @@ internal readonly unsafe struct Entry(byte* address)
 
     public bool Is(Entry? other) => other is { } that && that.Address == address;
 
-    public void Prefetch() => Memory.Prefetch.Line(address);
+    /// <summary>Starts loading the first bytes into the processor's cache. The entry need not exist.</summary>
+    public void Prefetch()
+    {
+        Memory.Prefetch.Line(address);
+        Memory.Prefetch.Line(address + 64);
+    }
 
     public void MarkInParts() => *address |= InPartsFlag;
 

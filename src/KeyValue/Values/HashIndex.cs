@@ -136,6 +136,7 @@ internal struct HashIndex
                     // A cursor from before a merge can point between the hashes of one tag.
                     if (page.HashOf(from, words[i].Tag) >= from || KeyHash.Of(words[i].Entry.Key) >= from)
                     {
+                        words[i].Entry.Prefetch();
                         found.Add(words[i].Entry);
                     }
                 }
