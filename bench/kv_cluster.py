@@ -16,7 +16,7 @@ from sizing import MIB, Node, cluster, wait
 
 FILL_KEYS, FILL_SECONDS, CATCH_UP_SECONDS = 20_000_000, 180, 15
 IDLE_BAR = 1  # Percent of a core.
-IDLE_WAIT, IDLE_SECONDS = 10, 10
+IDLE_WAIT, IDLE_SECONDS = 150, 30
 
 
 def primary_port(nodes: list[Node]) -> int:
