@@ -155,7 +155,7 @@ public sealed partial class SlotTable
         {
             result = delta;
             Record(EffectKind.SetInteger, key, KeyedValue.NoExpiry, result);
-            Put(hash, found, Entry.Create(key, delta, KeyedValue.NoExpiry));
+            Put(Entry.Create(key, delta, KeyedValue.NoExpiry));
             return IncrementOutcome.Done;
         }
 
@@ -214,7 +214,7 @@ public sealed partial class SlotTable
             // The first write makes an exact value, as most strings are written once; only a value that grows again gets slack.
             entry = Entry.CreateZeroed(key, length, before.ExpireAtMs, grows: before.Exists);
             old.CopyTo(entry.Value);
-            Put(hash, found, entry);
+            Put(entry);
         }
 
         entry.MarkInParts();
