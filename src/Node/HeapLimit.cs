@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.Node;
@@ -7,7 +8,7 @@ namespace Trefoil.Node;
 /// The collector does not count native memory against its limit. Its garbage and the keys together could fill a
 /// container, so its limit is lowered as the keys grow.
 /// </remarks>
-internal sealed class HeapLimit
+internal sealed class HeapLimit(ILogger log)
 {
     private readonly Lock _gate = new();
     private long _applied = Given;
@@ -22,10 +23,10 @@ internal sealed class HeapLimit
     public static long KeyRoom => Math.Max(Given / 4, Given - Math.Clamp(Given / 4, 64L << 20, 256L << 20));
 
     /// <summary>Follows the keys' size until the timer is disposed. Only if there is a limit.</summary>
-    public static ITimer Share(TimeProvider time)
+    public static ITimer Share(TimeProvider time, ILogger log)
     {
         SlabHeap.Limit = Given / 8 * 7;
-        var (limit, period) = (new HeapLimit(), TimeSpan.FromMilliseconds(500));
+        var (limit, period) = (new HeapLimit(log), TimeSpan.FromMilliseconds(500));
         return time.CreateTimer(_ => limit.Follow(), null, period, period);
     }
 
@@ -41,14 +42,19 @@ internal sealed class HeapLimit
                 return;
             }
 
+            _applied = wanted;
             if (!TryRefresh(wanted))
             {
                 // More is committed than that. If collecting does not help, the old limit stays until the next step.
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                _ = TryRefresh(wanted);
+                if (!TryRefresh(wanted))
+                {
+                    NodeLog.HeapLimitRefused(log, wanted >> 20, GC.GetGCMemoryInfo().TotalCommittedBytes >> 20);
+                    return;
+                }
             }
 
-            _applied = wanted;
+            NodeLog.HeapLimited(log, wanted >> 20);
         }
     }
 

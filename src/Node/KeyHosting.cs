@@ -32,7 +32,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         var keys = node.Control?.Keys ?? new Keyspace();
         if (HeapLimit.Given > 0)
         {
-            stops.Push(NodeHost.Stop(HeapLimit.Share(time).Dispose));
+            stops.Push(NodeHost.Stop(HeapLimit.Share(time, log).Dispose));
         }
 
         if (KeyRecovery.Open(config, log, disk, keys, source, time, random, node.DiskFailed, out var failure)

@@ -24,6 +24,7 @@ public sealed class MemoryTests
 
         var replies = Fill(node);
         Assert.StartsWith("-OOM ", replies[^1], StringComparison.Ordinal);
+        await node.LogsAsync("the heap is limited to ");
         Assert.Null(await node.StartNodeAsync(Small, [.. Options, "--maxmemory", "300mb"]));
         Assert.Equal(replies.Count(reply => reply == "+OK\r\n"), await CountAsync(node));
         await node.LogsAsync("maxmemory is lowered from 314572800 to ");
