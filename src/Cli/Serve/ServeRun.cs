@@ -38,6 +38,10 @@ internal static class ServeRun
             return new CliFailure(failure!.ExitCode, failure.Message);
         }
 
+        // Keys make so little garbage that the first collection would come under load, with all of the start to copy.
+        GC.Collect(1);
+        GC.Collect(1);
+
         await using (host)
         {
             await systemd.ServeUntilAsync(
