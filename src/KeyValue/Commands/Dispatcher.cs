@@ -2,6 +2,7 @@ using System.Text;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Commands.Session;
 using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Replication;
@@ -215,11 +216,7 @@ internal sealed class Dispatcher
             context.Store.Table(context.Slot).IsUntouched = LeavesNoTrace(context, spec);
         }
 
-        using (Garbage.Defer())
-        {
-            spec.Handler!(context);
-        }
-
+        Invoke(context, spec);
         Tell(context, spec);
         Note(context, spec, mark, sharesClock: false);
     }
@@ -264,10 +261,9 @@ internal sealed class Dispatcher
     /// <summary>What a command changes is one record of the log, so that a crash keeps all of it or nothing.</summary>
     private static void Handle(CommandContext context, CommandSpec spec)
     {
-        using var garbage = Garbage.Defer();
         if (!spec.Has(CommandFlags.Write))
         {
-            spec.Handler!(context);
+            Invoke(context, spec);
             return;
         }
 
@@ -275,7 +271,7 @@ internal sealed class Dispatcher
         table.BeginRecord();
         try
         {
-            spec.Handler!(context);
+            Invoke(context, spec);
         }
         finally
         {
@@ -283,6 +279,19 @@ internal sealed class Dispatcher
         }
 
         context.Client.WrittenLsn = table.LastLsn;
+    }
+
+    private static void Invoke(CommandContext context, CommandSpec spec)
+    {
+        using var garbage = Garbage.Defer();
+        try
+        {
+            spec.Handler!(context);
+        }
+        catch (InsufficientMemoryException)
+        {
+            context.Reply.Error(DataErrors.NoRoom);
+        }
     }
 
     private CommandSpec? Find(CommandContext context, CommandSpec? spec)

@@ -19,11 +19,18 @@ internal static unsafe class SlabHeap
     /// <summary>What perfect defragmentation would save.</summary>
     public static long ReclaimableBytes => Classes.Sum(each => each.ReclaimableBytes);
 
-    /// <summary>What the process can spare. <see cref="HasRoom"/> checks it; an allocation never fails halfway.</summary>
+    /// <summary>What the process can spare. Only <see cref="RequireRoom"/> checks it.</summary>
     public static long Limit { get; set; } = long.MaxValue;
 
-    /// <summary>For work that can take far more memory than its request, such as COPY.</summary>
-    public static bool HasRoom(long bytes) => ActiveBytes + bytes <= Limit;
+    /// <summary>For work that can take far more memory than its request, before it changes a key or replies.</summary>
+    /// <exception cref="InsufficientMemoryException">So many more bytes would exceed the limit.</exception>
+    public static void RequireRoom(long bytes = 0)
+    {
+        if (ActiveBytes + bytes > Limit)
+        {
+            throw new InsufficientMemoryException("A value does not fit into the memory limit.");
+        }
+    }
 
     /// <summary>Bytes that a request of this size takes.</summary>
     public static long RoundUp(long size) => size <= SizeClass.Largest

@@ -178,9 +178,9 @@ internal static class ValueCodec
     /// <summary>Compressed elements can be a hundred times the size of their payload.</summary>
     private static void RequireRoom(bool needsRoom)
     {
-        if (needsRoom && !SlabHeap.HasRoom(0))
+        if (needsRoom)
         {
-            throw new InsufficientMemoryException("A value does not fit into the memory limit.");
+            SlabHeap.RequireRoom();
         }
     }
 

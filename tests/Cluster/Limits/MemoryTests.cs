@@ -74,6 +74,22 @@ public sealed class MemoryTests
     }
 
     [Fact]
+    public async Task A_union_beyond_the_limit_is_refused_while_it_grows()
+    {
+        using var node = new LimitedProcess();
+        Assert.Null(await node.StartNodeAsync(Small, Options));
+        using var client = new RawConnection(node.RespPort);
+
+        // A member takes four bytes in a set of integers, and about fifty in a sorted set.
+        string[] keys = [.. Enumerable.Range(0, 6000).Select(key => $"{{s}}{key}")];
+        Send(client, keys.Select((key, at) =>
+            Enumerable.Range(at * 500, 500).Select(member => $"{member}").Prepend(key).Prepend("SADD").ToArray()));
+        var reply = client.Call(["ZUNION", $"{keys.Length}", .. keys]);
+        Assert.StartsWith("-OOM the result", Encoding.ASCII.GetString(reply[..20]), StringComparison.Ordinal);
+        Assert.Equal(keys.Length, await CountAsync(node));
+    }
+
+    [Fact]
     [Trait(Soak.Trait, "only")]
     public async Task Twenty_million_points_pass_through_a_container_of_512_mib()
     {

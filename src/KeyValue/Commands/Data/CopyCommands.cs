@@ -1,3 +1,5 @@
+using Trefoil.KeyValue.Memory;
+
 namespace Trefoil.KeyValue.Commands.Data;
 
 /// <summary>COPY, RENAME, RENAMENX: a value under another key of its slot, with its expiry.</summary>
@@ -26,11 +28,9 @@ internal static class CopyCommands
             return;
         }
 
-        if (context.HasRoom(table.BytesOf(context[1], context.NowMs)))
-        {
-            table.Copy(context[1], context[2], context.NowMs);
-            context.Reply.Integer(1);
-        }
+        SlabHeap.RequireRoom(table.BytesOf(context[1], context.NowMs));
+        table.Copy(context[1], context[2], context.NowMs);
+        context.Reply.Integer(1);
     }
 
     public static void Rename(CommandContext context)

@@ -1,4 +1,3 @@
-using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
@@ -120,18 +119,6 @@ internal static class DataContext
         {
             reply.Bulk(entry.Text(default));
         }
-    }
-
-    /// <summary>True if the process can spare so many more bytes; else replies OOM.</summary>
-    public static bool HasRoom(this CommandContext context, long bytes)
-    {
-        var hasRoom = SlabHeap.HasRoom(bytes);
-        if (!hasRoom)
-        {
-            context.Reply.Error(DataErrors.NoRoom);
-        }
-
-        return hasRoom;
     }
 
     /// <summary>Replies <c>ERR invalid expire time in 'name' command</c>.</summary>

@@ -1,4 +1,3 @@
-using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -59,8 +58,9 @@ internal static class DumpCommands
 
         // A time to live beyond the end of time wraps, as in Redis, and so has passed.
         var expireAtMs = ttl == 0 ? KeyedValue.NoExpiry : Math.Min(unchecked(absolute ? ttl : ttl + context.NowMs), KeyedValue.NoExpiry - 1);
-        if (Read(context, value, expireAtMs) is not { } entry)
+        if (ValueCodec.Read(value, context[1], expireAtMs, needsRoom: true) is not { } entry)
         {
+            context.Reply.Error("ERR Bad data format"u8);
             return;
         }
 
@@ -79,26 +79,6 @@ internal static class DumpCommands
         }
 
         context.Reply.Ok();
-    }
-
-    /// <summary>The new entry, or null after an error reply.</summary>
-    private static Entry? Read(CommandContext context, ReadOnlySpan<byte> value, long expireAtMs)
-    {
-        try
-        {
-            if (ValueCodec.Read(value, context[1], expireAtMs, needsRoom: true) is { } entry)
-            {
-                return entry;
-            }
-
-            context.Reply.Error("ERR Bad data format"u8);
-        }
-        catch (InsufficientMemoryException)
-        {
-            context.Reply.Error(DataErrors.NoRoom);
-        }
-
-        return null;
     }
 
     private static bool TryOptions(CommandContext context, out bool replace, out bool absolute, out LastUse use)

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Commands.Data;
@@ -69,11 +70,7 @@ internal static class SetAlgebra
         }
 
         var result = operation(sets);
-        if (!context.HasRoom(result.Bytes))
-        {
-            return;
-        }
-
+        SlabHeap.RequireRoom(result.Bytes);
         context.Table().Remove(context[1], context.NowMs);
         SetValue? stored = null;
         foreach (var member in result)
@@ -101,7 +98,11 @@ internal static class SetAlgebra
     private static SetValue Intersection(SetValue?[] sets)
     {
         var result = Garbage.Temporary(SetValue.Create([]));
-        Common(sets, long.MaxValue, member => result.Add(member));
+        Common(sets, long.MaxValue, member =>
+        {
+            SlabHeap.RequireRoom();
+            result.Add(member);
+        });
         return result;
     }
 
@@ -112,6 +113,7 @@ internal static class SetAlgebra
         {
             foreach (var member in set)
             {
+                SlabHeap.RequireRoom();
                 result.Add(member);
             }
         }
@@ -126,6 +128,7 @@ internal static class SetAlgebra
         {
             if (!IsInAny(sets.AsSpan(1), member))
             {
+                SlabHeap.RequireRoom();
                 result.Add(member);
             }
         }

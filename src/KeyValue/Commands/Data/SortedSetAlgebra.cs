@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Commands.Data;
@@ -82,11 +83,7 @@ internal static class SortedSetAlgebra
         }
 
         var result = Run(operation, sources, aggregate);
-        if (!context.HasRoom(result.Bytes))
-        {
-            return;
-        }
-
+        SlabHeap.RequireRoom(result.Bytes);
         context.Table().Remove(context[1], context.NowMs);
         SortedSetValue? stored = null;
         foreach (var member in result)
@@ -109,6 +106,7 @@ internal static class SortedSetAlgebra
             case Operation.Intersection:
                 Intersect(sources, aggregate, (member, score) =>
                 {
+                    SlabHeap.RequireRoom();
                     result.Set(member, score);
                     return true;
                 });
@@ -118,6 +116,7 @@ internal static class SortedSetAlgebra
                 {
                     if (!IsInAny(sources.AsSpan(1), member))
                     {
+                        SlabHeap.RequireRoom();
                         result.Set(member, score);
                     }
 
@@ -136,6 +135,7 @@ internal static class SortedSetAlgebra
             source.Visit((member, score) =>
             {
                 score = Weighted(score, source.Weight);
+                SlabHeap.RequireRoom();
                 result.Set(member, result.TryGet(member, out var before) ? Combine(before, score, aggregate) : score);
                 return true;
             });
