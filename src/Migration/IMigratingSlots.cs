@@ -38,7 +38,7 @@ public interface IMigratingSlots
     /// the copy. <see cref="StopReading"/> gives it up.
     /// </summary>
     /// <returns>Null: there is more. Else the LSN that <see cref="CopySlot"/> returns.</returns>
-    ulong? CopySlice(MigrationId id, int slot, ByteWriter target) => CopySlot(slot, target);
+    internal ulong? CopySlice(MigrationId id, int slot, ByteWriter target) => CopySlot(slot, target);
 
     /// <summary>
     /// Source: appends the framed records from <paramref name="nextLsn"/> on that concern these slots and are newer than

@@ -80,10 +80,10 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
         return export.Lsn;
     }
 
-    /// <inheritdoc/>
-    public ulong? CopySlice(MigrationId id, int slot, ByteWriter target)
+    ulong? IMigratingSlots.CopySlice(MigrationId id, int slot, ByteWriter target) => CopySlice(id, slot, target);
+
+    internal ulong? CopySlice(MigrationId id, int slot, ByteWriter target)
     {
-        ArgumentNullException.ThrowIfNull(target);
         if (!_exports.TryGetValue(id, out var export))
         {
             _exports[id] = export = new SlotExport(_keys.Table(slot), _copy, _slice, _log.BacklogLimit);

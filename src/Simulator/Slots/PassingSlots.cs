@@ -30,7 +30,7 @@ internal sealed class PassingSlots(IMigratingSlots slots) : IMigratingSlots
 
     public ulong CopySlot(int slot, ByteWriter target) => slots.CopySlot(slot, target) + Unlocked;
 
-    public ulong? CopySlice(MigrationId id, int slot, ByteWriter target) =>
+    ulong? IMigratingSlots.CopySlice(MigrationId id, int slot, ByteWriter target) =>
         slots.CopySlice(id, slot, target) + Unlocked;
 
     public bool Read(ref ulong nextLsn, IReadOnlyList<SlotRange> ranges, Func<int, ulong> copiedTo, int maxBytes, ByteWriter target) =>
