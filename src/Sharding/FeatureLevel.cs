@@ -31,6 +31,9 @@ internal static class FeatureLevel
     /// <summary>Users in the topology, and the rule that refuses an outdated edit of one.</summary>
     public const int Users = 2;
 
+    /// <summary>Standalone mode, log records of several slots, and the tables of functions and further databases.</summary>
+    public const int Standalone = 2;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = ManagedPlacement;
 

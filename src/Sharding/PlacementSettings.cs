@@ -10,6 +10,9 @@ internal static class PlacementSettings
     public const string Key = "placement";
     public const string ShardedKey = "sharded";
 
+    /// <summary>Set while clients see one plain Redis server: one shard holds all keys, in sixteen databases.</summary>
+    public const string StandaloneKey = "standalone";
+
     /// <summary>Followed by a node id: the operator wants its data moved away. Manual clusters move no keys.</summary>
     public const string DrainPrefix = "drain:";
 
@@ -42,6 +45,8 @@ internal static class PlacementSettings
 
     public static bool IsSharded(this Topology topology) =>
         topology.IsManaged() && topology.SettingOf(ShardedKey) == "true";
+
+    public static bool IsStandalone(this Topology topology) => topology.SettingOf(StandaloneKey) is not null;
 
     public static bool IsDraining(this Topology topology, NodeId node) =>
         topology.SettingOf(DrainPrefix + node) is not null;

@@ -16,11 +16,15 @@ internal sealed class ClusterView
         Topology = topology;
         Self = self;
         _self = topology.PositionOf(self);
+        IsStandalone = topology.IsStandalone();
     }
 
     public Topology Topology { get; }
 
     public NodeId Self { get; }
+
+    /// <summary>Clients see one plain Redis server: commands span slots, and there are sixteen databases.</summary>
+    public bool IsStandalone { get; }
 
     /// <summary>False while no slot of any node is open, which is almost always: the one question the hot path asks.</summary>
     public bool HasMarks { get; private init; }

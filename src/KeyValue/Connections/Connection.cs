@@ -67,6 +67,9 @@ public sealed partial class Connection
     /// <summary>It waits for its own ACL command, whose reply it gets even if that revokes its login.</summary>
     internal bool IsChangingUsers { get; set; }
 
+    /// <summary>The database that SELECT chose.</summary>
+    internal int Database { get; set; }
+
     /// <summary>READONLY was said: replicas may answer reads.</summary>
     public bool ReadOnly { get; internal set; }
 
