@@ -21,11 +21,12 @@ internal sealed class ClusterLifecycle(
     {
         var (config, isForming) = (local.Config, seeds >= PlacementSettings.Copies);
         var state = isForming ? PlacementSettings.Forming : PlacementSettings.Auto;
+        var mode = config.IsSharded ? PlacementSettings.ShardedKey : PlacementSettings.StandaloneKey;
         TopologyCommand[] slots = [new TopologyCommand.AssignSlots(default, local.Id, [SlotRange.All])];
         TopologyCommand[] first = !config.IsManaged ? [] :
         [
             .. config.Settings.Select(setting => new TopologyCommand.SetSetting(default, setting.Key, setting.Value)),
-            new TopologyCommand.SetSetting(default, PlacementSettings.ShardedKey, config.IsSharded ? "true" : ""),
+            new TopologyCommand.SetSetting(default, mode, "true"),
             new TopologyCommand.SetSetting(default, PlacementSettings.Key, state),
             .. isForming ? [] : slots,
         ];

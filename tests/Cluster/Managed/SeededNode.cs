@@ -103,14 +103,26 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public async Task<Topology> TopologyAsync()
     {
+        await using var connection = await ConnectLocalAsync();
+        var reply = await connection.SendAsync("TREFOIL.TOPOLOGY", "0");
+        return Topology.TryDecode(reply.Bytes.GetValueOrDefault().Span, out var topology) ? topology : Topology.Empty;
+    }
+
+    /// <summary>An application's connection, which a standalone cluster relays to its primary.</summary>
+    public async Task<RespConnection> ConnectAsync()
+    {
         var (connection, failure) = await RespConnection.ConnectAsync(
             new HostPort("127.0.0.1", port), SeededNodes.Deadline, TimeProvider.System, CancellationToken.None);
         Assert.True(connection is not null, failure);
-        await using (connection)
-        {
-            var reply = await connection.SendAsync("TREFOIL.TOPOLOGY", "0");
-            return Topology.TryDecode(reply.Bytes.GetValueOrDefault().Span, out var topology) ? topology : Topology.Empty;
-        }
+        return connection;
+    }
+
+    /// <summary>An operator's connection, which stays on this node.</summary>
+    public async Task<RespConnection> ConnectLocalAsync()
+    {
+        var connection = await ConnectAsync();
+        await connection.SendAsync("TREFOIL.LOCAL");
+        return connection;
     }
 
     public void Dispose()
