@@ -6,7 +6,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
 readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl nginx libnginx-mod-stream haproxy) # what the interop tests drive
-readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose weed:seaweedfs) # PROGRAM:PACKAGE, from conda-forge
+readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose weed:seaweedfs valkey-server:valkey-server=9.1.0) # PROGRAM:PACKAGE, from conda-forge
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=20m               # a project that hangs is killed after this long and counts as failed
 
@@ -29,7 +29,7 @@ usage: ./build.sh COMMAND
   help                  this text
 
 'check', 'interop', 'soak' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
-'interop' and 'soak' also need helm, docker-compose and weed, which they install with micromamba if they are not on PATH.
+'interop' and 'soak' also need helm, docker-compose, weed and valkey-server 9.1, which micromamba installs if they are not on PATH.
 'bench kv' installs Valkey and Redis with micromamba, and Garnet as a .NET tool, in artifacts/peers.
 'pack' and 'dist' need npm, for the dashboard.
 Exit codes: 0 ok, 1 failed, 2 usage, or something is not installed.
@@ -101,7 +101,7 @@ need_packages() (
     fi
 )
 
-# Debian 12 has no Helm and only the retired Compose 1. Those that are not on PATH are installed below artifacts/.
+# Debian 12 has no Helm, no Valkey and only the retired Compose 1. Those that are not on PATH are installed below artifacts/.
 need_deploy_tools() {
     local tool missing=() prefix=$PWD/artifacts/deploy-tools verb=create
     PATH=$PATH:$prefix/bin

@@ -20,7 +20,7 @@ internal sealed class EmbeddedServer : IAsyncDisposable
 
     public int Threads => _server.Settings.IoThreads;
 
-    public static async Task<EmbeddedServer> StartAsync()
+    public static async Task<EmbeddedServer> StartAsync(bool standalone = false)
     {
         var random = new Prng(1);
         var port = Ports.Take();
@@ -31,6 +31,7 @@ internal sealed class EmbeddedServer : IAsyncDisposable
             Endpoints = new NodeEndpoints("127.0.0.1", "", port, port + 1, port + 2, port + 3, port + 4, port + 5),
         };
         var topology = Topology.OneNode(self, ClusterId.Draw(random), "differential");
+        topology = standalone ? topology with { Settings = [new(PlacementSettings.StandaloneKey, "true")] } : topology;
         var source = new StaticClusterSource(self.Id, topology);
         var settings = new ServerSettings { IoThreads = IoThreadSwitch.Count ?? 1 };
         var server = new KeyValueServer(new Keyspace(), source, TimeProvider.System, settings, random);

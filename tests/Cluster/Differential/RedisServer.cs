@@ -49,9 +49,12 @@ internal sealed class RedisServer : IDisposable
         }
     }
 
-    private static async Task<RedisServer> StartOneAsync(bool cluster, string rdb)
+    /// <summary>Valkey 9.1 from PATH, where <c>./build.sh interop</c> puts it: the judge of scripts and of standalone mode.</summary>
+    public static Task<RedisServer> StartValkeyAsync(bool cluster) => StartOneAsync(cluster, rdb: "", "valkey-server");
+
+    private static async Task<RedisServer> StartOneAsync(bool cluster, string rdb, string program = "redis-server")
     {
-        if (!File.Exists("/usr/bin/redis-server"))
+        if (program == "redis-server" && !File.Exists("/usr/bin/redis-server"))
         {
             Assert.Skip("redis-server is not installed: there is nothing to compare with");
         }
@@ -64,13 +67,13 @@ internal sealed class RedisServer : IDisposable
         }
 
         var process = Tool.Start(
-            "redis-server", "--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--dir", directory.FullName, "--enable-debug-command", "yes",
+            program, "--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--dir", directory.FullName, "--enable-debug-command", "yes",
             "--cluster-enabled", cluster ? "yes" : "no", "--cluster-port", $"{Ports.Take()}");
         process.OutputDataReceived += (_, _) => { };
         process.BeginOutputReadLine();
         var server = new RedisServer(process, directory, port);
         Running[server] = true;
-        await Eventually.See("start redis-server", "a listener", () => Task.FromResult(server.Answers()), up => up, TimeSpan.FromSeconds(20));
+        await Eventually.See($"start {program}", "a listener", () => Task.FromResult(server.Answers()), up => up, TimeSpan.FromSeconds(20));
         if (!cluster)
         {
             return server;
