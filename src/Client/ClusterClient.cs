@@ -10,7 +10,7 @@ namespace Trefoil.Client;
 /// </remarks>
 public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, ClusterClientOptions options, TimeProvider time) : IAsyncDisposable
 {
-    private readonly ConnectionPool _pool = new(options, time);
+    private readonly ConnectionPool _pool = new(options with { IsLocal = true }, time);
     private readonly Lock _lock = new();
     private Task<bool> _refreshing = Task.FromResult(false); // under _lock
     private volatile SlotMap _map = SlotMap.Empty;

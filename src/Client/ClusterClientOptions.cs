@@ -46,6 +46,9 @@ public sealed record ClusterClientOptions
     /// <summary>See <see cref="RespSocket.NodePassword"/>.</summary>
     internal string? NodePassword { get; init; }
 
+    /// <summary>See <see cref="RespSocket.IsLocal"/>. A <see cref="ClusterClient"/> always is.</summary>
+    internal bool IsLocal { get; init; }
+
     /// <summary>Called when a node refuses the credentials of a new connection.</summary>
     internal Action? Refused { get; init; }
 

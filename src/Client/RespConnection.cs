@@ -69,7 +69,12 @@ public sealed partial class RespConnection : IAsyncDisposable
     internal static async Task<(RespConnection? Connection, string? Failure)> OpenAsync(
         HostPort address, ClusterClientOptions options, TimeProvider time, IReplyReceiver? unasked, CancellationToken cancellation)
     {
-        var socket = new RespSocket(time, options.Dialer) { User = options.User, NodePassword = options.NodePassword };
+        var socket = new RespSocket(time, options.Dialer)
+        {
+            User = options.User,
+            NodePassword = options.NodePassword,
+            IsLocal = options.IsLocal,
+        };
         if (!await socket.DialAsync(address, options.ConnectTimeout, cancellation, options.Password(), options.Protocol))
         {
             socket.Dispose();

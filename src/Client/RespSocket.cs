@@ -30,6 +30,12 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     /// <summary>Tried first, as a node's login. Nodes of release 0.1.0 refuse it, and get the usual handshake.</summary>
     public string? NodePassword { get; init; }
 
+    /// <summary>
+    /// Begins with TREFOIL.LOCAL, so that a node of a standalone cluster answers itself and shows the cluster. Servers
+    /// that do not know the command do both anyway, so their error is ignored.
+    /// </summary>
+    public bool IsLocal { get; init; }
+
     /// <summary>How the last socket operation ended.</summary>
     public SocketError Error { get; private set; }
 
@@ -51,6 +57,11 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
 
         if (!await AttemptAsync(ConnectAsync, "connection", timeout, cancellation)
             || (tls is not null && !await AttemptAsync(SecureAsync, "TLS handshake", timeout, cancellation)))
+        {
+            return false;
+        }
+
+        if (IsLocal && await CallAsync(new("TREFOIL.LOCAL")) is null)
         {
             return false;
         }

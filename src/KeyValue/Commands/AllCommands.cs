@@ -5,6 +5,7 @@ using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Commands.Session;
 using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Migration;
+using Trefoil.KeyValue.Relay;
 
 namespace Trefoil.KeyValue.Commands;
 
@@ -25,7 +26,9 @@ internal static class AllCommands
         .. MemoryCommands.Bindings,
         .. AccessCommands.Bindings,
         .. CommandCommands.Bindings,
-        .. ClusterCommands.Bindings,
+        .. ClusterCommands.Bindings.Select(binding =>
+            binding.Name.StartsWith("cluster|", StringComparison.Ordinal) ? RelayCommands.ClusterOnly(binding) : binding),
+        .. RelayCommands.Bindings,
         .. DataCommands.Bindings,
         .. MigrateCommand.Bindings,
         .. TypeCommands.Bindings,

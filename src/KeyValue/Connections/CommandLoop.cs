@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 using Trefoil.Wire.Resp;
 
@@ -56,6 +57,11 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     /// </remarks>
     public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
+        if (client.Opening == Opening.Unknown)
+        {
+            client.Opening = FirstCommand.Read(buffer.AsSpan(start, end - start));
+        }
+
         if (server.Monitors.Any)
         {
             // A monitor is promised the order in which commands ran.

@@ -2,6 +2,7 @@ using System.Net;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;
@@ -69,6 +70,15 @@ public sealed partial class Connection
 
     /// <summary>The database that SELECT chose.</summary>
     internal int Database { get; set; }
+
+    /// <summary>What its first command asked for.</summary>
+    internal Opening Opening { get; set; }
+
+    /// <summary>It began with TREFOIL.LOCAL: it stays on this node and sees the cluster, in either mode.</summary>
+    internal bool IsLocal => Opening == Opening.Local;
+
+    /// <summary>It is shown a plain Redis server.</summary>
+    internal bool SeesStandalone => !IsLocal && Context.Server.View.IsStandalone;
 
     /// <summary>READONLY was said: replicas may answer reads.</summary>
     public bool ReadOnly { get; internal set; }

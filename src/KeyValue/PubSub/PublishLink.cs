@@ -125,7 +125,11 @@ internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDi
             }
         }
 
-        var socket = new RespSocket(server.Time, server.Tls?.Dialer) { NodePassword = server.Guard.Access.NodePassword };
+        var socket = new RespSocket(server.Time, server.Tls?.Dialer)
+        {
+            NodePassword = server.Guard.Access.NodePassword,
+            IsLocal = true,
+        };
         var isOpen = await socket.DialAsync(address, Patience, CancellationToken.None, server.Settings.Password)
             && await socket.SendAsync(new RespCommand("CLIENT", "REPLY", "OFF"), Patience, CancellationToken.None);
         lock (_lock)

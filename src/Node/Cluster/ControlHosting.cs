@@ -100,7 +100,13 @@ internal sealed class ControlHosting(
         }
 
         var links = new ConnectionPool(
-            new() { Password = () => source.Password(), NodePassword = security.Access.NodePassword, Dialer = source.Dialer },
+            new()
+            {
+                Password = () => source.Password(),
+                NodePassword = security.Access.NodePassword,
+                Dialer = source.Dialer,
+                IsLocal = true,
+            },
             time);
         stops.Push(links.DisposeAsync);
         source.TakeThrough(new SlotTaking(source, links, log, time));

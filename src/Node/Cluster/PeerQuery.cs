@@ -33,10 +33,11 @@ internal static class PeerQuery
         HostPort address, ClusterClientOptions login, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
         var command = new RespCommand("TREFOIL.TOPOLOGY", "0");
-        var (reply, problem) = await CallAsync(address, login, command, timeout, time, cancellation);
+        var (reply, problem) = await CallAsync(address, login with { IsLocal = true }, command, timeout, time, cancellation);
         if (problem.Contains(Guard.NoPassword, StringComparison.Ordinal))
         {
-            (reply, _) = await CallAsync(address, new() { Dialer = login.Dialer }, command, timeout, time, cancellation);
+            var anonymous = new ClusterClientOptions { Dialer = login.Dialer, IsLocal = true };
+            (reply, _) = await CallAsync(address, anonymous, command, timeout, time, cancellation);
         }
 
         return reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology)

@@ -47,6 +47,7 @@ internal sealed class MemberCalls : IAsyncDisposable
             Dialer = node.Security.Tls?.Dialer,
             NodePassword = node.Security.Access.NodePassword,
             ConnectTimeout = 3 * Patience,
+            IsLocal = true,
         };
         (_node, _rpc) = (node, new(() => PeerCalls.NewClient(node)));
         (_connections, _withoutPassword) = (new(login with { Password = node.Password }, node.Time), new(login, node.Time));

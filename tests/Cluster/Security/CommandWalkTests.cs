@@ -33,7 +33,7 @@ public sealed class CommandWalkTests(RespUsersCluster cluster) : IClassFixture<R
             Assert.True(spec.AclCategories.Count > 0, $"{spec.Name} has no ACL category");
 
             // A node must tell who it is before MEET or a seed may be sent any credential.
-            if (Open.Contains(spec.Name) || (spec.Name == "trefoil.peer" && !throughGateway))
+            if (Open.Contains(spec.Name) || (spec.Name is "trefoil.local" or "trefoil.peer" && !throughGateway))
             {
                 continue;
             }
@@ -42,7 +42,7 @@ public sealed class CommandWalkTests(RespUsersCluster cluster) : IClassFixture<R
             var command = string.Join(' ', words.Concat(Enumerable.Repeat("1", Math.Abs(spec.Arity) - words.Length)));
             await RefusesAsync(anonymous, command, "NOAUTH Authentication required.");
             await RefusesAsync(wrong, command, "NOAUTH Authentication required.");
-            if (spec.Name is not ("trefoil.peer" or "trefoil.rights"))
+            if (spec.Name is not ("trefoil.local" or "trefoil.peer" or "trefoil.rights"))
             {
                 await RefusesAsync(nobody, command, $"NOPERM this user has no permissions to run the '{spec.Name}' command");
             }

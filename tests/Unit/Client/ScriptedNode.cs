@@ -70,6 +70,13 @@ internal sealed class ScriptedNode : IAsyncDisposable
                     command[i] = await reader.ReadLineAsync() ?? "";
                 }
 
+                if (command is ["TREFOIL.LOCAL"])
+                {
+                    // As a node of release 0.1.0, so that every client is shown to bear it.
+                    await client.GetStream().WriteAsync("-ERR unknown command 'TREFOIL.LOCAL'\r\n"u8.ToArray());
+                    continue;
+                }
+
                 _heard.Enqueue(string.Join(' ', command));
                 if (_script(command) is not { Length: > 0 } answer)
                 {

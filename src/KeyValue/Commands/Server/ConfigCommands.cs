@@ -24,6 +24,11 @@ internal static class ConfigCommands
             }
         }
 
+        if (context.Client.SeesStandalone && found.ContainsKey("cluster-enabled"))
+        {
+            found["cluster-enabled"] = "no";
+        }
+
         context.Reply.Map(found.Count);
         foreach (var (name, value) in found)
         {

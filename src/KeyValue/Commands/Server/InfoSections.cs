@@ -19,7 +19,7 @@ internal static class InfoSections
         var uptime = (server.NowMs - server.StartedMs) / 1000;
         text.Add("redis_version", CommandTable.RedisVersion);
         text.Add("trefoil_version", typeof(InfoSections).Assembly.GetName().Version?.ToString(3) ?? "");
-        text.Add("redis_mode", "cluster");
+        text.Add("redis_mode", text.IsStandalone ? "standalone" : "cluster");
         text.Add("os", RuntimeInformation.OSDescription);
         text.Add("arch_bits", IntPtr.Size * 8);
         text.Add("multiplexing_api", server.Transport);
@@ -168,7 +168,17 @@ internal static class InfoSections
 
     public static void Cluster(InfoText text, KeyValueServer server)
     {
-        text.Add("cluster_enabled", 1);
+        text.Add("cluster_enabled", text.IsStandalone ? 0 : 1);
+        if (text.IsStandalone)
+        {
+            return;
+        }
+
+        if (server.View.IsStandalone)
+        {
+            text.Add("cluster_standalone", 1);
+        }
+
         if (server.Cluster.Topology.Find(server.Cluster.Self) is { Zone: { Length: > 0 } zone })
         {
             text.Add("cluster_zone", zone);

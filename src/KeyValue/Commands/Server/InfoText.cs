@@ -8,6 +8,9 @@ internal sealed class InfoText
 {
     private readonly StringBuilder _text = new();
 
+    /// <summary>The reader is shown a plain Redis server.</summary>
+    public bool IsStandalone { get; init; }
+
     public void Begin(string section)
     {
         var title = section switch

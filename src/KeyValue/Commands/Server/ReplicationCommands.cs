@@ -11,9 +11,9 @@ internal static class ReplicationCommands
     public static IEnumerable<CommandBinding> Bindings =>
     [
         new("role", Role),
-        new("replicaof", context => context.Reply.Error("ERR REPLICAOF not allowed in cluster mode."u8)),
-        new("slaveof", context => context.Reply.Error("ERR REPLICAOF not allowed in cluster mode."u8)),
-        new("failover", context => context.Reply.Error("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead."u8)),
+        new("replicaof", ReplicaOf),
+        new("slaveof", ReplicaOf),
+        new("failover", Failover),
         new("sync", SyncCommand.Run),
     ];
 
@@ -25,6 +25,14 @@ internal static class ReplicationCommands
         { LinkUp: true } => "connected",
         _ => "connecting",
     };
+
+    private static void ReplicaOf(CommandContext context) => context.Reply.Error(context.Client.SeesStandalone
+        ? "ERR REPLICAOF not allowed: Trefoil assigns its replicas itself."u8
+        : "ERR REPLICAOF not allowed in cluster mode."u8);
+
+    private static void Failover(CommandContext context) => context.Reply.Error(context.Client.SeesStandalone
+        ? "ERR FAILOVER not allowed. Use 'trefoil cluster failover' instead."u8
+        : "ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead."u8);
 
     private static void Role(CommandContext context)
     {

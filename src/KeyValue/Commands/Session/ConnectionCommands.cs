@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Relay;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
@@ -17,9 +18,9 @@ internal static class ConnectionCommands
         new("select", Select),
         new("quit", Quit),
         new("reset", Reset),
-        new("readonly", context => ReadOnly(context, true)),
-        new("readwrite", context => ReadOnly(context, false)),
-        new("asking", Asking),
+        RelayCommands.ClusterOnly(new("readonly", context => ReadOnly(context, true))),
+        RelayCommands.ClusterOnly(new("readwrite", context => ReadOnly(context, false))),
+        RelayCommands.ClusterOnly(new("asking", Asking)),
     ];
 
     private static void Ping(CommandContext context)
@@ -134,7 +135,7 @@ internal static class ConnectionCommands
         reply.Bulk("id"u8);
         reply.Integer(context.Client.Id);
         reply.Bulk("mode"u8);
-        reply.Bulk("cluster"u8);
+        reply.Bulk(context.Client.SeesStandalone ? "standalone"u8 : "cluster"u8);
         reply.Bulk("role"u8);
         reply.Bulk(context.Server.View.IsReplica ? "replica"u8 : "master"u8);
         reply.Bulk("modules"u8);

@@ -1,0 +1,34 @@
+using Trefoil.KeyValue.Commands;
+
+namespace Trefoil.KeyValue.Relay;
+
+/// <summary>TREFOIL.LOCAL, and the refusal of cluster commands to clients that see a plain Redis server.</summary>
+internal static class RelayCommands
+{
+    public static IEnumerable<CommandBinding> Bindings => [new("trefoil.local", Local)];
+
+    /// <summary>The same command, refused as by a Redis without cluster support if the client sees one.</summary>
+    public static CommandBinding ClusterOnly(CommandBinding binding) => new(binding.Name, context =>
+    {
+        if (context.Client.SeesStandalone)
+        {
+            context.Reply.Error("ERR This instance has cluster support disabled"u8);
+        }
+        else
+        {
+            binding.Handler(context);
+        }
+    });
+
+    private static void Local(CommandContext context)
+    {
+        if (context.Client.IsLocal)
+        {
+            context.Reply.Ok();
+        }
+        else
+        {
+            context.Reply.Error("ERR TREFOIL.LOCAL must be the first command of a connection"u8);
+        }
+    }
+}
