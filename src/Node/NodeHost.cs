@@ -270,7 +270,9 @@ public sealed class NodeHost : IAsyncDisposable
         if (control?.Source is { } source)
         {
             node.Calls.Refusal = () => Readiness.Removal(source.Topology, source.Self);
-            await source.ShowsAsync(config.IsManaged && !config.MustJoin ? 1UL : 0, cancellation); // founded, with slots
+
+            // Until then the topology is empty or an old copy, and no client may see it.
+            await control.Control.FirstRound.WaitAsync(cancellation);
         }
 
         return null;

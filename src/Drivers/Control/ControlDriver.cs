@@ -50,6 +50,7 @@ public sealed class ControlDriver : IDisposable
     private readonly Queue<ControlInput> _inbox = new();
     private readonly Dictionary<ulong, TaskCompletionSource<CommandResult>> _waiting = [];
     private readonly AnswerThread _answers = new();
+    private readonly TaskCompletionSource _firstRound = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ulong _nextToken;
     private bool _stopped;
 
@@ -77,6 +78,9 @@ public sealed class ControlDriver : IDisposable
 
     /// <summary>Where the node stands, as of the last round.</summary>
     public ControlStatus Status { get; private set; }
+
+    /// <summary>Completes once the node shows the cluster that it founded, or what its log has committed.</summary>
+    internal Task FirstRound => _firstRound.Task;
 
     /// <summary>Starts the loop.</summary>
     public void Start()
@@ -169,6 +173,7 @@ public sealed class ControlDriver : IDisposable
                 Perform(effects);
                 effects.Clear();
                 Status = _node.Status();
+                _firstRound.TrySetResult();
                 if (Now - began > LateAfter)
                 {
                     _callbacks.Late(Now - began);
