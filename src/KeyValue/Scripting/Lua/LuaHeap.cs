@@ -1,0 +1,121 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
+namespace Trefoil.KeyValue.Scripting.Lua;
+
+/// <summary>The allocator of one state, in native memory. It counts bytes and keeps some small blocks for reuse.</summary>
+internal unsafe struct LuaHeap
+{
+    private const int Step = 16;
+    private const int Classes = 16;
+    private const int MaxSpareBytes = 256 * 1024;
+
+    public long Used;
+    public long Limit;
+
+    /// <summary>A refusal is a <c>longjmp</c>, so this is set only while no managed frame is in its way.</summary>
+    public bool MayRefuse;
+
+    public GCHandle<LuaState> Owner;
+
+    private long _spareBytes;
+    private fixed long _spare[Classes + 1];
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    public static void* Allocate(void* data, void* block, nuint oldSize, nuint newSize)
+    {
+        var heap = (LuaHeap*)data;
+        oldSize = block is null ? 0 : oldSize;
+        if (newSize > oldSize && heap->MayRefuse && (long)(newSize - oldSize) > heap->Limit - heap->Used)
+        {
+            return null;
+        }
+
+        void* moved = null;
+        if (newSize != 0)
+        {
+            var isLarge = newSize > Step * Classes && oldSize > Step * Classes;
+            moved = isLarge ? Resize(block, newSize) : heap->Take(newSize);
+            if (moved is null)
+            {
+                return null;
+            }
+
+            if (isLarge)
+            {
+                block = null;
+            }
+            else if (block is not null)
+            {
+                NativeMemory.Copy(block, moved, Math.Min(oldSize, newSize));
+            }
+        }
+
+        if (block is not null)
+        {
+            heap->Give(block, oldSize);
+        }
+
+        heap->Used += (long)newSize - (long)oldSize;
+        return moved;
+    }
+
+    public void FreeSpareBlocks()
+    {
+        for (var size = 1; size <= Classes; size++)
+        {
+            while (_spare[size] != 0)
+            {
+                var block = (long*)_spare[size];
+                _spare[size] = *block;
+                Free(block);
+            }
+        }
+
+        _spareBytes = 0;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void* Resize(void* block, nuint size)
+    {
+        try
+        {
+            return NativeMemory.Realloc(block, size);
+        }
+        catch (OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void Free(void* block) => NativeMemory.Free(block);
+
+    private void* Take(nuint bytes)
+    {
+        var size = (bytes + Step - 1) / Step;
+        if (size > Classes || _spare[size] == 0)
+        {
+            return Resize(null, size * Step);
+        }
+
+        var block = (long*)_spare[size];
+        _spare[size] = *block;
+        _spareBytes -= (long)size * Step;
+        return block;
+    }
+
+    private void Give(void* block, nuint bytes)
+    {
+        var size = (bytes + Step - 1) / Step;
+        if (size > Classes || _spareBytes >= MaxSpareBytes)
+        {
+            Free(block);
+            return;
+        }
+
+        *(long*)block = _spare[size];
+        _spare[size] = (long)block;
+        _spareBytes += (long)size * Step;
+    }
+}
