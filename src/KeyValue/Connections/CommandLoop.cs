@@ -51,6 +51,10 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     /// <summary>It is done, and ended in an error that nobody expected.</summary>
     public bool HasWorkFailed => Work.IsCompleted && !Work.IsCompletedSuccessfully;
 
+    /// <summary>What follows <see cref="Work"/> only writes a reply or dispatches again, so a busy script allows it.</summary>
+    public bool ResumesWithoutKeys => client.Running is null && (_parked || client.LastCommand is { Name: "wait" or "waitaof" }
+        || client.LastCommand?.Has(CommandFlags.AllowBusy | CommandFlags.Blocking) == true);
+
     /// <summary>Runs what is complete in <paramref name="buffer"/>[start..end) and moves <paramref name="start"/> past it.</summary>
     /// <remarks>
     /// After <paramref name="slice"/> bytes it returns <see cref="LoopState.Full"/>, so that others get a turn.

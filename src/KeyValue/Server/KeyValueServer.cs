@@ -51,6 +51,7 @@ public sealed class KeyValueServer : IDisposable
         Moves = new MigrationView(time);
         Store.Clock.Advance(StartedMs);
         Pause = new ClientPause(time);
+        Busy = new Busy(this);
         Publishes = new PublishLinks(this);
         Published = new PublishedSettings(this);
         Import = storage is null ? null : new KeyImport(this, storage);
@@ -116,6 +117,9 @@ public sealed class KeyValueServer : IDisposable
 
     /// <summary>Asks the process to end (SHUTDOWN); null: nobody can.</summary>
     public Action? StopRequested { get; init; }
+
+    /// <summary>Ends the process without a clean stop, which would log or save half of a script's effects.</summary>
+    internal Action Halt { get; set; } = () => Environment.Exit(0);
 
     /// <summary>A SHUTDOWN is waiting for its snapshot.</summary>
     internal bool ShutdownInProgress { get; set; }
@@ -200,6 +204,9 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>CLIENT PAUSE.</summary>
     internal ClientPause Pause { get; }
 
+    /// <summary>Scripts that run for long.</summary>
+    internal Busy Busy { get; }
+
     /// <summary>MONITOR.</summary>
     internal Monitors Monitors { get; } = new();
 
@@ -240,6 +247,7 @@ public sealed class KeyValueServer : IDisposable
 
         Statistics.Sample(now);
         Memory.Tick(now);
+        Busy.Tick();
         Clients.Tick(this, now);
         Guard.Sweep();
         PubSub.DropMoved(View);

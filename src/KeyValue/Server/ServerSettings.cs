@@ -23,6 +23,9 @@ public sealed class ServerSettings
     /// <summary>Seconds without a command after which a client is closed; 0: never.</summary>
     public int IdleTimeoutSeconds { get; set; }
 
+    /// <summary>Milliseconds that a script runs before other clients get BUSY; 0: they wait for its end.</summary>
+    public long BusyReplyThresholdMs { get; set; } = 5000;
+
     /// <summary>Seconds between TCP keep-alive probes; 0: none. For connections accepted afterwards.</summary>
     public int TcpKeepAliveSeconds { get; set; } = 300;
 

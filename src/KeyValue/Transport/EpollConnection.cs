@@ -83,6 +83,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
         else if ((events & LibC.EpollReadHangUp) != 0)
         {
+            using var offering = _loop.Loan.Offer(this);
             Client.Blocked?.Abandon();
         }
     }
@@ -92,7 +93,7 @@ internal sealed unsafe class EpollConnection : IDisposable
     {
         if (!IsClosed && _state == LoopState.Full && Client.Output.Length == 0)
         {
-            Continue(_query.Run(Client));
+            Continue(RunQuery());
         }
     }
 
@@ -129,7 +130,7 @@ internal sealed unsafe class EpollConnection : IDisposable
             {
                 _query.Added(count);
                 _query.Report(Client);
-                Continue(_state == LoopState.Hungry ? _query.Run(Client)
+                Continue(_state == LoopState.Hungry ? RunQuery()
                     : Client.Loop.MayHold(_query.Length) ? LoopState.Full
                     : LoopState.Abort);
             }
@@ -145,7 +146,12 @@ internal sealed unsafe class EpollConnection : IDisposable
         if (received > 0)
         {
             var start = 0;
-            var state = Client.Loop.Run(shared, ref start, received);
+            LoopState state;
+            using (_loop.Loan.Offer(this))
+            {
+                state = Client.Loop.Run(shared, ref start, received);
+            }
+
             if (start < received)
             {
                 _query.Append(shared.AsSpan(start, received - start), Client.Loop.Needed);
@@ -154,6 +160,12 @@ internal sealed unsafe class EpollConnection : IDisposable
 
             Continue(state);
         }
+    }
+
+    private LoopState RunQuery()
+    {
+        using var offering = _loop.Loan.Offer(this);
+        return _query.Run(Client);
     }
 
     /// <summary>Does what was posted.</summary>
@@ -194,13 +206,24 @@ internal sealed unsafe class EpollConnection : IDisposable
             return;
         }
 
-        if (_resumesAlone)
+        var isBorrowed = _loop.Loan.IsBorrowed;
+        if (isBorrowed && !Client.Loop.ResumesWithoutKeys)
         {
-            _loop.Lock!.RunAlone();
+            _loop.Postpone(this, Posted.Done);
+            return;
         }
 
-        Client.Loop.Resume();
-        Continue(Client.CloseAfterReply ? LoopState.Closing : _query.Run(Client));
+        using (_loop.Loan.Offer(this))
+        {
+            if (_resumesAlone && !isBorrowed)
+            {
+                _loop.Lock!.RunAlone();
+            }
+
+            Client.Loop.Resume();
+        }
+
+        Continue(Client.CloseAfterReply ? LoopState.Closing : RunQuery());
     }
 
     /// <summary>Sends what may leave; what the socket does not take waits until it is writable, what the log has not released until it has.</summary>
@@ -254,7 +277,11 @@ internal sealed unsafe class EpollConnection : IDisposable
         {
             IsClosed = true;
             _tls?.SayGoodbye();
-            _server.Clients.Remove(Client);
+            using (_loop.Loan.Offer(this))
+            {
+                _server.Clients.Remove(Client);
+            }
+
             _loop.Remove(this);
         }
     }

@@ -33,7 +33,11 @@ internal sealed class EpollLoop : IDisposable
     private readonly List<EpollConnection> _closing = [];
     private readonly List<EpollConnection> _held = [];
     private readonly Queue<EpollConnection> _resuming = [];
+    private readonly List<(EpollConnection Connection, Posted What)> _postponed = [];
     private readonly Thread _thread;
+    private (EpollConnection Connection, int Argument, Action<EpollConnection, int> Run)? _awaitingLock;
+    private byte[]? _borrowersBuffer;
+    private int _ready;
     private EpollConnection?[] _connections = new EpollConnection?[1024];
     private volatile bool _stopping;
     private int _released;
@@ -54,6 +58,8 @@ internal sealed class EpollLoop : IDisposable
 
     /// <summary>Held while it works on a connection or ticks; null if it is the only loop.</summary>
     public LoopLock? Lock { get; }
+
+    public LoopLoan Loan { get; } = new();
 
     public void Start() => _thread.Start();
 
@@ -86,7 +92,7 @@ internal sealed class EpollLoop : IDisposable
     }
 
     /// <summary>The 64 KiB that whoever reads now may use until it returns.</summary>
-    public byte[] Shared => _shared;
+    public byte[] Shared => Loan.IsBorrowed ? _borrowersBuffer ??= new byte[ReceiveBytes] : _shared;
 
     /// <summary>As <see cref="Shared"/>, for TLS records. What they decrypt to always fits in <see cref="ReceiveBytes"/>.</summary>
     public byte[] Encrypted { get; } = new byte[ReceiveBytes - TlsChannel.RecordBytes];
@@ -144,33 +150,42 @@ internal sealed class EpollLoop : IDisposable
         _closing.Add(connection);
     }
 
+    /// <summary>A borrower leaves this to the loop's own thread.</summary>
+    public void Postpone(EpollConnection connection, Posted what) => _postponed.Add((connection, what));
+
+    /// <summary>On the thread of a busy script: one round, if the loop's own thread cannot run it. There is no tick.</summary>
+    public void ServeWhileBusy()
+    {
+        if (!Loan.TryBorrow())
+        {
+            return;
+        }
+
+        try
+        {
+            if (_awaitingLock is var (connection, argument, run))
+            {
+                _awaitingLock = null;
+                Guarded(connection, argument, run);
+            }
+
+            _ready = _epoll.Wait(0);
+            RunRound();
+        }
+        finally
+        {
+            Loan.Return();
+        }
+    }
+
     private void Run()
     {
         var period = _acceptor is null ? TendMs : TickMs;
         var nextTick = Environment.TickCount64 + period;
         while (!_stopping)
         {
-            var resuming = _resuming.Count;
-            var ready = Wait(resuming > 0 ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, period));
-            for (var i = 0; i < ready; i++)
-            {
-                var (descriptor, events) = _epoll.Event(i);
-                if (descriptor == _acceptor?.Descriptor)
-                {
-                    Accept(_acceptor);
-                }
-                else if (!_epoll.IsWake(descriptor) && _connections[descriptor] is { } connection)
-                {
-                    Guarded(connection, events, static (connection, events) => connection.OnReady(events));
-                }
-            }
-
-            for (; resuming > 0; resuming--)
-            {
-                Guarded(_resuming.Dequeue(), 0, static (connection, _) => connection.Resume());
-            }
-
-            FinishRound();
+            _ready = Wait(_resuming.Count > 0 ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, period));
+            RunRound();
             if (Environment.TickCount64 >= nextTick)
             {
                 Tick();
@@ -189,13 +204,39 @@ internal sealed class EpollLoop : IDisposable
         _epoll.Dispose();
     }
 
+    private void RunRound()
+    {
+        var resuming = _resuming.Count;
+        for (var i = 0; i < _ready; i++)
+        {
+            var (descriptor, events) = _epoll.Event(i);
+            if (descriptor == _acceptor?.Descriptor)
+            {
+                Accept(_acceptor);
+            }
+            else if (!_epoll.IsWake(descriptor) && _connections[descriptor] is { } connection)
+            {
+                Guarded(connection, events, static (connection, events) => connection.OnReady(events));
+            }
+        }
+
+        // This also ends the events of a round that a borrower interrupted. Those that still hold are reported again.
+        _ready = 0;
+        for (; resuming > 0 && _resuming.TryDequeue(out var paused); resuming--)
+        {
+            Guarded(paused, 0, static (connection, _) => connection.Resume());
+        }
+
+        FinishRound();
+    }
+
     /// <summary>Says that it sleeps before it looks for work a last time, so others make a system call only then.</summary>
     private int Wait(int timeoutMs)
     {
         // The first loop also commits the records that no reply waits for.
         var awaitsLog = _held.Count > 0 || _acceptor is not null;
         Interlocked.Exchange(ref _sleep, awaitsLog ? AwaitsLog : Asleep);
-        var hasWork = !_posted.IsEmpty || (awaitsLog && Volatile.Read(ref _released) != 0);
+        var hasWork = !_posted.IsEmpty || _postponed.Count > 0 || (awaitsLog && Volatile.Read(ref _released) != 0);
         var ready = _epoll.Wait(hasWork ? 0 : timeoutMs);
         Volatile.Write(ref _sleep, Awake);
         return ready;
@@ -203,7 +244,13 @@ internal sealed class EpollLoop : IDisposable
 
     private void Accept(EpollAcceptor acceptor)
     {
-        Lock?.Enter();
+        if (Loan.IsBorrowed)
+        {
+            acceptor.AcceptAll();
+            return;
+        }
+
+        EnterLock();
         _accepting = acceptor.AcceptAll();
         Lock?.Exit();
         if (!_accepting)
@@ -214,10 +261,14 @@ internal sealed class EpollLoop : IDisposable
 
     private void Tick()
     {
-        Lock?.Enter();
+        EnterLock();
         if (_acceptor is not null)
         {
-            _server.Tick();
+            using (Loan.Offer(null))
+            {
+                _server.Tick();
+            }
+
             if (!_accepting)
             {
                 _accepting = true;
@@ -238,10 +289,40 @@ internal sealed class EpollLoop : IDisposable
         Lock?.Exit();
     }
 
+    private void EnterLock()
+    {
+        if (Lock is not null)
+        {
+            using var offering = Loan.Offer(null);
+            Lock.Enter();
+        }
+    }
+
+    /// <summary>False, without the lock, if a borrower has done the work while this thread waited.</summary>
+    private bool TryEnterLock(EpollConnection connection, int argument, Action<EpollConnection, int> run)
+    {
+        _awaitingLock = (connection, argument, run);
+        EnterLock();
+        var isLeft = _awaitingLock is not null;
+        _awaitingLock = null;
+        if (!isLeft)
+        {
+            Lock!.Exit();
+        }
+
+        return isLeft;
+    }
+
     /// <summary>A fault in one command costs its connection, not the server: its reply is unknown, so nothing may follow it.</summary>
     private void Guarded(EpollConnection connection, int argument, Action<EpollConnection, int> run)
     {
-        Lock?.Enter();
+        // A borrower works under the script's hold of the lock.
+        var held = Loan.IsBorrowed ? null : Lock;
+        if (connection == Loan.InUse || (held is not null && !TryEnterLock(connection, argument, run)))
+        {
+            return;
+        }
+
         try
         {
             if (connection.Client.IsClosing)
@@ -262,7 +343,7 @@ internal sealed class EpollLoop : IDisposable
         }
         finally
         {
-            Lock?.Exit();
+            held?.Exit();
         }
     }
 
@@ -270,10 +351,22 @@ internal sealed class EpollLoop : IDisposable
     {
         // Replies may free input that was held back, and that may post again: until nothing is left.
         Unhold();
+        if (_postponed.Count > 0 && !Loan.IsBorrowed)
+        {
+            _postponed.ForEach(_posted.Enqueue);
+            _postponed.Clear();
+        }
+
         while (_dirty.Count > 0 || !_posted.IsEmpty)
         {
             while (_posted.TryDequeue(out var posted))
             {
+                if (posted.Connection == Loan.InUse)
+                {
+                    _postponed.Add(posted);
+                    continue;
+                }
+
                 Guarded(posted.Connection, (int)posted.What, static (connection, what) => connection.OnPosted((Posted)what));
             }
 

@@ -9,10 +9,11 @@ internal sealed class EpollTransport : IDisposable
 {
     private readonly Socket _listener;
     private readonly EpollLoop[] _loops;
+    private readonly Busy _busy;
 
     public EpollTransport(KeyValueServer server, Socket listener)
     {
-        _listener = listener;
+        (_listener, _busy) = (listener, server.Busy);
         _loops = new EpollLoop[server.Settings.IoThreads];
         server.Threads = new IoThreads(_loops.Length);
         var shared = _loops.Length > 1 ? new LoopLock() : null;
@@ -24,12 +25,14 @@ internal sealed class EpollTransport : IDisposable
 
         server.Store.Log?.Released = OnReleased;
         server.Gate.Woken = OnReleased;
+        _busy.ServeClients = () => Array.ForEach(_loops, static loop => loop.ServeWhileBusy());
         Array.ForEach(_loops, loop => loop.Start());
     }
 
     /// <summary>The first loop stops first, so that no client is handed to one that has ended.</summary>
     public void Dispose()
     {
+        _busy.TryStop();
         Array.ForEach(_loops, loop => loop.Dispose());
         _listener.Dispose();
     }

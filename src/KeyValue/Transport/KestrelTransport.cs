@@ -13,11 +13,12 @@ internal sealed class KestrelTransport : IAsyncDisposable
     private readonly HttpHost _host;
     private readonly KeyValueServer _server;
     private readonly ITimer _timer;
+    private int _isTicking;
 
     private KestrelTransport(HttpHost host, KeyValueServer server)
     {
         (_host, _server) = (host, server);
-        _timer = server.Time.CreateTimer(_ => server.Tick(), null, TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(100));
+        _timer = server.Time.CreateTimer(_ => Tick(), null, TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(100));
     }
 
     /// <summary>Listens on <paramref name="endpoint"/>.</summary>
@@ -42,6 +43,7 @@ internal sealed class KestrelTransport : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        _server.Busy.TryStop();
         await _timer.DisposeAsync();
         _server.Pause.End();
         foreach (var client in _server.Clients.All)
@@ -50,5 +52,15 @@ internal sealed class KestrelTransport : IAsyncDisposable
         }
 
         await _host.DisposeAsync();
+    }
+
+    /// <summary>One at a time: ticks that wait for a script's locks would take all threads of the pool.</summary>
+    private void Tick()
+    {
+        if (Interlocked.Exchange(ref _isTicking, 1) == 0)
+        {
+            _server.Tick();
+            Volatile.Write(ref _isTicking, 0);
+        }
     }
 }

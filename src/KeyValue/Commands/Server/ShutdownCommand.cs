@@ -32,7 +32,11 @@ internal static class ShutdownCommand
         }
 
         var saves = options.Save || (!options.NoSave && server.Settings.SavePoints.Count > 0);
-        if (server.StopRequested is not { } stop || server.Stopping.IsCancellationRequested)
+        if (server.Busy.IsOn && !options.NoSave)
+        {
+            server.Busy.Refuse(context);
+        }
+        else if (server.StopRequested is not { } stop || server.Stopping.IsCancellationRequested)
         {
             context.Reply.Error(Failed);
         }
@@ -46,6 +50,13 @@ internal static class ShutdownCommand
                 stop();
                 client.Abort();
             }));
+        }
+        else if (server.Busy.IsOn && !server.Busy.TryStop())
+        {
+            server.Warn("SHUTDOWN NOSAVE ends the process in the middle of a script. The script's writes are discarded");
+            server.CommitLog();
+            server.Store.Log?.WaitUntilDurable();
+            server.Halt();
         }
         else
         {
