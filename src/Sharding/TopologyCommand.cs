@@ -147,6 +147,15 @@ public abstract record TopologyCommand(RequestId Request)
 
     /// <summary>An owner has everything that those who serve the range have: from now on it serves too.</summary>
     public sealed record RangeCaughtUp(RequestId Request, ulong Range, ulong Generation, NodeId Node) : TopologyCommand(Request);
+
+    /// <summary>The primary's answer to a request to leave standalone mode: see <see cref="StandaloneRules"/>.</summary>
+    /// <param name="Request">Makes the command idempotent.</param>
+    /// <param name="Shard">The shard that holds the keys.</param>
+    /// <param name="Epoch">In which its primary checked them.</param>
+    /// <param name="Asked">The version at which the switch began.</param>
+    /// <param name="Refusal">Why the cluster stays standalone; empty if it becomes sharded.</param>
+    internal sealed record EndStandalone(RequestId Request, NodeId Shard, ulong Epoch, ulong Asked, string Refusal)
+        : TopologyCommand(Request);
 }
 
 /// <summary>Slots that go to one node.</summary>

@@ -48,6 +48,7 @@ public static class TopologyCommandCodec
         KeepTimeSeries = 30,
         DefineTimeSeries = 31,
         MarkAway = 32,
+        EndStandalone = 33,
     }
 
     /// <summary>The command as bytes of their own.</summary>
@@ -235,6 +236,13 @@ public static class TopologyCommandCodec
                 writer.Node(promote.Node);
                 ShardRecordCodec.WriteReplicaSet(writer, promote.ReplicaSet);
                 break;
+            case TopologyCommand.EndStandalone end:
+                Start(writer, Kind.EndStandalone, end);
+                writer.Node(end.Shard);
+                writer.Varint(end.Epoch);
+                writer.Varint(end.Asked);
+                writer.Text(end.Refusal);
+                break;
             default:
                 WriteMigrationCommand(writer, command);
                 break;
@@ -369,6 +377,8 @@ public static class TopologyCommandCodec
         Kind.BeginElection => new TopologyCommand.BeginElection(request, reader.Node(), reader.Varint(), reader.Node(), reader.Bool()),
         Kind.Promote => new TopologyCommand.Promote(
             request, reader.Node(), reader.Varint(), reader.Node(), ShardRecordCodec.ReadReplicaSet(ref reader)),
+        Kind.EndStandalone => new TopologyCommand.EndStandalone(
+            request, reader.Node(), reader.Varint(), reader.Varint(), reader.Text(TopologyCodec.MaxValueBytes)),
         _ => ReadMigrationCommand(kind, request, ref reader),
     };
 

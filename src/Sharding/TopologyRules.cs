@@ -26,6 +26,11 @@ internal static class TopologyRules
             return Refuse(topology, Refusals.NotFounded);
         }
 
+        if (topology.IsStandalone() && StandaloneRules.Decide(topology, command) is { } decided)
+        {
+            return decided;
+        }
+
         return command switch
         {
             TopologyCommand.FoundCluster found => Found(topology, found),
@@ -41,6 +46,7 @@ internal static class TopologyRules
             TopologyCommand.SetConfigEpoch set => SetEpoch(topology, set),
             TopologyCommand.BumpEpoch bump => Bump(topology, bump),
             TopologyCommand.SetSetting set => Set(topology, set),
+            TopologyCommand.EndStandalone end => StandaloneRules.End(topology, end),
             TopologyCommand.Replicate replicate => ShardRules.Replicate(topology, replicate),
             TopologyCommand.ChangeReplicaSet change => ShardRules.ChangeReplicaSet(topology, change),
             TopologyCommand.BeginElection begin => ShardRules.BeginElection(topology, begin),

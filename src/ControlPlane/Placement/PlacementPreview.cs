@@ -74,6 +74,11 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
             }
         }
 
+        if (topology.ShardingRequest() is > 0 and var asked && topology.OnlyShard() is { } only)
+        {
+            yield return new TopologyCommand.EndStandalone(default, only.Id, only.Epoch, asked, "");
+        }
+
         foreach (var move in topology.Migrations.Where(move => !move.IsClean))
         {
             yield return move.State != MigrationState.Running

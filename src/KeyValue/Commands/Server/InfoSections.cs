@@ -179,6 +179,11 @@ internal static class InfoSections
             text.Add("cluster_standalone", 1);
         }
 
+        if (server.Cluster.Topology.ShardingRequest() > 0)
+        {
+            text.Add(StandaloneRules.InfoField, 1);
+        }
+
         if (server.Cluster.Topology.Find(server.Cluster.Self) is { Zone: { Length: > 0 } zone })
         {
             text.Add("cluster_zone", zone);
