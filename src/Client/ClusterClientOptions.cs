@@ -24,6 +24,9 @@ public sealed record ClusterClientOptions
     /// <summary>2 or 3: the form of RESP in which nodes reply.</summary>
     public int Protocol { get; init; } = 2;
 
+    /// <summary>The database that each connection selects. Only a standalone cluster has more than database 0.</summary>
+    public int Database { get; init; }
+
     /// <summary>The user to log in as; empty: the default user, or the owner of a token.</summary>
     public string User { get; init; } = "";
 

@@ -75,7 +75,8 @@ public sealed partial class RespConnection : IAsyncDisposable
             NodePassword = options.NodePassword,
             IsLocal = options.IsLocal,
         };
-        if (!await socket.DialAsync(address, options.ConnectTimeout, cancellation, options.Password(), options.Protocol))
+        if (!await socket.DialAsync(address, options.ConnectTimeout, cancellation, options.Password(), options.Protocol)
+            || (options.Database != 0 && !await socket.SelectAsync(options.Database, options.ConnectTimeout, cancellation)))
         {
             socket.Dispose();
             if (socket.Failure.StartsWith("WRONGPASS", StringComparison.Ordinal))

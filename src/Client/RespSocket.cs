@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Trefoil.Drivers.Peers;
@@ -84,6 +85,15 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
 
         async Task<RespReply?> CallAsync(RespCommand command) =>
             await SendAsync(command, timeout, cancellation) ? await ReceiveAsync(timeout, cancellation) : null;
+    }
+
+    /// <summary>Selects a database. A refusal is a failure, as one of the handshake is.</summary>
+    public async Task<bool> SelectAsync(int database, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var select = new RespCommand("SELECT", database.ToString(CultureInfo.InvariantCulture));
+        var reply = await SendAsync(select, timeout, cancellation) ? await ReceiveAsync(timeout, cancellation) : null;
+        Failure = reply is { IsError: true } ? reply.Text! : Failure;
+        return reply is { IsError: false };
     }
 
     /// <summary>Sends one command without waiting for its reply.</summary>

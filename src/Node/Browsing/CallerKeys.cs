@@ -7,6 +7,7 @@ using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
 using Trefoil.Security;
+using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Browsing;
@@ -36,8 +37,9 @@ internal sealed class CallerKeys : IAsyncDisposable
     private readonly CancellationToken _aborted;
     private readonly CancellationTokenSource _deadline;
 
-    public CallerKeys(NodeContext node, Exchange exchange)
+    public CallerKeys(NodeContext node, Exchange exchange, int database)
     {
+        IsStandalone = node.Cluster.Topology.IsStandalone();
         (_visitor, _rights, _aborted) = (exchange.Visitor, Permissions.Of(exchange.Visitor.User), exchange.Aborted);
         _deadline = CancellationTokenSource.CreateLinkedTokenSource(_aborted);
         _deadline.CancelAfter(exchange.TimeLeft * 0.8); // before a gateway gives up
@@ -62,8 +64,10 @@ internal sealed class CallerKeys : IAsyncDisposable
             options = options with { User = name, Password = () => Encoding.UTF8.GetString(given.Secret) };
         }
 
-        _client = new(seeds, options, node.Time) { Guide = _guide };
+        _client = new(seeds, options with { Database = database }, node.Time) { Guide = _guide };
     }
+
+    public bool IsStandalone { get; }
 
     public bool MayRead(ReadOnlySpan<byte> key) => _rights.MayUseKey(key, Rights.Read);
 
@@ -72,26 +76,31 @@ internal sealed class CallerKeys : IAsyncDisposable
     public void RequireKey(ReadOnlySpan<byte> key) => Require(MayRead(key), "a pattern that lets it read this key");
 
     /// <summary>One SCAN from a cursor, limited to the slots that one node owns in a row.</summary>
-    /// <returns>The keys that the user may read, in the order of their slots, and the next cursor.</returns>
+    /// <returns>The keys that the user may read, in the order of their slots unless standalone, and the next cursor.</returns>
     public async Task<(List<ReadOnlyMemory<byte>> Keys, ScanCursor Next)> ScanAsync(ScanCursor from, byte[] pattern, int count)
     {
-        SlotMap? map = null;
+        Client.SlotMap? map = null;
         var scan = new RespCommand([Word("SCAN"), Word(from.Value), Word("MATCH"), pattern, Word("COUNT"), Word(count)]);
         var reply = await CheckedAsync(async () =>
         {
-            (var bytes, map) = await _client.ScanAsync(from.Slot, scan, _deadline.Token);
+            (var bytes, map) = await _client.ScanAsync(IsStandalone ? 0 : from.Slot, scan, _deadline.Token);
             return bytes;
         });
+        var next = new ScanCursor(ulong.Parse(reply.Items![0].Text!, CultureInfo.InvariantCulture));
+        var keys = reply.Items[1].Items!.Select(key => key.Bytes!.Value).Where(key => MayRead(key.Span));
+        if (IsStandalone)
+        {
+            return ([.. keys], next.Value == 0 ? ScanCursor.At(HashSlot.Count) : next);
+        }
+
         var end = from.Slot + 1;
         while (end < HashSlot.Count && map!.IndexOf(end) == map.IndexOf(from.Slot))
         {
             end++;
         }
 
-        var next = new ScanCursor(ulong.Parse(reply.Items![0].Text!, CultureInfo.InvariantCulture));
-        var keys = reply.Items[1].Items!.Select(key => key.Bytes!.Value);
         return (
-            [.. keys.Where(key => HashSlot.Of(key.Span) < end && MayRead(key.Span))],
+            [.. keys.Where(key => HashSlot.Of(key.Span) < end)],
             next.Value == 0 || next.Slot >= end ? ScanCursor.At(end) : next);
     }
 

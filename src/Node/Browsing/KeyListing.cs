@@ -35,7 +35,7 @@ internal sealed class KeyListing(CallerKeys keys, Topology topology, TimeProvide
         }
         catch (KeyProblem problem) when (problem.Code == ProblemCodes.KeysUnavailable)
         {
-            var (first, last) = (_next.Slot, _next.Slot);
+            var (first, last) = keys.IsStandalone ? (0, HashSlot.Count - 1) : (_next.Slot, _next.Slot);
             while (last + 1 < HashSlot.Count && topology.OwnerPositionOf(last + 1) == topology.OwnerPositionOf(first))
             {
                 last++;
@@ -54,13 +54,14 @@ internal sealed class KeyListing(CallerKeys keys, Topology topology, TimeProvide
             KeyJson.Write(json, summary);
             if (summary.Key.Length > KeyJson.MaxKeyBytes)
             {
-                json.WriteString("ref", KeyReference.Write(summary.Key.Span, from));
+                json.WriteString("ref", KeyReference.Write(keys, summary.Key.Span, from));
             }
 
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
+        json.WriteNumber("databases", keys.IsStandalone ? StandaloneRules.Databases : 1);
         if (_unavailable is var (first, last, reason))
         {
             json.WriteStartObject("unavailable");
@@ -79,7 +80,12 @@ internal sealed class KeyListing(CallerKeys keys, Topology topology, TimeProvide
     private async Task StepAsync(byte[] pattern, int room)
     {
         var (names, next) = await keys.ScanAsync(_next, pattern, Step);
-        if (names.Count > room && HashSlot.Of(names[room - 1].Span) is var last
+        if (names.Count > room && keys.IsStandalone)
+        {
+            // There is no cursor for the middle of a reply, so the step is repeated with a count that fits.
+            (names, next) = await keys.ScanAsync(_next, pattern, Math.Max(room, Step * room / names.Count));
+        }
+        else if (names.Count > room && HashSlot.Of(names[room - 1].Span) is var last
             && names.RemoveAll(name => HashSlot.Of(name.Span) > last) > 0)
         {
             next = ScanCursor.At(last + 1);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Browsing;
 
@@ -57,7 +58,10 @@ internal sealed class KeyRoutes(NodeContext node)
         Exchange exchange, Func<Exchange, CallerKeys, long, int, Task<Action<Utf8JsonWriter>>> read)
     {
         var invalid = Parameters.Number(exchange, "limit", 1, MaxLimit, DefaultLimit, out var limit);
-        if ((Parameters.Number(exchange, "cursor", 0, (1L << 46) - 1, 0, out var cursor) ?? invalid) is { } refusal)
+        var (lastCursor, lastDatabase) =
+            node.Cluster.Topology.IsStandalone() ? ((1L << 53) - 1, StandaloneRules.Databases - 1) : ((1L << 46) - 1, 0);
+        invalid = Parameters.Number(exchange, "db", 0, lastDatabase, 0, out var database) ?? invalid;
+        if ((Parameters.Number(exchange, "cursor", 0, lastCursor, 0, out var cursor) ?? invalid) is { } refusal)
         {
             await exchange.RefuseAsync(refusal);
             return;
@@ -70,7 +74,12 @@ internal sealed class KeyRoutes(NodeContext node)
                 throw new KeyProblem(ProblemCodes.Busy, $"{MaxRunning} requests for keys are running: retry in a second");
             }
 
-            await using var keys = new CallerKeys(node, exchange);
+            await using var keys = new CallerKeys(node, exchange, (int)database);
+            if (database != 0)
+            {
+                keys.Require("select");
+            }
+
             var write = await read(exchange, keys, cursor, (int)limit);
             exchange.Context.Response.Headers.CacheControl = "no-store";
             await exchange.AnswerAsync(200, write);

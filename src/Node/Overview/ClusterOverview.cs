@@ -14,7 +14,8 @@ internal sealed record ClusterOverview(
         this with { Nodes = [.. Nodes.Select(node => node with { Samples = [.. choose(node)] })] };
 }
 
-internal sealed record ClusterFacts(string Name, string Id, string Mode, bool Sharded, string Replication);
+internal sealed record ClusterFacts(
+    string Name, string Id, string Mode, bool Sharded, string Replication, bool Standalone = false);
 
 internal sealed record Safety(string Level, string Summary, IReadOnlyList<SafetyFinding> Findings)
 {

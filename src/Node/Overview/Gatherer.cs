@@ -98,7 +98,8 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
             now.Time,
             new(topology.ClusterName.Length > 0 ? topology.ClusterName : node.Config.ClusterName, topology.ClusterId.ToString(),
                 isStatic ? "static" : topology.IsManaged() ? "managed" : "manual", topology.IsSharded() || models[0].Ranges > 1,
-                keys switch { ReplicationMode.Quorum => "quorum", ReplicationMode.Synchronous => "sync", _ => "async" }),
+                keys switch { ReplicationMode.Quorum => "quorum", ReplicationMode.Synchronous => "sync", _ => "async" },
+                topology.IsStandalone()),
             NodeRecord.RespIdOf(now.Self), Verdict.Of(view, models, findings, asynchronous), [.. order], models,
             Transfers.Of(view, topology), watcher.Look().Events);
     }

@@ -41,8 +41,9 @@ const columns: Record<Exclude<Key["type"], "string" | undefined>, Column<Row>[]>
 };
 
 /** `name` is the query that names the key. */
-export function ValuePane({ name }: { name: { key: string } | { ref: string } }) {
-  const paged = usePages((cursor, signal) => json<ValuePage>("v1/keys/value", { query: { ...name, cursor }, signal }));
+export function ValuePane({ name, db }: { name: { key: string } | { ref: string }; db: string | null }) {
+  const paged = usePages((cursor, signal) =>
+    json<ValuePage>("v1/keys/value", { query: { ...name, db, cursor }, signal }));
   const head = paged.pages[0];
   const rows = paged.pages.flatMap((page) => page.items ?? []).map((item, at) => ({ ...item, index: at }));
   const key = head?.key ?? ("key" in name ? name.key : undefined);

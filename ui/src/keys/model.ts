@@ -34,20 +34,35 @@ export interface ValuePage extends Key {
 export interface Found {
   keys: Key[];
   gaps: Gap[];
+  databases: number;
   next?: string;
+}
+
+interface Listing {
+  keys: Key[];
+  unavailable?: Gap;
+  databases: number;
+  next?: string;
+}
+
+/** What a list shows. `db` is null for database 0. */
+export interface Search {
+  match: string;
+  db: string | null;
 }
 
 const pageSize = 100;
 const maxRequests = 10;
 
 /** Asks until it has a page of keys, since each request examines only a part of a large cluster. */
-export async function findKeys(pattern: string, from: string | undefined, signal: AbortSignal): Promise<Found> {
-  const found: Found = { keys: [], gaps: [], next: from ?? "0" };
+export async function findKeys({ match, db }: Search, from: string | undefined, signal: AbortSignal): Promise<Found> {
+  const found: Found = { keys: [], gaps: [], databases: 1, next: from ?? "0" };
   for (let requests = 0; found.next && found.keys.length < pageSize && requests < maxRequests; requests++) {
-    const query = { pattern, cursor: found.next, limit: pageSize - found.keys.length };
-    const page = await json<{ keys: Key[]; unavailable?: Gap; next?: string }>("v1/keys", { query, signal });
+    const query = { pattern: match || "*", db, cursor: found.next, limit: pageSize - found.keys.length };
+    const page = await json<Listing>("v1/keys", { query, signal });
     found.keys.push(...page.keys);
     if (page.unavailable) found.gaps.push(page.unavailable);
+    found.databases = page.databases;
     found.next = page.next;
   }
   return found;

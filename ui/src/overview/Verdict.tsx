@@ -74,8 +74,15 @@ function Findings({ findings }: { findings: Finding[] }) {
   );
 }
 
+function factsOf({ cluster, nodes }: Overview): string[] {
+  const primary = nodes.find(({ keyRole }) => keyRole === "primary");
+  const keys = cluster.standalone ? ["standalone mode", primary ? `primary ${primary.address}` : "no primary"]
+    : [cluster.sharded ? "sharded" : "Redis Cluster mode"];
+  return [cluster.name, `${cluster.mode} cluster`, `${cluster.replication} replication`, ...keys];
+}
+
 export function Verdict({ overview, isStale }: { overview: Overview; isStale: boolean }) {
-  const { safety, cluster, models } = overview;
+  const { safety, models } = overview;
   const { tone, headline } = isStale
     ? ({ tone: "neutral", headline: "The current state is unknown" } as const)
     : levels[safety.level];
@@ -91,9 +98,7 @@ export function Verdict({ overview, isStale }: { overview: Overview; isStale: bo
           <div>
             <h2>{headline}</h2>
             <p>{isStale && "Last known: "}<Prose text={safety.summary} /></p>
-            <small>
-              {[cluster.name, `${cluster.mode} cluster`, `${cluster.replication} replication`].filter(Boolean).join(" · ")}
-            </small>
+            <small>{factsOf(overview).filter(Boolean).join(" · ")}</small>
           </div>
         </div>
         <div class="tiles">

@@ -6,7 +6,7 @@ export const modelNames: Record<Model, string> = { keys: "Keys", assertions: "Cl
 
 export interface Overview {
   time: number;
-  cluster: { name: string; id: string; mode: string; sharded: boolean; replication: string };
+  cluster: { name: string; id: string; mode: string; sharded: boolean; standalone: boolean; replication: string };
   self: string;
   safety: { level: "safe" | "degraded" | "unavailable"; summary: string; findings: Finding[] };
   nodes: ClusterNode[];
