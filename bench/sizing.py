@@ -76,8 +76,8 @@ class Node:
 
     def is_primary(self) -> bool:
         with socket.create_connection(("127.0.0.1", self.ports["resp"])) as link:
-            link.sendall(b"ROLE\r\n")
-            return b"master" in link.recv(64)
+            link.sendall(b"TREFOIL.LOCAL\r\nROLE\r\nQUIT\r\n")
+            return b"master" in link.makefile("rb").read()
 
     def rss(self) -> int:
         return int(Path(f"/proc/{self.process.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")

@@ -78,7 +78,7 @@ internal sealed class Meetings(
         else if (!local.IsLone && !local.Cluster.IsNone)
         {
             local.Send(from.Address, new ControlMessage.InviteRefused(
-                invite.Invitation, "both nodes have other members or keys: only an empty standalone node can join"));
+                invite.Invitation, "both nodes have other members or keys: only an empty lone node can join"));
         }
         else if (proposals.IsEmpty)
         {

@@ -36,9 +36,9 @@ internal static class ClusterCommand
 
     private static Command Create(ClusterOptions common)
     {
-        var nodes = ClusterOptions.Addresses("nodes", "Addresses of empty standalone nodes.");
+        var nodes = ClusterOptions.Addresses("nodes", "Addresses of empty lone nodes.");
         var replicas = new Option<int>("--replicas") { Description = "Replicas per primary, placed in other zones if possible. N nodes give N/(R+1) primaries.", HelpName = "R", DefaultValueFactory = _ => 0 };
-        return common.Changing("create", "Create a cluster from empty standalone nodes. Waits until all slots are assigned and replicas are in sync.", [nodes, replicas],
+        return common.Changing("create", "Create a cluster from empty lone nodes. Waits until all slots are assigned and replicas are in sync.", [nodes, replicas],
             (parsed, session, cancellation) => CreateVerb.RunAsync(session, parsed.GetRequiredValue(nodes), parsed.GetValue(replicas), cancellation), hasSeed: false);
     }
 
@@ -46,7 +46,8 @@ internal static class ClusterCommand
     {
         var sharded = new Option<bool?>("--sharded")
         {
-            Description = "One shard per three nodes. Without it a manual cluster merges all keys into one shard.",
+            Description = "One shard per three nodes. This ends standalone mode for good. Without it a manual cluster "
+                + "merges all keys into one shard.",
         };
         return common.Changing(
             "manage", "Turn on automatic placement of slots and replicas, as with 'trefoil start'.", [sharded],
@@ -55,7 +56,7 @@ internal static class ClusterCommand
 
     private static Command Add(ClusterOptions common)
     {
-        var address = ClusterOptions.Address("host:port", "Address of a running, empty standalone node.");
+        var address = ClusterOptions.Address("host:port", "Address of a running, empty lone node.");
         var replicaOf = new Option<string?>("--replica-of") { Description = "Primary to replicate ('auto' = the one that most needs a replica). Default: add a primary without slots.", HelpName = "NODE" };
         return common.Changing("add", "Add a node. Waits until all nodes know it and, for a replica, until it is in sync.", [address, replicaOf],
             (parsed, session, cancellation) => AddVerb.RunAsync(session, parsed.GetRequiredValue(address), parsed.GetValue(replicaOf), cancellation));
@@ -95,7 +96,7 @@ internal static class ClusterCommand
     private static Command Meet(ClusterOptions common)
     {
         var address = ClusterOptions.Address("host:port", "A node of the other cluster.");
-        return common.Changing("meet", "Send CLUSTER MEET. One side must be a standalone node without keys; 'add' checks that first and waits longer.", [address],
+        return common.Changing("meet", "Send CLUSTER MEET. One side must be a lone node without keys; 'add' checks that first and waits longer.", [address],
             (parsed, session, cancellation) => AddVerb.MeetOnlyAsync(session, parsed.GetRequiredValue(address), cancellation));
     }
 }

@@ -22,7 +22,7 @@ internal static class DemoCluster
                 ("placement", TomlText.Quote(PlacementSettings.Auto)),
                 ("seeds", $"[{string.Join(", ", seeds)}]"),
 
-                // The founder is the first primary, so clients of node 1 work without following redirects.
+                // The founder is the first primary, so clients of node 1 need no relay.
                 ("bootstrap", node.Index == 1 ? "true" : "false"),
 
                 // A data model that cannot start is an error here, not a warning in a log.

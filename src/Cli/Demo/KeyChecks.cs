@@ -4,7 +4,8 @@ using Trefoil.Primitives;
 namespace Trefoil.Cli.Demo;
 
 /// <summary>The Redis behaviour that <c>demo --check</c> tests. Each step can be repeated and returns its problem.</summary>
-internal sealed class KeyChecks(ClusterClient client, IReadOnlyList<HostPort> nodes, CancellationToken cancellation)
+internal sealed class KeyChecks(
+    ClusterClient client, IReadOnlyList<HostPort> nodes, TimeProvider time, CancellationToken cancellation)
 {
     private bool _hasExpiringKey;
 
@@ -12,7 +13,7 @@ internal sealed class KeyChecks(ClusterClient client, IReadOnlyList<HostPort> no
     [
         ("every node reports that the cluster is ok", EveryNodeIsOkAsync),
         ("a MOVED is followed", MovedIsFollowedAsync),
-        ("keys of two slots in one command are refused", CrossSlotIsRefusedAsync),
+        ("every node is a plain Redis server with several databases", EveryNodeIsStandaloneAsync),
         ("INCR counts", IncrementCountsAsync),
         ("a hash keeps its fields", HashKeepsFieldsAsync),
         ("a key expires", KeyExpiresAsync),
@@ -49,11 +50,35 @@ internal sealed class KeyChecks(ClusterClient client, IReadOnlyList<HostPort> no
             ?? (client.RedirectsFollowed - before is not 1 and var count ? $"{count} redirects, expected 1" : null);
     }
 
-    private async Task<string?> CrossSlotIsRefusedAsync() =>
-        (await client.SendAsync("MGET", "check:{a}", "check:{b}")).Text is var text
-        && text?.StartsWith("CROSSSLOT ", StringComparison.Ordinal) == true
-            ? null
-            : Unexpected("MGET", text, "CROSSSLOT");
+    private async Task<string?> EveryNodeIsStandaloneAsync()
+    {
+        (string Command, string Reply)[] steps =
+        [
+            ("SELECT 1", "OK"), ("EXISTS user:1", "0"), ("MSET check:a 1 check:b 2", "OK"), ("DEL check:a check:b", "2"),
+        ];
+        foreach (var node in nodes)
+        {
+            var (connection, failure) = await RespConnection.ConnectAsync(node, Patience.Reply, time, cancellation);
+            if (connection is null)
+            {
+                return $"{node} cannot be reached: {failure}";
+            }
+
+            await using (connection)
+            {
+                foreach (var (command, expected) in steps)
+                {
+                    var reply = await connection.SendAsync(new RespCommand(command.Split(' ')), cancellation);
+                    if (reply.Text != expected)
+                    {
+                        return Unexpected($"{command} on {node}", reply.Text, expected);
+                    }
+                }
+            }
+        }
+
+        return null;
+    }
 
     private async Task<string?> IncrementCountsAsync() =>
         await ExpectAsync("OK", "SET", "check:counter", "0")

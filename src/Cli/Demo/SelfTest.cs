@@ -37,7 +37,7 @@ internal sealed class SelfTest(
     private IEnumerable<(string Name, Func<Task<string?>> Step)> Steps()
     {
         yield return ("every node has the sample keys, claims and points", () => EachAsync(ReadAllAsync));
-        foreach (var step in new KeyChecks(client, [.. _live.Select(LocalCluster.RespOf)], cancellation).Steps)
+        foreach (var step in new KeyChecks(client, [.. _live.Select(LocalCluster.RespOf)], time, cancellation).Steps)
         {
             yield return step;
         }

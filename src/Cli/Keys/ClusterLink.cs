@@ -21,6 +21,9 @@ internal sealed class ClusterLink(HostPort seed, ClusterClientOptions options, T
     /// <summary>The node of the current or last connection.</summary>
     public HostPort Node { get; private set; } = seed;
 
+    /// <summary>The argument of the last SELECT.</summary>
+    public string Database => _setup.TryGetValue("select", out var select) ? select.Word(1) : "0";
+
     public bool IsOpen => _connection is { IsOpen: true };
 
     /// <summary>Replaces the connection. After a failure there is none, and <see cref="Node"/> is unchanged.</summary>
@@ -43,9 +46,7 @@ internal sealed class ClusterLink(HostPort seed, ClusterClientOptions options, T
                 var isRefused = IsOpen && _setup.Remove(kind);
                 await CloseAsync();
                 return isRefused
-                    ? CliFailure.Failed(
-                        $"{node} refused this session's {command.Word(0).ToUpperInvariant()}, which no longer "
-                        + $"applies: {Screen.Safe(refusal.Text!)}")
+                    ? Refused(node, command, Screen.Safe(refusal.Text!))
                     : CliFailure.Unreachable($"{node} closed the connection.");
             }
         }
@@ -139,9 +140,32 @@ internal sealed class ClusterLink(HostPort seed, ClusterClientOptions options, T
 
     public ValueTask DisposeAsync() => new(CloseAsync());
 
+    private CliFailure Refused(HostPort node, RespCommand command, string error) => _hasConnected
+        ? CliFailure.Failed(
+            $"{node} refused this session's {command.Word(0).ToUpperInvariant()}, which no longer applies: {error}")
+        : NodeCalls.FailureOf(RespReply.Error(error), node, command.Word(0).ToUpperInvariant(), command.Word(1))!;
+
     private async Task LearnAsync(CancellationToken cancellation)
     {
-        var others = LearnsNodes ? KnownNodes.Of(await AskAsync(new("CLUSTER", "NODES"), cancellation), Node) : [];
+        var others = LearnsNodes ? KnownNodes.Of(await ListNodesAsync(cancellation), Node) : [];
         _known = [.. others.Concat(_known).Append(Node).Distinct()];
+    }
+
+    /// <summary>A standalone cluster shows its nodes only to a local connection.</summary>
+    private async Task<RespReply> ListNodesAsync(CancellationToken cancellation)
+    {
+        var reply = await AskAsync(new("CLUSTER", "NODES"), cancellation);
+        if (options.IsLocal || !reply.IsError || !reply.Text!.EndsWith("cluster support disabled", StringComparison.Ordinal))
+        {
+            return reply;
+        }
+
+        await using var local = new ClusterLink(Node, options with { IsLocal = true }, time);
+        if (_setup.TryGetValue("auth", out var login))
+        {
+            local._setup.Add("auth", login);
+        }
+
+        return await local.ConnectAsync(Node, cancellation) is null ? await local.ListNodesAsync(cancellation) : reply;
     }
 }

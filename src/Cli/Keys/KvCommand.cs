@@ -24,8 +24,15 @@ internal static class KvCommand
                 + "from stdin, with line editing on a terminal.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command =
-            new Command(Name, "Run key-value commands, following redirects. Exits 1 on an error reply.") { words };
+        var database = new Option<int>("--db") { Description = "The database, in standalone mode. Default: 0.", HelpName = "N" };
+        var local = new Option<bool>("--local")
+        {
+            Description = "In standalone mode, talk to the node itself and not to the primary: for CONFIG, INFO or CLUSTER.",
+        };
+        var command = new Command(Name, "Run key-value commands, following redirects. Exits 1 on an error reply.")
+        {
+            words, database, local,
+        };
         ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
         {
             if (MistypedOption(parsed) is { } mistyped)
@@ -38,12 +45,21 @@ internal static class KvCommand
                 : ReplyFormat.Raw;
 
             // RESP3 tells maps from arrays, which JSON can show.
-            var options =
-                access.Options with { Protocol = format == ReplyFormat.Json ? 3 : 2, ConnectTimeout = Patience.Reply };
+            var options = access.Options with
+            {
+                Protocol = format == ReplyFormat.Json ? 3 : 2,
+                ConnectTimeout = Patience.Reply,
+                IsLocal = parsed.GetValue(local),
+            };
             await using var output = OpenOutput(terminal);
             var printer = new ReplyPrinter(format, output, parsed.InvocationConfiguration.Error);
             var given = parsed.GetValue(words) ?? [];
             await using var link = new ClusterLink(access.Node, options, time) { LearnsNodes = given.Length == 0 };
+            if (parsed.GetValue(database) is not 0 and var chosen)
+            {
+                await link.RememberAsync(new("SELECT", Say.Number(chosen)), cancellation);
+            }
+
             var session = new KvSession(link, printer, time);
             try
             {

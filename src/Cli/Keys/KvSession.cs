@@ -29,6 +29,11 @@ internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProv
             }
 
             var isQueued = _transaction.IsOpen;
+            if (_transaction.SelectRunBy(command, reply) is { } select)
+            {
+                await link.RememberAsync(select, cancellation);
+            }
+
             _transaction.Saw(command, reply);
             printer.Print(command, reply);
             if (reply.IsError || isQueued)

@@ -14,7 +14,8 @@ internal sealed class Repl(KvSession session, ClusterLink link, ReplyPrinter pri
     private CommandCatalog _catalog = new(RespReply.Error("ERR not loaded"));
 
     private string Prompt =>
-        $"{Screen.Safe(link.Node.ToString())}{(session.IsInTransaction ? "(TX)" : "")}> ";
+        Screen.Safe(link.Database == "0" ? $"{link.Node}" : $"{link.Node}[{link.Database}]")
+        + (session.IsInTransaction ? "(TX)> " : "> ");
 
     private static int Width => Console.WindowWidth is > 0 and var width ? width : 80;
 

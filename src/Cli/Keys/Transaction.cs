@@ -25,6 +25,10 @@ internal sealed class Transaction
         : _hasError ? "one of its commands was refused"
         : null;
 
+    /// <summary>The last queued SELECT that succeeded, if this is the reply to EXEC. Call it before <see cref="Saw"/>.</summary>
+    public RespCommand? SelectRunBy(RespCommand command, RespReply reply) => command.Word(0) != "exec" ? null
+        : Queued.Skip(1).Zip(reply.Items ?? []).LastOrDefault(ran => ran.First.Word(0) == "select" && !ran.Second.IsError).First;
+
     public void Saw(RespCommand command, RespReply reply)
     {
         switch (command.Word(0))

@@ -152,7 +152,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
 
     private async Task<bool> PingAsync(NodeDirectory node, Process? process, CancellationToken cancellation)
     {
-        var (connection, _) = await RespConnection.ConnectAsync(RespOf(node), Patience.Reply, time, cancellation);
+        var (connection, _) = await ConnectAsync(RespOf(node), Patience.Reply, time, cancellation);
         if (connection is null)
         {
             return false;
@@ -165,6 +165,20 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
             await Task.WhenAny(reply, timeout, process?.WaitForExitAsync(cancellation) ?? timeout);
             return reply.IsCompletedSuccessfully && (await reply).Text is "PONG" or "OK";
         }
+    }
+
+    /// <summary>A connection that the node answers itself, also in the demo's standalone cluster.</summary>
+    public static async Task<(RespConnection? Connection, string? Failure)> ConnectAsync(
+        HostPort node, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
+    {
+        var options = new ClusterClientOptions { ConnectTimeout = patience, IsLocal = true };
+        var opened = await RespConnection.OpenAsync(node, options, time, unasked: null, cancellation);
+        if (opened.Connection is null)
+        {
+            cancellation.ThrowIfCancellationRequested();
+        }
+
+        return opened;
     }
 
     /// <summary>Sends one command to one node; what it refuses is the failure.</summary>

@@ -58,7 +58,7 @@ internal sealed record NodeView(
     {
         using var deadline = new CancellationTokenSource(patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        var (connection, failure) = await RespConnection.ConnectAsync(node, patience, time, cancellation);
+        var (connection, failure) = await LocalCluster.ConnectAsync(node, patience, time, cancellation);
         if (connection is null)
         {
             return (null, failure);

@@ -65,7 +65,7 @@ internal static class StartupNotices
         (true, false) =>
             "placement = auto applies to new clusters, and this one is manual. 'trefoil cluster manage' converts it",
         (true, true) when config.Sharded && !topology.IsSharded() =>
-            "sharded = true applies to new clusters, and this one has one shard. "
+            $"sharded = true applies to new clusters, and this one {(topology.IsStandalone() ? "is standalone" : "has one shard")}. "
             + "'trefoil cluster manage --sharded' converts it",
         (_, true) when topology.WantedMode == ReplicationMode.Asynchronous =>
             "replication is asynchronous, so a failover can lose acknowledged keys. "

@@ -53,7 +53,7 @@ public sealed record NodeConfig
     /// </summary>
     public string Placement { get => this["placement"]; init => this["placement"] = value; }
 
-    /// <summary>With automatic placement: one shard of keys per three nodes, instead of a single shard.</summary>
+    /// <summary>With automatic placement: a Redis Cluster with one shard per three nodes, instead of standalone mode.</summary>
     public bool Sharded { get => this["sharded"] == "yes"; init => this["sharded"] = Format(value); }
 
     /// <summary>The feature level of a cluster that this node founds. At 1, nodes of release 0.1.0 can join.</summary>

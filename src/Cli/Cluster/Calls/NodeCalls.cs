@@ -18,7 +18,8 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
 
     private const int MaxAttempts = 3;
     private const string LostCode = "CONNECTIONLOST";
-    private readonly ConnectionPool _connections = new(access.Options with { ConnectTimeout = Patience.Reply }, time);
+    private readonly ConnectionPool _connections =
+        new(access.Options with { ConnectTimeout = Patience.Reply, IsLocal = true }, time);
 
     public TimeProvider Time => time;
 

@@ -13,6 +13,7 @@ internal static class ClusterJson
     {
         json.WriteString("state", StateOf(view));
         json.WriteString("placement", view.IsManaged ? "auto" : "manual");
+        json.WriteString("mode", view.IsStandalone ? "standalone" : "cluster");
         json.WriteNumber("feature_level", view.Level);
         json.WriteNumber("slots_assigned", view.AssignedSlots);
         json.WriteNumber("topology_version", view.Best.TopologyVersion);

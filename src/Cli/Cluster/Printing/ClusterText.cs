@@ -18,7 +18,7 @@ internal static class ClusterText
         text.Append($"cluster {ClusterJson.StateOf(view)}: {Say.Some(primaries.Count, "primary", "primaries")}, {Say.Some(replicas, "replica", "replicas")}, ")
             .Append(spares.Count > 0 ? $"{Say.Some(spares.Count, "spare", "spares")}, " : "")
             .Append($"{view.AssignedSlots} of {HashSlot.Count} slots owned, {Say.Some((int)view.Primaries.Sum(p => p.Report?.Keys ?? 0), "key", "keys")}\n")
-            .Append(!view.IsManaged ? "" : view.IsSharded ? "managed and sharded, " : "managed, ")
+            .Append(Mode(view))
             .Append($"topology version {view.Best.TopologyVersion}");
         if (view.Best.Info.ContainsKey("raft_leader"))
         {
@@ -47,6 +47,14 @@ internal static class ClusterText
 
         return text.ToString();
     }
+
+    private static string Mode(ClusterView view) => (view.IsManaged, view.IsStandalone) switch
+    {
+        (true, true) => "managed and standalone, ",
+        (true, false) => view.IsSharded ? "managed and sharded, " : "managed, ",
+        (false, true) => "standalone, ",
+        (false, false) => "",
+    };
 
     public static string Nodes(ClusterView view) => TextTable.Format(
         ["ADDRESS", "ROLE", "OF", "HEALTH", "SLOTS", "KEYS", "MEMORY", "ZONE", "RAFT", "TOPOLOGY", "VERSION", "ID"],

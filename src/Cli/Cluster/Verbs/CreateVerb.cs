@@ -104,7 +104,7 @@ internal static class CreateVerb
         : null;
 
     private static string? NotAlone(NodeReport node) =>
-        node.KnownNodes > 1 ? $"{node.Asked} is in a cluster of {node.KnownNodes} nodes already. `trefoil cluster add` adds nodes to one; CLUSTER RESET HARD makes a node standalone again."
+        node.KnownNodes > 1 ? $"{node.Asked} is in a cluster of {node.KnownNodes} nodes already. `trefoil cluster add` adds nodes to one; CLUSTER RESET HARD takes a node out of its cluster."
         : node.Self.Ranges.Count > 0 ? $"{node.Asked} owns {Say.Slots(SlotRanges.Count(node.Self.Ranges))} already: CLUSTER RESET HARD makes it empty."
         : node.Keys > 0 ? $"{node.Asked} holds {node.Keys} keys: FLUSHALL empties it."
         : null;

@@ -31,13 +31,24 @@ internal static class ManagedVerbs
                 + $"{view.Level}. Upgrade every node, then run `trefoil cluster upgrade`. Nothing was changed.");
         }
 
-        if (view.Members.FirstOrDefault(member => member.Report is null) is { } silent)
+        var isSharded = sharded ?? (view.IsSharded || view.IsSwitching);
+        if (!view.IsSwitching && view.Members.FirstOrDefault(member => member.Report is null) is { } silent)
         {
             return CliFailure.Unreachable(
                 $"{silent.Failure} Start it, or `trefoil cluster forget` it. Nothing was changed.");
         }
 
-        var isSharded = sharded ?? view.IsSharded;
+        var switches = isSharded && view.IsStandalone;
+        if (switches && ShardingSwitch.Obstacle(view) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        if (switches || (sharded == false && !view.IsStandalone))
+        {
+            await session.SayAsync(switches ? ShardingSwitch.Notice : ShardingSwitch.NoWayBack);
+        }
+
         Setting[] settings =
         [
             new(PlacementSettings.ShardedKey, isSharded ? "true" : ""),
@@ -50,9 +61,10 @@ internal static class ManagedVerbs
             ["CONFIG", "SET", PlacementSettings.ShardedKey, isSharded ? "yes" : "no"],
             ["CONFIG", "SET", PlacementSettings.Key, PlacementSettings.Auto],
         ];
-        var goal = new Goal("manage", settings, commands, "the cluster is managed", (topology, isUp) =>
+        var done = switches ? "the cluster is managed and sharded" : "the cluster is managed";
+        var goal = new Goal("manage", settings, commands, done, (topology, isUp) =>
             PlacementPreview.IsSettled(topology, isUp) && topology.IsManaged() ? null : "placement has not settled");
-        return await ReachAsync(session, view, goal, cancellation);
+        return await ReachAsync(session, view, goal with { EndsStandalone = switches }, cancellation);
     }
 
     /// <summary>Moves all data off a node, or cancels that request.</summary>
@@ -104,7 +116,7 @@ internal static class ManagedVerbs
         await session.SayAsync(PlacementText.Plan(plan));
         if (!session.DryRun)
         {
-            CliFailure? failure = null;
+            var failure = goal.EndsStandalone ? await ShardingSwitch.RunAsync(session, cancellation) : null;
             foreach (var command in goal.Commands)
             {
                 failure ??= await session.TellAsync(session.Seed, cancellation, command);
@@ -130,5 +142,5 @@ internal static class ManagedVerbs
     /// <summary>The settings to preview, the commands that set them, and the test for completion.</summary>
     private sealed record Goal(
         string Verb, Setting[] Settings, string[][] Commands, string Done,
-        Func<Topology, Func<NodeId, bool>, string?> Missing);
+        Func<Topology, Func<NodeId, bool>, string?> Missing, bool EndsStandalone = false);
 }

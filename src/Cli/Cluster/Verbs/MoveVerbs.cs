@@ -25,10 +25,15 @@ internal static class MoveVerbs
 
         if (view.IsManaged)
         {
-            return ManagedVerbs.Automatic(verb);
+            return view.IsStandalone ? ShardingSwitch.OneShard(verb) : ManagedVerbs.Automatic(verb);
         }
 
         (var moves, failure) = plan(view);
+        if (view.IsStandalone && moves is [_, ..])
+        {
+            return ShardingSwitch.OneShard(verb);
+        }
+
         if (moves is null || Unreachable(view, moves) is not null)
         {
             return failure ?? Unreachable(view, moves!);

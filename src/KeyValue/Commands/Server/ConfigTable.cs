@@ -46,7 +46,7 @@ internal static class ConfigTable
             OneOf(PlacementSettings.Auto, PlacementSettings.Manual), PlacementSettings.Manual,
             topology => topology.IsManaged() ? PlacementSettings.Auto : PlacementSettings.Manual)
             with { Conflict = PlacementConflict, Stored = StoredPlacement },
-        ClusterWide(PlacementSettings.ShardedKey, "With automatic placement, use one key shard per three nodes, not one in total.",
+        ClusterWide(PlacementSettings.ShardedKey, "With automatic placement, be a Redis Cluster with one shard per three nodes, not standalone.",
             YesNo, "no", topology => Format(topology.SettingOf(PlacementSettings.ShardedKey) is not null))
             with { Stored = (_, value) => value == "yes" ? "true" : "" },
         Range(PlacementSettings.ReplaceAfter),

@@ -83,6 +83,15 @@ internal static class Check
 
     private static IEnumerable<Finding> Slots(ClusterView view)
     {
+        if (view.IsSwitching)
+        {
+            yield return new Finding(
+                Severity.Warning, "switch-unfinished",
+                "The switch to sharded mode has not finished, so only database 0 can be used.",
+                "It continues once the primary and its replicas are up. `trefoil cluster manage --sharded` waits for it, "
+                + "and `--sharded false` cancels it.");
+        }
+
         if (view.FreeSlots is { Count: > 0 } free)
         {
             yield return new Finding(

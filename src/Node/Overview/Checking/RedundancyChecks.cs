@@ -97,7 +97,7 @@ internal static class RedundancyChecks
         var primaries = view.Primaries.ToList();
         var ideal = (double)view.AssignedSlots / Math.Max(1, primaries.Count);
         var uneven = primaries.Where(primary => Math.Abs(primary.SlotCount - ideal) > Math.Max(1, ideal * Uneven / 100)).ToList();
-        if (primaries.Count > 1 && uneven.Count > 0)
+        if (primaries.Count > 1 && uneven.Count > 0 && !view.IsStandalone)
         {
             yield return new Finding(
                 Severity.Note, "uneven", $"The primaries own between {primaries.Min(primary => primary.SlotCount)} and {Say.Slots(primaries.Max(primary => primary.SlotCount))}.",

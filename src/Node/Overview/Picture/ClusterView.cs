@@ -25,6 +25,11 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
 
     public bool IsSharded => Best.Info.GetValueOrDefault("cluster_sharded") == "1";
 
+    public bool IsStandalone => Best.Info.GetValueOrDefault("cluster_standalone") == "1";
+
+    /// <summary>The switch from standalone to sharded has begun, and the primary has not answered yet.</summary>
+    public bool IsSwitching => Best.Info.ContainsKey(StandaloneRules.InfoField);
+
     public int AssignedSlots => Members.Sum(member => member.SlotCount);
 
     public IReadOnlyList<SlotRange> FreeSlots => SlotRanges.Missing(Members.SelectMany(member => member.Ranges));

@@ -1,12 +1,13 @@
 using System.Globalization;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>Everything one node said, asked in one round trip.</summary>
 /// <param name="Asked">Where it was asked.</param>
-/// <param name="Keys">What DBSIZE answered; from INFO if it was refused.</param>
+/// <param name="Keys">In all databases. Database 0 is counted by DBSIZE, or by INFO if that was refused.</param>
 /// <param name="Nodes">Its CLUSTER NODES.</param>
 /// <param name="Cluster">Fields of CLUSTER INFO.</param>
 /// <param name="Info">Fields of the sections of INFO that were asked for; their names differ between sections.</param>
@@ -38,6 +39,9 @@ internal sealed record NodeReport(
     public bool IsClusterOk => Cluster.GetValueOrDefault("cluster_state") == "ok";
 
     public bool IsManaged => Info.GetValueOrDefault("cluster_placement") == "auto";
+
+    /// <summary>The databases other than 0 that hold keys.</summary>
+    public IReadOnlyList<int> OtherDatabases => [.. OtherDatabasesIn(Info).Select(database => database.Index)];
 
     /// <summary>Replicas that a managed cluster keeps out of their replica set.</summary>
     public IReadOnlyList<string> Standbys => List("cluster_standbys");
@@ -80,11 +84,17 @@ internal sealed record NodeReport(
 
         var nodes = NodeLine.ReadAll(replies[0].Text ?? "", asked);
         var info = Fields(replies[2].Text);
-        var keys = replies[3].IsError ? KeysIn(info.GetValueOrDefault("db0", "")) : replies[3].Integer;
+        var keys = (replies[3].IsError ? KeysIn(info.GetValueOrDefault("db0", "")) : replies[3].Integer)
+            + OtherDatabasesIn(info).Sum(database => database.Keys);
         return nodes.Count(line => line.IsMyself) != 1
             ? (null, "its CLUSTER NODES has no line about itself")
             : (new NodeReport(asked, keys, nodes, Fields(replies[1].Text), info, MigrationRow.ReadAll(replies[4])), null);
     }
+
+    private static IEnumerable<(int Index, long Keys)> OtherDatabasesIn(IReadOnlyDictionary<string, string> info) =>
+        Enumerable.Range(1, StandaloneRules.Databases - 1)
+            .Select(index => (Index: index, Keys: KeysIn(info.GetValueOrDefault($"db{index}", ""))))
+            .Where(database => database.Keys > 0);
 
     private static long KeysIn(string database) => database.Split('=', ',') is ["keys", var count, ..]
         && long.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var keys) ? keys : 0;
