@@ -126,6 +126,8 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
         }
     }
 
+    public bool MayReadAllKeys(Connection client) => UserOf(client) is { } user && Permissions.Of(user).MayReadAllKeys;
+
     /// <summary>After a change of users, ends what open connections may no longer do.</summary>
     /// <remarks>The next call sweeps once more, for a command that another thread had checked but not yet run.</remarks>
     public void Sweep()

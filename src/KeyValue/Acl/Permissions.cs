@@ -162,6 +162,8 @@ internal sealed class Permissions
         return null;
     }
 
+    public bool MayReadAllKeys => _keys.Any(key => key.Rights.HasFlag(Rights.Read) && key.Pattern is [(byte)'*']);
+
     /// <summary>As in Redis, one pattern must give all the rights that are needed.</summary>
     public bool MayUseKey(ReadOnlySpan<byte> key, Rights needed)
     {

@@ -11,7 +11,8 @@ internal sealed class ListTaking(bool fromHead, long? count = null) : Taking
     public override bool Fits(KeyEntry entry) => entry.List is not null;
 
     /// <inheritdoc/>
-    public override void Take(SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, RespWriter reply, long nowMs)
+    public override void Take(
+        SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, SlotTable targetTable, RespWriter reply, long nowMs)
     {
         reply.Array(2);
         reply.Bulk(key);
@@ -36,8 +37,9 @@ internal sealed class MoveTaking(byte[] target, bool fromHead, bool toHead) : Ta
     public override bool Fits(KeyEntry entry) => entry.List is not null;
 
     /// <inheritdoc/>
-    public override void Take(SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, RespWriter reply, long nowMs) =>
-        ListPops.Move(table, reply, entry.List!.Value, target, fromHead, toHead, nowMs);
+    public override void Take(
+        SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, SlotTable targetTable, RespWriter reply, long nowMs) =>
+        ListPops.Move(table, reply, entry.List!.Value, targetTable, target, fromHead, toHead, nowMs);
 
     /// <inheritdoc/>
     public override void Nothing(RespWriter reply) => reply.Null();

@@ -11,7 +11,8 @@ internal sealed class SortedSetTaking(bool lowest, long? count = null) : Taking
     public override bool Fits(KeyEntry entry) => entry.SortedSet is not null;
 
     /// <inheritdoc/>
-    public override void Take(SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, RespWriter reply, long nowMs)
+    public override void Take(
+        SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, SlotTable targetTable, RespWriter reply, long nowMs)
     {
         var set = entry.SortedSet!.Value;
         reply.Array(count is null ? 3 : 2);

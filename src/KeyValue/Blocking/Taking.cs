@@ -13,7 +13,8 @@ internal abstract class Taking
     public abstract bool Fits(KeyEntry entry);
 
     /// <summary>Takes from a key that fits, and writes the reply; the slot's lock is held.</summary>
-    public abstract void Take(SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, RespWriter reply, long nowMs);
+    public abstract void Take(
+        SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, SlotTable targetTable, RespWriter reply, long nowMs);
 
     /// <summary>The reply where nothing is there and waiting is not possible.</summary>
     public virtual void Nothing(RespWriter reply) => reply.NullArray();

@@ -17,6 +17,7 @@ internal sealed class ClusterView
         Self = self;
         _self = topology.PositionOf(self);
         IsStandalone = topology.IsStandalone();
+        IsClosing = topology.SettingOf(PlacementSettings.StandaloneKey) == "closing";
     }
 
     public Topology Topology { get; }
@@ -25,6 +26,9 @@ internal sealed class ClusterView
 
     /// <summary>Clients see one plain Redis server: commands span slots, and there are sixteen databases.</summary>
     public bool IsStandalone { get; }
+
+    /// <summary>Standalone mode is about to end: only database 0 takes writes.</summary>
+    public bool IsClosing { get; }
 
     /// <summary>False while no slot of any node is open, which is almost always: the one question the hot path asks.</summary>
     public bool HasMarks { get; private init; }
@@ -60,7 +64,7 @@ internal sealed class ClusterView
 
     /// <summary>True when this node owns <paramref name="slot"/>.</summary>
     /// <remarks>Asks the topology's own map: a table of this node's slots would cost a walk over all slots at every change.</remarks>
-    public bool Owns(int slot) => _self >= 0 && Topology.OwnerPositionOf(slot) == _self;
+    public bool Owns(int slot) => _self >= 0 && Topology.OwnerPositionOf(Tables.SlotOf(slot)) == _self;
 
     /// <summary>True when this node answers for <paramref name="slot"/>, as its owner or as the one who is about to be.</summary>
     public bool Serves(int slot) => Owns(slot) || MarkOf(slot) is { Kind: SlotMarkKind.Importing };

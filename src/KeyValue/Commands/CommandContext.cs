@@ -59,8 +59,23 @@ public sealed class CommandContext
     /// <summary>Wall clock, milliseconds since 1970, read once per batch of commands.</summary>
     public long NowMs { get; internal set; }
 
-    /// <summary>The slot of the command's keys (all in one slot, owned here); -1 if it has none.</summary>
+    /// <summary>The slot of the command's keys, owned here; -1 if it has none. In standalone mode, the table of the first.</summary>
     public int Slot { get; internal set; } = -1;
+
+    /// <summary>The keys are in several tables, so the command runs with <see cref="Locks"/>.</summary>
+    internal bool SpansSlots { get; set; }
+
+    /// <summary>Held while a command, transaction or script may touch several tables; else null.</summary>
+    internal SlotLocks? Locks { get; set; }
+
+    /// <summary>Under <see cref="Locks"/>: a command without keys ran, so the reply depends on the whole log.</summary>
+    internal bool ReadsAllTables { get; set; }
+
+    /// <summary>Under <see cref="Locks"/>: it passed the serving gate of a primary, so a script may write.</summary>
+    internal bool IsOnPrimary { get; set; }
+
+    /// <summary>A script issued the command.</summary>
+    internal bool IsNested { get; set; }
 
     /// <summary>Where the keys of the command being routed stand; filled by whoever needs it, when it needs it.</summary>
     internal List<(int Position, KeySpecification Specification)> Keys { get; } = [];
@@ -150,7 +165,7 @@ public sealed class CommandContext
         _origin = origin;
         _ranges = ranges;
         Count = count;
-        (_firstRange, ParsedSlot) = (0, -1);
+        (_firstRange, ParsedSlot, SpansSlots) = (0, -1, false);
     }
 
     /// <summary>Makes a command of the batch the one in this context.</summary>
@@ -163,6 +178,6 @@ public sealed class CommandContext
         }
 
         (_origin, _firstRange, Count, ParsedSlot) = (origin, command.FirstRange, command.Count, command.Slot);
-        _parsedHash = command.Hash;
+        (_parsedHash, SpansSlots) = (command.Hash, false);
     }
 }

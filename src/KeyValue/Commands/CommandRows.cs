@@ -40,6 +40,7 @@ internal static class CommandRows
             Index = index,
             IsAudited = AdminAudit.Covers(Text(row, "name"), Strings(row, "acl")),
             IsConcurrent = Isolation.IsConcurrent(Text(row, "name")),
+            Reach = Isolation.ReachOf(Text(row, "name")),
             Arity = row.GetProperty("arity").GetInt32(),
             Flags = flags,
             Keys = row.TryGetProperty("keys", out var keys) ? new KeySpec(keys[0].GetInt32(), keys[1].GetInt32(), keys[2].GetInt32()) : KeySpec.None,

@@ -57,6 +57,8 @@ public sealed class CommandSpec
     /// <summary>It needs no isolation from other event loops, although it has no keys.</summary>
     internal bool IsConcurrent { get; init; }
 
+    internal CommandReach Reach { get; init; }
+
     /// <summary>It has a key and takes about constant time: what Redis calls fast, and SET.</summary>
     internal bool IsQuick { get; set; }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Blocking;
@@ -7,6 +8,7 @@ using Trefoil.KeyValue.Commands.Session;
 using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Commands;
@@ -22,6 +24,7 @@ internal sealed class Dispatcher
     private readonly Router _router;
     private readonly Admission _admission;
     private readonly CopyRules _copies;
+    private readonly Joining _joining;
 
     public Dispatcher(KeyValueServer server)
     {
@@ -31,6 +34,7 @@ internal sealed class Dispatcher
         _admission = new Admission(server);
         Transactions = new TransactionRunner(server, _router, _admission, this);
         _copies = new CopyRules(server);
+        _joining = new Joining(server, _router);
     }
 
     /// <summary>MULTI and EXEC.</summary>
@@ -79,7 +83,9 @@ internal sealed class Dispatcher
 
         // EXEC leaves the arguments of its last command behind.
         var name = _server.Monitors.Any && spec.Name == "exec" ? context[0].ToArray() : [];
-        var ran = context.Slot < 0 ? RunKeyless(context, spec) : RunInSlot(context, spec, view);
+        var ran = context.SpansSlots || spec.Reach > (view.IsStandalone ? CommandReach.Keys : CommandReach.Databases)
+            ? RunAcross(context, spec, view)
+            : context.Slot < 0 ? RunKeyless(context, spec) : RunInSlot(context, spec, view);
         if (context.Parked is not null)
         {
             return; // It comes again, as if it had not been here: ASKING still holds.
@@ -120,16 +126,16 @@ internal sealed class Dispatcher
         }
     }
 
+    /// <summary>Waits for the other loops if the command must run alone. False if a pause has begun meanwhile.</summary>
+    private bool Isolate(CommandContext context, CommandSpec spec)
+    {
+        context.Parked = Isolation.Isolate(context, spec) ? _server.Pause.Obstacle(context, spec) : null;
+        return context.Parked is null;
+    }
+
     private bool RunKeyless(CommandContext context, CommandSpec spec)
     {
-        // A pause may have begun while it waited for the other loops.
-        if (Isolation.Isolate(context, spec) && _server.Pause.Obstacle(context, spec) is { } pause)
-        {
-            context.Parked = pause;
-            return false;
-        }
-
-        if (_server.Migrations.InFlight.Any && IsParked(context, spec))
+        if (!Isolate(context, spec) || (_server.Migrations.InFlight.Any && IsParked(context, spec)))
         {
             return false;
         }
@@ -155,29 +161,10 @@ internal sealed class Dispatcher
         var table = context.Store.Table(context.Slot);
         lock (table)
         {
-            if (_server.Migrations.InFlight.Any && IsParked(context, spec))
+            if (!Admit(context, spec, view, table, out var term))
             {
                 return false;
             }
-
-            if (!_admission.TryPass(context, spec, out var term))
-            {
-                return false;
-            }
-
-            // Slots that move, and a view that grew old while this command waited for the lock: almost never.
-            if ((view.HasMarks || table.IsBarred || !_server.IsCurrent(view)) && !_router.Admit(context, spec, table))
-            {
-                if (context.Parked is null)
-                {
-                    // ASK says that the key is not here: not before it is certain that it stays away.
-                    context.Client.DependsOn(table.LastLsn, term);
-                }
-
-                return false;
-            }
-
-            table.IsUntouched = LeavesNoTrace(context, spec);
 
             // Again under the lock: who refuses writes and then counts the keys lock by lock must see them all.
             if (!RefuseWrite(context, spec))
@@ -187,8 +174,89 @@ internal sealed class Dispatcher
             }
 
             context.Client.DependsOn(table.LastLsn, term);
+        }
+
+        if (table.HasReadyKeys)
+        {
+            ReadyKeys.ServeUnlocked(_server, table);
+        }
+
+        return true;
+    }
+
+    /// <summary>As <see cref="RunInSlot"/>, for a command that may touch several tables. It need not have keys.</summary>
+    private bool RunAcross(CommandContext context, CommandSpec spec, ClusterView view)
+    {
+        if (context.Slot < 0 && !Isolate(context, spec))
+        {
+            return false;
+        }
+
+        using var hold = new CommandHold(context);
+        if (!Admit(context, spec, view, context.Slot < 0 ? null : context.Locks!.Join(context.Slot), out var term))
+        {
+            return false;
+        }
+
+        context.IsOnPrimary = term != 0 || _server.Gate.MayRun;
+        context.ReadsAllTables = context.Slot < 0;
+        if (!RefuseWrite(context, spec))
+        {
+            Invoke(context, spec);
+        }
+
+        CommandHold.Finish(context, term);
+        return true;
+    }
+
+    /// <summary>Under the lock of the first key's table: false if the command is parked, or its error is written.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool Admit(CommandContext context, CommandSpec spec, ClusterView view, SlotTable? table, out int term)
+    {
+        term = 0;
+        if ((_server.Migrations.InFlight.Any && IsParked(context, spec)) || !_admission.TryPass(context, spec, out term))
+        {
+            return false;
+        }
+
+        // Slots that move, and a view that grew old while this command waited for the lock: almost never.
+        if ((view.HasMarks || table is { IsBarred: true } || !_server.IsCurrent(view) || context.Store.WasSwapped)
+            && !AdmitAgain(context, spec, table, term))
+        {
+            return false;
+        }
+
+        table?.IsUntouched = LeavesNoTrace(context, spec);
+        return true;
+    }
+
+    private bool AdmitAgain(CommandContext context, CommandSpec spec, SlotTable? table, int term)
+    {
+        // Which table has the key depends on the last SWAPDB.
+        if (context.Store.WasSwapped)
+        {
+            context.Client.DependsOn(context.Store.Table(Tables.Catalog).LastLsn, term);
+        }
+
+        if (table is null)
+        {
+            // The mode may have changed, and with it what the command may reach.
+            context.Parked = spec.Reach == CommandReach.Databases && !context.Locks!.IsAtomic ? Task.CompletedTask : null;
+            return context.Parked is null && _router.Route(context, spec, _server.View) != Router.Refused;
+        }
+
+        if (_router.Admit(context, spec, table))
+        {
             return true;
         }
+
+        if (context.Parked is null)
+        {
+            // ASK says that the key is not here: not before it is certain that it stays away.
+            context.Client.DependsOn(table.LastLsn, term);
+        }
+
+        return false;
     }
 
     /// <summary>CLIENT NO-TOUCH: what this client reads does not count as used, unless it says TOUCH.</summary>
@@ -211,14 +279,47 @@ internal sealed class Dispatcher
             return;
         }
 
+        if (context.Locks is not null && !_joining.JoinQueued(context, spec))
+        {
+            _server.Statistics.Rejected(context, spec, mark);
+            return;
+        }
+
+        RunLocked(context, spec);
+        Tell(context, spec);
+        Note(context, spec, mark, sharesClock: false);
+    }
+
+    /// <summary>Runs a command of the script that <paramref name="outer"/> runs. False if it was refused, with the error written.</summary>
+    /// <remarks>The caller has checked arity and permissions, and counts the command.</remarks>
+    public bool RunNested(CommandContext inner, CommandSpec spec, CommandContext outer)
+    {
+        (inner.Locks, inner.IsNested, inner.Command) = (outer.Locks, true, spec);
+        if (RefuseWrite(inner, spec) || !_joining.JoinNested(inner, spec, outer))
+        {
+            return false;
+        }
+
+        RunLocked(inner, spec);
+        return true;
+    }
+
+    private void RunLocked(CommandContext context, CommandSpec spec)
+    {
         if (context.Slot >= 0)
         {
             context.Store.Table(context.Slot).IsUntouched = LeavesNoTrace(context, spec);
         }
 
-        Invoke(context, spec);
-        Tell(context, spec);
-        Note(context, spec, mark, sharesClock: false);
+        if (context.Slot >= 0 || context.Locks is not { IsAtomic: false } || !spec.Has(CommandFlags.Write)
+            || spec.Reach == CommandReach.Catalog)
+        {
+            Invoke(context, spec);
+        }
+        else if (!_server.Holds.TryRunOnAllNow(context, spec))
+        {
+            context.Reply.Error("TRYAGAIN A hash slot is changing its owner"u8);
+        }
     }
 
     private void Note(CommandContext context, CommandSpec spec, int mark, bool sharesClock)
@@ -283,6 +384,13 @@ internal sealed class Dispatcher
 
     private static void Invoke(CommandContext context, CommandSpec spec)
     {
+        if (spec.Reach == CommandReach.Script)
+        {
+            // What its commands remove is freed after each of them.
+            spec.Handler!(context);
+            return;
+        }
+
         using var garbage = Garbage.Defer();
         try
         {

@@ -16,6 +16,15 @@ internal static class Isolation
         or "script|kill" or "function|kill" or "function|stats"
         or "cluster|slots" or "cluster|shards" or "cluster|nodes" or "cluster|keyslot" or "cluster|myid";
 
+    public static CommandReach ReachOf(string name) => name switch
+    {
+        "move" or "copy" or "swapdb" or "flushdb" or "flushall" or "sort" or "sort_ro" => CommandReach.Databases,
+        "function|load" or "function|delete" or "function|flush" or "function|list" or "function|dump"
+            or "function|restore" => CommandReach.Catalog,
+        "eval" or "evalsha" or "eval_ro" or "evalsha_ro" or "fcall" or "fcall_ro" => CommandReach.Script,
+        _ => CommandReach.Keys,
+    };
+
     /// <summary>Before a command without keys: waits for the other loops if it must. True if it is now alone.</summary>
     public static bool Isolate(CommandContext context, CommandSpec spec)
     {

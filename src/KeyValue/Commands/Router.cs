@@ -26,8 +26,61 @@ internal sealed class Router(KeyValueServer server)
     {
         var slot = context.ParsedSlot;
         return slot >= 0 && spec.Keys.Last == 1 && !spec.Has(CommandFlags.MovableKeys) && view.Owns(slot) && view.IsUp
+            && context.Client.Database == 0 && !context.Store.WasSwapped
             ? slot
-            : RouteKeys(context, spec, view);
+            : RefuseDatabase(context, spec, view) ? Refused
+            : !view.IsStandalone ? RouteKeys(context, spec, view)
+            : (slot = TableOf(context, spec)) < 0 || (view.Owns(slot) && view.IsUp) ? slot
+            : Redirect(context, spec.Flags, slot, view) == Refused ? Refused : slot;
+    }
+
+    /// <summary>
+    /// In standalone mode, inside a transaction or script. That was admitted as a whole, and runs to its end even if this
+    /// node stops being the primary: its reply is then never sent.
+    /// </summary>
+    public int RouteHeld(CommandContext context, CommandSpec spec) =>
+        RefuseDatabase(context, spec, server.View) ? Refused : TableOf(context, spec);
+
+    /// <summary>A connection that selected another database may outlive standalone mode. It must not reach database 0.</summary>
+    private static bool RefuseDatabase(CommandContext context, CommandSpec spec, ClusterView view)
+    {
+        var refused = view.IsStandalone ? CommandFlags.Write : CommandFlags.Write | CommandFlags.ReadOnly;
+        if (context.Client.Database == 0 || view is { IsStandalone: true, IsClosing: false } || !spec.Has(refused))
+        {
+            return false;
+        }
+
+        context.Reply.Error(view.IsStandalone ? Data.Databases.Closing : "ERR The cluster is sharded now, and has only database 0");
+        return true;
+    }
+
+    /// <summary>The table of the first key. Sets <see cref="CommandContext.SpansSlots"/>.</summary>
+    private static int TableOf(CommandContext context, CommandSpec spec)
+    {
+        var keys = context.Keys;
+        keys.Clear();
+        if (spec.KeySpecs.Count == 0 || spec.Keys.First >= context.Count)
+        {
+            return Keyless;
+        }
+
+        var isSingle = spec.Keys is { First: > 0 } && spec.Keys.Last == spec.Keys.First && !spec.Has(CommandFlags.MovableKeys);
+        if (!isSingle && (!KeyExtractor.TryFind(spec, context.Words, 0, keys) || keys.Count == 0) && spec.Keys.First == 0)
+        {
+            return Keyless;
+        }
+
+        var database = context.Store.Layout.Physical(context.Client.Database);
+        var slot = Tables.Of(database, context[spec.Keys.First > 0 && keys.Count == 0 ? spec.Keys.First : keys[0].Position]);
+
+        // Malformed arguments count as spanning: the handler may look at keys before it complains.
+        context.SpansSlots = !isSingle && keys.Count == 0;
+        for (var i = 1; i < keys.Count && !context.SpansSlots; i++)
+        {
+            context.SpansSlots = Tables.Of(database, context[keys[i].Position]) != slot;
+        }
+
+        return slot;
     }
 
     private int RouteKeys(CommandContext context, CommandSpec spec, ClusterView view)
@@ -70,7 +123,7 @@ internal sealed class Router(KeyValueServer server)
         foreach (var command in transaction.Commands)
         {
             flags |= command.Spec.Flags & ~CommandFlags.Asking;
-            if (command.Slot >= 0 && slot >= 0 && command.Slot != slot)
+            if (command.Slot >= 0 && slot >= 0 && command.Slot != slot && !view.IsStandalone)
             {
                 return CrossSlot(context, slot, view);
             }
@@ -78,7 +131,7 @@ internal sealed class Router(KeyValueServer server)
             slot = Math.Max(slot, command.Slot);
         }
 
-        return slot < 0 || (view.Owns(slot) && view.IsUp) ? slot : Redirect(context, flags, slot, view);
+        return slot < 0 || (view.Owns(slot) && view.IsUp) || Redirect(context, flags, slot, view) != Refused ? slot : Refused;
     }
 
     /// <summary>
@@ -88,8 +141,16 @@ internal sealed class Router(KeyValueServer server)
     public bool Admit(CommandContext context, CommandSpec spec, SlotTable table)
     {
         var view = server.View;
-        if (Route(context, spec, view) == Refused)
+        var slot = Route(context, spec, view);
+        if (slot == Refused)
         {
+            return false;
+        }
+
+        if (slot != context.Slot || (context.SpansSlots && context.Locks is null))
+        {
+            // SWAPDB came between routing and locking.
+            context.Parked = Task.CompletedTask;
             return false;
         }
 
@@ -192,7 +253,7 @@ internal sealed class Router(KeyValueServer server)
     /// <summary>An unassigned first slot comes before the complaint about several, as in getNodeByQuery.</summary>
     private static int CrossSlot(CommandContext context, int first, ClusterView view)
     {
-        context.Reply.Error(view.Topology.OwnerOf(first) is null
+        context.Reply.Error(view.Topology.OwnerOf(Tables.SlotOf(first)) is null
             ? "CLUSTERDOWN Hash slot not served"u8
             : "CROSSSLOT Keys in request don't hash to the same slot"u8);
         return Refused;
@@ -200,6 +261,7 @@ internal sealed class Router(KeyValueServer server)
 
     private int Redirect(CommandContext context, CommandFlags flags, int slot, ClusterView view, bool isMigrate = false)
     {
+        slot = Tables.SlotOf(slot);
         var owner = view.Topology.OwnerOf(slot);
         if (owner is null)
         {

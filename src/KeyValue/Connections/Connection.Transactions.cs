@@ -56,7 +56,7 @@ public sealed partial class Connection
     {
         foreach (var watch in _watches ?? [])
         {
-            var table = Context.Store.Table(watch.Slot);
+            var table = Context.Locks?.Join(watch.Slot) ?? Context.Store.Table(watch.Slot);
             lock (table)
             {
                 table.Contains(watch.Key, nowMs);

@@ -143,7 +143,7 @@ public sealed partial class Connection
     /// <summary>Back to what a new connection is (RESET).</summary>
     internal void Reset(bool authenticated)
     {
-        Name = "";
+        (Name, Database) = ("", 0);
         Output.Protocol = 2;
         ReadOnly = Asking = NoEvict = NoTouch = false;
         Replies = ReplyMode.On;

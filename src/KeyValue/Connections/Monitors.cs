@@ -51,7 +51,7 @@ internal sealed class Monitors
         var now = context.Server.Time.GetUtcNow();
         var micros = (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         var line = new StringBuilder();
-        line.Append(CultureInfo.InvariantCulture, $"+{micros / 1_000_000}.{micros % 1_000_000:d6} [0 {context.Client.Address}]");
+        line.Append(CultureInfo.InvariantCulture, $"+{micros / 1_000_000}.{micros % 1_000_000:d6} [{context.Client.Database} {context.Client.Address}]");
         if (!name.IsEmpty)
         {
             Append(line, name);

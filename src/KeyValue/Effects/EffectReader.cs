@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Effects;
@@ -14,7 +15,7 @@ internal ref struct EffectReader
         var slot = _bytes.UInt16();
         IsClearAll = slot == ushort.MaxValue && _bytes.Remaining == 0;
         Slot = slot;
-        Failed = _bytes.Failed || (!IsClearAll && slot >= HashSlot.Count);
+        Failed = _bytes.Failed || (!IsClearAll && slot >= Tables.Count);
     }
 
     /// <summary>Every slot lost its keys: there is no effect to read.</summary>

@@ -15,9 +15,15 @@ internal sealed class EffectWriter
 {
     private const int KeptBytes = 1 << 20;
 
+    /// <summary>A command that spans tables needs a writer for each. Only one may keep a large buffer.</summary>
+    private const int MostSpares = 128, SpareBytes = 4 << 10;
+
     [ThreadStatic]
     private static EffectWriter? _spare;
 
+    private EffectWriter? _nextSpare;
+    private int _sparesBelow;
+    private int _longest;
     private ByteWriter _bytes = new(512);
     private int _slot;
     private (int At, int Length) _key;
@@ -39,7 +45,7 @@ internal sealed class EffectWriter
     {
         ref var spare = ref _spare;
         var writer = spare ?? new EffectWriter();
-        spare = null;
+        (spare, writer._nextSpare) = (writer._nextSpare, null);
         return writer;
     }
 
@@ -75,8 +81,16 @@ internal sealed class EffectWriter
     /// <summary>Empties it and keeps it for this thread's next record.</summary>
     public void Return()
     {
+        _longest = Math.Max(_longest, Length);
         Clear();
-        _spare = this;
+        ref var spare = ref _spare;
+        if (spare is not null && (_longest > SpareBytes || spare._sparesBelow == MostSpares))
+        {
+            return;
+        }
+
+        (_nextSpare, _sparesBelow) = (spare, spare is null ? 0 : spare._sparesBelow + 1);
+        spare = this;
     }
 
     /// <summary>Ready for the next record.</summary>

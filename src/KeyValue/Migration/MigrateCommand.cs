@@ -2,13 +2,14 @@ using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Migration;
 
-/// <summary>MIGRATE: moves keys of one slot to another node while commands on them wait.</summary>
+/// <summary>MIGRATE: moves keys to another node while commands on them wait.</summary>
 internal static class MigrateCommand
 {
     public static IEnumerable<CommandBinding> Bindings => [new("migrate", Migrate)];
@@ -21,7 +22,7 @@ internal static class MigrateCommand
             return;
         }
 
-        if (context.Slot >= 0 && context.Server.View.Topology.MigrationOf(context.Slot) is { } migration)
+        if (context.Slot >= 0 && context.Server.View.Topology.MigrationOf(Tables.SlotOf(context.Slot)) is { } migration)
         {
             context.Reply.Error(Refusals.Moving(context.Slot, migration.Id));
             return;
@@ -35,7 +36,7 @@ internal static class MigrateCommand
             return;
         }
 
-        var transfer = new Transfer(context.Server, request, context.Table(), moving);
+        var transfer = new Transfer(context.Server, request, moving);
         context.Defer(RunAsync(context.Client, transfer, context.Server.Migrations.Links.Connector is null));
     }
 
@@ -62,7 +63,7 @@ internal static class MigrateCommand
         using var writer = new RdbWriter();
         for (var i = first; i < first + count; i++)
         {
-            var entry = context.Table().Read(context[i], context.NowMs);
+            var entry = context.Table(i).Read(context[i], context.NowMs);
 
             // A key named twice moves once.
             if (!entry.Exists || context[i].ToArray() is var key && !context.Server.Migrations.InFlight.Add(key))
@@ -72,12 +73,12 @@ internal static class MigrateCommand
 
             writer.Clear();
             ValueCodec.WritePayload(writer, entry);
-            moving.Add(new MovingKey(key, writer.Written.ToArray(), entry.ExpireAtMs));
+            moving.Add(new MovingKey(context.Table(i).Slot, key, writer.Written.ToArray(), entry.ExpireAtMs));
         }
 
         return moving;
     }
 }
 
-/// <summary>A key in flight: its value as a DUMP payload, and when it expires (unix milliseconds).</summary>
-internal sealed record MovingKey(byte[] Key, byte[] Payload, long ExpireAtMs);
+/// <summary>A key in flight: its table, its value as a DUMP payload, and when it expires (unix milliseconds).</summary>
+internal sealed record MovingKey(int Slot, byte[] Key, byte[] Payload, long ExpireAtMs);

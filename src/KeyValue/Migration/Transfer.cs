@@ -12,7 +12,7 @@ namespace Trefoil.KeyValue.Migration;
 /// While a key is in flight nobody changes it, so what arrived is what was here. A key whose fate is unknown (the link broke before its answer)
 /// stays: it may then be in both places, as with Redis, and whoever moves it again says REPLACE.
 /// </remarks>
-internal sealed class Transfer(KeyValueServer server, MigrateRequest request, SlotTable table, List<MovingKey> keys)
+internal sealed class Transfer(KeyValueServer server, MigrateRequest request, List<MovingKey> keys)
 {
     private const string ConnectFault = "IOERR error or timeout connecting to the client";
     private const string WriteFault = "IOERR error or timeout writing to target instance";
@@ -141,7 +141,7 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Sl
 
     private async Task<bool> ReadAnswersAsync(TargetLink link, int count, string? refused)
     {
-        var arrived = new List<byte[]>();
+        var arrived = new List<MovingKey>();
         while (count > 0)
         {
             if (await link.ReceiveAsync(request.Timeout, _stopping) is not { } reply)
@@ -161,7 +161,7 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Sl
                 }
                 else if (!request.Copy)
                 {
-                    arrived.Add(keys[_landed + answered].Key);
+                    arrived.Add(keys[_landed + answered]);
                 }
 
                 answered++;
@@ -175,32 +175,29 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Sl
     }
 
     /// <summary>The fate of the next so many keys is decided: those of them that moved are deleted, and commands on all of them go on.</summary>
-    private void Land(int count, List<byte[]> delete)
+    private void Land(int count, List<MovingKey> delete)
     {
-        lock (table)
+        var locks = server.Store.Locks;
+        using var hold = locks.Enter();
+        var landing = keys.GetRange(_landed, count);
+        landing.ForEach(key => locks.Join(key.Slot).Recheck());
+        if (delete.Count > 0 && server.Store.IsFollowing)
         {
-            if (delete.Count > 0 && server.Store.IsFollowing)
-            {
-                // Another node is the primary now, and has the keys: they stay, as when the answer is unknown.
-                _error ??= "READONLY You can't write against a read only replica.";
-                delete = [];
-            }
+            // Another node is the primary now, and has the keys: they stay, as when the answer is unknown.
+            _error ??= "READONLY You can't write against a read only replica.";
+            delete = [];
+        }
 
-            var nowMs = server.NowMs;
-            foreach (var key in delete)
-            {
-                table.Remove(key, nowMs);
-                _lsn = table.LastLsn;
-            }
-
-            _migrations.InFlight.Land(keys.Skip(_landed).Take(count).Select(key => key.Key));
-            _landed += count;
-            table.Recheck();
-            var term = server.Gate.Term;
-            if (server.Gate.MayRun)
-            {
-                ReadyKeys.Serve(server, table, term);
-            }
+        var nowMs = server.NowMs;
+        delete.ForEach(key => locks.Join(key.Slot).Remove(key.Key, nowMs));
+        locks.Commit();
+        _lsn = delete.Count > 0 ? locks.LastLsn : _lsn;
+        _migrations.InFlight.Land(landing.Select(key => key.Key));
+        _landed += count;
+        var term = server.Gate.Term;
+        if (server.Gate.MayRun)
+        {
+            ReadyKeys.Serve(server, locks, term);
         }
     }
 

@@ -1,6 +1,5 @@
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
-using Trefoil.Primitives;
 using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Persistence;
@@ -12,7 +11,7 @@ namespace Trefoil.KeyValue.Persistence;
 /// </remarks>
 internal sealed class LoadLimit(Keyspace keys, long maxBytes)
 {
-    private readonly bool[] _dropped = new bool[HashSlot.Count];
+    private readonly bool[] _dropped = new bool[Tables.Count];
     private volatile bool _isExceeded;
 
     public bool IsExceeded => _isExceeded;
@@ -21,7 +20,7 @@ internal sealed class LoadLimit(Keyspace keys, long maxBytes)
     public bool Skips(int slot)
     {
         // Once over, aim for half: that is the default maxmemory, and leaves room to resync.
-        if (!_dropped[slot] && keys.Bytes > (_isExceeded ? maxBytes / 2 : maxBytes))
+        if (!_dropped[slot] && slot != Tables.Catalog && keys.Bytes > (_isExceeded ? maxBytes / 2 : maxBytes))
         {
             (_dropped[slot], _isExceeded) = (true, true);
             keys.ExistingTable(slot)?.Clear();
@@ -34,7 +33,7 @@ internal sealed class LoadLimit(Keyspace keys, long maxBytes)
     /// <returns>How many slots were dropped.</returns>
     public int Record(Wal wal)
     {
-        var (effects, slots) = (new EffectWriter(), Enumerable.Range(0, HashSlot.Count).Where(Skips).ToList());
+        var (effects, slots) = (new EffectWriter(), Enumerable.Range(0, Tables.Count).Where(Skips).ToList());
         foreach (var slot in slots)
         {
             keys.Table(slot).LastLsn = wal.NextLsn;

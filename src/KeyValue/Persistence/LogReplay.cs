@@ -50,8 +50,16 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
         }
 
         HasChanges = true;
-        var slot = record.Length < sizeof(ushort) ? int.MaxValue : BinaryPrimitives.ReadUInt16LittleEndian(record);
-        if (slot >= HashSlot.Count)
+        foreach (var part in new RecordParts(record))
+        {
+            Post(lsn, part);
+        }
+    }
+
+    private void Post(ulong lsn, ReadOnlySpan<byte> record)
+    {
+        var slot = RecordParts.TableOf(record);
+        if (slot >= Tables.Count)
         {
             // All slots at once: after everything before it, before everything after it.
             Finish();

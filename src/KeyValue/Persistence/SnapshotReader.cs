@@ -51,6 +51,8 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
     private int _nextWorker;
     private string? _sectionProblem;
     private bool _isNewer;
+    private DatabaseLayout _layout;
+    private int _database;
 
     /// <summary>Loads the snapshot at <paramref name="path"/>, if there is one.</summary>
     public static SnapshotLoad Load(
@@ -66,6 +68,7 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
         var rdb = new RdbReader(file.Length, reader.Refill);
         var problem = reader.Read(ref rdb);
         workers.Drain();
+        keys.ReadLayout();
         problem ??= reader._sectionProblem;
 
         // Keys of another server come from no record. They count as one, so that a log without them is never taken for this one's beginning.
@@ -124,9 +127,9 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
                     Aux(ref rdb);
                     break;
                 case RdbOpcode.SelectDb:
-                    if (rdb.TryCount(out var database) && database != 0)
+                    if (rdb.TryCount(out var database) && Select((ulong)database) is { } problem)
                     {
-                        return $"it has keys in database {database}, and there is only database 0";
+                        return problem;
                     }
 
                     break;
@@ -145,8 +148,7 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
                     clock = ReadClock(ref rdb, type);
                     break;
                 case RdbOpcode.Function:
-                    // A library of functions, which this server does not run: stepped over.
-                    _ = rdb.TryString(out _);
+                    ReadLibrary(ref rdb);
                     break;
                 default:
                     ReadKey(ref rdb, type, expireAtMs, clock, ref _key);
@@ -157,6 +159,27 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
         }
 
         return rdb.Failure?.ToString() ?? "it ends too early";
+    }
+
+    /// <summary>A file of another server may have further databases only for a standalone cluster.</summary>
+    private string? Select(ulong database)
+    {
+        if (database >= Tables.Databases || (database > 0 && _lsn == 0 && !keys.IsStandalone))
+        {
+            return $"it has keys in database {database}, and "
+                + (keys.IsStandalone ? "there are only databases 0 to 15" : "there is only database 0");
+        }
+
+        _database = _layout.Physical((int)database);
+        return null;
+    }
+
+    private void ReadLibrary(ref RdbReader rdb)
+    {
+        if (rdb.TryString(out var code) && Catalog.KeyOfLibrary(code) is { } key)
+        {
+            keys.Table(Tables.Catalog).SetString(key, code, KeyedValue.NoExpiry);
+        }
     }
 
     /// <summary>What the next key's clock is. A file with frequencies comes from a server that counts them: so does this one until it is told otherwise.</summary>
@@ -185,17 +208,17 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
 
         text.CopyTo(buffer);
         var key = buffer.AsSpan(0, text.Length);
-        if (slot != AnySlot && HashSlot.Of(key) != slot)
+        var table = Tables.Of(slot == AnySlot ? _database : Tables.DatabaseOf(slot), key);
+        if (slot != AnySlot && table != slot)
         {
             // Another thread may be filling that key's slot.
             rdb.Fail($"a key that is not of slot {slot}");
         }
         else if (ValueCodec.ReadBody(ref rdb, type, key, expireAtMs) is { } entry)
         {
-            slot = HashSlot.Of(key);
-            if (limit?.Skips(slot) != true)
+            if (limit?.Skips(table) != true)
             {
-                keys.Table(slot).Load(entry, clock);
+                keys.Table(table).Load(entry, clock);
             }
             else
             {
@@ -284,18 +307,29 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
         var isSlot = name.SequenceEqual("trefoil-slot"u8);
         var isLsn = name.SequenceEqual("trefoil-lsn"u8);
         var isHistory = name.SequenceEqual("trefoil-epochs"u8);
+        var (isCatalog, isLayout) = (name.SequenceEqual(CatalogSection.LsnField), name.SequenceEqual(CatalogSection.LayoutField));
         _shipped |= name.SequenceEqual("trefoil-shipped"u8);
         if (!rdb.TryString(out var value))
         {
             return;
         }
 
-        var text = isSlot || isLsn || isHistory ? Encoding.ASCII.GetString(value) : "";
+        var text = isSlot || isLsn || isHistory || isCatalog ? Encoding.ASCII.GetString(value) : "";
         if (isSlot)
         {
             Slot(ref rdb, text.Split(' '));
         }
-        else if ((isLsn && !TryNumber(text, out _lsn)) || (isHistory && !EpochHistory.TryParse(text, out _history)))
+        else if (isCatalog && TryNumber(text, out var lsn))
+        {
+            keys.Table(Tables.Catalog).LastLsn = lsn;
+            _lastLsn = Math.Max(_lastLsn, lsn);
+        }
+        else if (isLayout && DatabaseLayout.TryRead(value, out _layout))
+        {
+            Catalog.SetLayout(keys.Table(Tables.Catalog), _layout);
+        }
+        else if (isCatalog || isLayout || (isLsn && !TryNumber(text, out _lsn))
+            || (isHistory && !EpochHistory.TryParse(text, out _history)))
         {
             rdb.Fail("an invalid Trefoil metadata field");
         }
@@ -304,7 +338,8 @@ internal sealed class SnapshotReader(IDiskFile file, Keyspace keys, ReplayWorker
     private void Slot(ref RdbReader rdb, string[] numbers)
     {
         if (numbers.Length == 3
-            && int.TryParse(numbers[0], NumberStyles.None, CultureInfo.InvariantCulture, out var slot) && slot < HashSlot.Count
+            && int.TryParse(numbers[0], NumberStyles.None, CultureInfo.InvariantCulture, out var slot)
+            && slot is < Tables.Count and not Tables.Catalog
             && TryNumber(numbers[1], out var lsn)
             && int.TryParse(numbers[2], NumberStyles.None, CultureInfo.InvariantCulture, out var length))
         {

@@ -80,7 +80,7 @@ internal sealed class SnapshotStream : IDiskFile
     {
         try
         {
-            using var writer = new SnapshotWriter(this, keys);
+            using var writer = new SnapshotWriter(this, keys) { IsOfOneLsn = keys.IsStandalone };
             writer.Run(keys.LastLsn, nowMs, () => _stop.IsCancellationRequested);
             _chunks.Writer.Complete();
         }

@@ -19,6 +19,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     private readonly RdbWriter _section = new();
     private readonly RdbWriter _slice = new();
     private ulong _crc;
+    private SlotReader?[]? _readers;
 
     /// <summary>A slot is buffered up to about this length; a longer one goes to the file as it is read.</summary>
     public int SectionBytes { get; init; } = 7 << 20;
@@ -37,6 +38,9 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
 
     /// <summary>It goes to a replica: the log that belongs to it begins behind the covered LSN, and slots may be ahead of that log.</summary>
     public bool IsShipped { get; init; }
+
+    /// <summary>All slots are of one LSN, so that the file needs no log to be consistent. It costs memory under writes.</summary>
+    public bool IsOfOneLsn { get; init; }
 
     /// <summary>Writes the whole file and syncs it. False if <paramref name="cancelled"/> said so first.</summary>
     /// <param name="coveredLsn">Every record up to here is in it, whatever the slots' own LSNs.</param>
@@ -59,11 +63,14 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
             _rdb.Aux("trefoil-shipped", 1);
         }
 
-        _rdb.SelectDb(0);
-        _rdb.ResizeDb(keys.TotalCount, keys.ExpiringCount);
-        for (var slot = 0; slot < HashSlot.Count; slot++)
+        CatalogSection? catalog = null;
+        _readers = IsOfOneLsn ? keys.ReadAll(() => catalog = CatalogSection.Of(keys)) : null;
+        catalog ??= CatalogSection.Of(keys);
+        catalog.Write(_rdb);
+        LastLsn = catalog.Lsn;
+        for (var database = 0; database < Tables.Databases; database++)
         {
-            if (cancelled() || (keys.ExistingTable(slot) is { } table && !WriteSlot(table, cancelled)))
+            if (!WriteDatabase(database, catalog.Layout.Physical(database), cancelled))
             {
                 return false;
             }
@@ -78,6 +85,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     /// <summary>Gives the buffer back; the file stays its owner's.</summary>
     public void Dispose()
     {
+        Array.ForEach(_readers ?? [], reader => reader?.Dispose());
         _rdb.Dispose();
         _section.Dispose();
         _slice.Dispose();
@@ -119,14 +127,47 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     }
 
     /// <summary>False if it was cancelled.</summary>
-    private bool WriteSlot(SlotTable table, Func<bool> cancelled)
+    private bool WriteDatabase(int database, int physical, Func<bool> cancelled)
     {
-        using var reader = new SlotReader(table);
-        if (reader is { Lsn: 0, Count: 0 })
+        var (first, end) = Tables.Of(physical);
+        if (physical == 0)
         {
-            return true;
+            var (count, expiring) = keys.CountsOf(keys.Layout.Logical(0));
+            _rdb.SelectDb(database);
+            _rdb.ResizeDb(count, expiring);
         }
 
+        for (var slot = first; slot < end; slot++)
+        {
+            if (cancelled())
+            {
+                return false;
+            }
+
+            using var reader = _readers is not null ? Interlocked.Exchange(ref _readers[slot], null)
+                : keys.ExistingTable(slot) is { } table ? new SlotReader(table) : null;
+
+            if (reader is null or { Lsn: 0, Count: 0 })
+            {
+                continue;
+            }
+
+            if (physical > 0)
+            {
+                _rdb.SelectDb(database);
+            }
+
+            if (!WriteSlot(slot, reader, cancelled))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private bool WriteSlot(int slot, SlotReader reader, Func<bool> cancelled)
+    {
         LastLsn = Math.Max(LastLsn, reader.Lsn);
         var (more, isStreamed) = (true, false);
         while (more)
@@ -137,7 +178,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
             if (!isStreamed && (!more || _section.Length >= SectionBytes))
             {
                 // The length lets a loader hand the slot to another thread. After 0 it reads the keys itself.
-                WriteSlotField(table.Slot, reader.Lsn, more ? 0 : _section.Length);
+                WriteSlotField(slot, reader.Lsn, more ? 0 : _section.Length);
                 isStreamed = more;
             }
 

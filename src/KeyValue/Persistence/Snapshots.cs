@@ -122,7 +122,11 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
             file.Truncate(0);
             var (covered, history) = log.SnapshotBegins();
             _covered = covered;
-            _writer = new SnapshotWriter(file, keys) { History = history };
+            _writer = new SnapshotWriter(file, keys)
+            {
+                History = history,
+                IsOfOneLsn = keys.IsStandalone && !(IsRewrite && log.IsWritten),
+            };
         }
         catch (IOException failure)
         {

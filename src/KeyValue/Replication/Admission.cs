@@ -31,7 +31,7 @@ internal sealed class Admission(KeyValueServer server)
     }
 
     private static bool IsGated(int slot, CommandSpec spec, ClusterView view) =>
-        slot >= 0 ? view.Serves(slot) : spec.Has(TouchesKeys) && !view.IsReplica;
+        slot >= 0 ? view.Serves(slot) : (spec.Has(TouchesKeys) || spec.Reach >= CommandReach.Catalog) && !view.IsReplica;
 
     private bool IsGated(TransactionRun run)
     {

@@ -1,7 +1,8 @@
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
-using Trefoil.Primitives;
+using Trefoil.KeyValue.Store;
 using Trefoil.Replication;
+using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Replication;
 
@@ -59,15 +60,45 @@ internal sealed class KeyImport(KeyValueServer server, KeyStorage storage)
         var limit = server.Memory.LimitAside(aside);
         using var workers = new ReplayWorkers(storage.RunsInPlace);
         var load = SnapshotReader.Load(storage.Disk, SnapshotFiles.Import, aside, workers, limit);
-        if ((limit is { IsExceeded: true } ? "it does not fit. Raise the memory limit" : load.Refusal) is { } problem)
+        if ((limit is { IsExceeded: true } ? "it does not fit. Raise the memory limit" : load.Refusal ?? Misfit(aside)) is { } problem)
         {
             aside.Discard();
             Refuse(problem);
             return;
         }
 
-        foreach (var from in Enumerable.Range(0, HashSlot.Count).Select(aside.ExistingTable)
-            .Where(table => table is not null))
+        Restore(aside);
+        storage.Log.CommitAll();
+        storage.Log.WaitUntilDurable();
+        SnapshotFiles.Publish(storage.Disk, SnapshotFiles.Import, SnapshotFiles.Imported);
+        server.Schedule!.IsScheduled |= !storage.Log.IsWritten; // without a log, only a snapshot keeps them
+        server.Warn($"{load.Keys} keys were imported. "
+            + $"{SnapshotFiles.Imported} can be deleted once the replicas have them");
+    }
+
+    private string? Misfit(Keyspace aside)
+    {
+        aside.IsStandalone = true; // so that its layout counts
+        return aside.CountsOf(0).Keys < aside.Count && !server.View.IsStandalone
+            ? "it has keys in databases other than 0, which only a standalone cluster has"
+            : aside.Layout.Physical(0) > 0 && !server.View.IsStandalone
+            ? "its database 0 was swapped, so only a standalone cluster can load it"
+            : null;
+    }
+
+    /// <summary>The store has no keys, so it can take the file's layout.</summary>
+    private void Restore(Keyspace aside)
+    {
+        var hasCatalog = FeatureLevel.Of(server.View.Topology) >= FeatureLevel.Standalone;
+        if (server.View.IsStandalone)
+        {
+            using var hold = server.Store.Locks.Enter();
+            Catalog.SetLayout(server.Store.Locks.Join(Tables.Catalog), aside.Layout);
+            server.Store.ReadLayout();
+        }
+
+        foreach (var from in Enumerable.Range(0, Tables.Count).Select(aside.ExistingTable)
+            .Where(table => table is not null && (hasCatalog || table.Slot != Tables.Catalog)))
         {
             var table = server.Store.Table(from!.Slot);
             lock (table)
@@ -75,13 +106,6 @@ internal sealed class KeyImport(KeyValueServer server, KeyStorage storage)
                 table.RestoreAll(from);
             }
         }
-
-        storage.Log.CommitAll();
-        storage.Log.WaitUntilDurable();
-        SnapshotFiles.Publish(storage.Disk, SnapshotFiles.Import, SnapshotFiles.Imported);
-        server.Schedule!.IsScheduled |= !storage.Log.IsWritten; // without a log, only a snapshot keeps them
-        server.Warn($"{load.Keys} keys were imported. "
-            + $"{SnapshotFiles.Imported} can be deleted once the replicas have them");
     }
 
     private bool TryClaim() => Interlocked.Exchange(ref _isPending, 0) == 1;

@@ -330,7 +330,7 @@ public sealed class KeyValueServer : IDisposable
             }
 
             Store.Log?.Timeline?.Viewed(view.Topology, view.Self, Store.LastLsn);
-            Store.Hidden = view.Hidden;
+            (Store.Hidden, Store.IsStandalone) = (view.Hidden, view.IsStandalone);
             HoldsCopy = view.IsReplica || (HoldsCopy && view.Topology.SlotCountOf(view.Self) == 0);
             return _view = view;
         }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -243,6 +244,14 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
                 {
                     _copy.WriteEmpty(each, frames);
                 }
+            }
+        }
+        else if (slot == RecordParts.Spanning)
+        {
+            // Of a script that began before the cluster became sharded.
+            foreach (var part in new RecordParts(record))
+            {
+                Take(lsn, part, ranges, copiedTo, export, target);
             }
         }
         else if (slot < HashSlot.Count && ranges.Contains(slot) && TargetOf(slot) is { } frames)

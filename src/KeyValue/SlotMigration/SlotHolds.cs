@@ -130,6 +130,24 @@ internal sealed class SlotHolds(KeyValueServer server)
         }
     }
 
+    /// <summary>As <see cref="TryRunOnAll"/> for a write by a caller that holds slots' locks, and so may not wait.</summary>
+    public bool TryRunOnAllNow(CommandContext context, CommandSpec spec)
+    {
+        if (!AllSlots.TryEnter())
+        {
+            return false;
+        }
+
+        try
+        {
+            return !Any && TryRunOnAll(context, spec);
+        }
+        finally
+        {
+            AllSlots.Exit();
+        }
+    }
+
     /// <summary>Any thread, without a lock: whether a command on a slot that this node does not own has to wait; then as <see cref="Wait"/>.</summary>
     public bool IsParked(CommandContext context, int slot)
     {

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Memory;
-using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
@@ -13,7 +12,7 @@ internal sealed class Defragmenter(Keyspace keys)
 
     /// <summary>Keys of the current slot whose contents need more steps.</summary>
     private readonly Queue<(byte[] Key, ulong Cursor)> _unfinished = new();
-    private int _slot = HashSlot.Count;
+    private int _slot = Tables.Count;
     private ulong _cursor;
     private bool _isSlotWalked;
 
@@ -21,7 +20,7 @@ internal sealed class Defragmenter(Keyspace keys)
     private long _floor;
     private long _wasteAtStart;
 
-    public bool IsRunning => _slot < HashSlot.Count;
+    public bool IsRunning => _slot < Tables.Count;
 
     /// <summary>Starts a pass if waste has grown by a sixteenth of the heap. True if a pass is running.</summary>
     public bool StartIfNeeded()

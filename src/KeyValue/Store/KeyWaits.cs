@@ -13,22 +13,26 @@ internal sealed class KeyWaits
 
     public bool HasReady => _ready.Count > 0;
 
-    /// <summary>Puts a pop behind those that wait for the same keys already.</summary>
-    public void Add(BlockedPop blocked)
-    {
-        foreach (var key in blocked.Keys)
-        {
-            if (!_waiting.TryGetValue(key, out var line))
-            {
-                _waiting.Add(key, line = []);
-            }
+    /// <summary>Somebody has waited here for keys of other tables too.</summary>
+    public bool HasSpanning { get; private set; }
 
-            // The same key may be named twice.
-            if (line.Count == 0 || line[^1] != blocked)
-            {
-                line.Add(blocked);
-            }
+    public IEnumerable<(byte[] Key, List<BlockedPop> Waiting)> All => _waiting.Select(pair => (pair.Key, pair.Value));
+
+    /// <summary>Puts a pop behind those that wait for the same key already.</summary>
+    public void Add(BlockedPop blocked, byte[] key)
+    {
+        if (!_waiting.TryGetValue(key, out var line))
+        {
+            _waiting.Add(key, line = []);
         }
+
+        // The same key may be named twice.
+        if (line.Count == 0 || line[^1] != blocked)
+        {
+            line.Add(blocked);
+        }
+
+        HasSpanning |= blocked.SpansSlots;
     }
 
     public void Remove(BlockedPop blocked)

@@ -9,9 +9,8 @@ public sealed partial class Keyspace
     private const int EmptyDraws = 32;
 
     /// <summary>The arrays per slot: tables, counts, times.</summary>
-    private const int FixedBytes = HashSlot.Count * (8 + 8 + 4 + 4);
+    private const int FixedBytes = Tables.Count * (8 + 8 + 4 + 4);
 
-    private readonly Lock _evicting = new();
     private readonly EvictionPool _pool = new();
     private readonly Prng _eviction;
     private EvictionPolicy _pooledFor;
@@ -33,7 +32,7 @@ public sealed partial class Keyspace
     /// </summary>
     internal bool EvictOne(EvictionPolicy policy, int samples)
     {
-        lock (_evicting)
+        lock (Locks)
         {
             if (policy.IsRandom())
             {

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Values;
-using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
@@ -27,12 +26,12 @@ public sealed partial class Keyspace
             return 0;
         }
 
-        for (var visited = 0; visited < HashSlot.Count; visited++)
+        for (var visited = 0; visited < Tables.Count; visited++)
         {
             // Where nothing can expire, which is in most places of most nodes, ten times a second should cost nothing.
             if (_expiring.ZerosFrom(_expirySlot) is var zeros and > 0)
             {
-                _expirySlot = (_expirySlot + zeros) % HashSlot.Count;
+                _expirySlot = (_expirySlot + zeros) % Tables.Count;
                 visited += zeros - 1;
                 continue;
             }
@@ -58,7 +57,7 @@ public sealed partial class Keyspace
                 }
             }
 
-            _expirySlot = (_expirySlot + 1) % HashSlot.Count;
+            _expirySlot = (_expirySlot + 1) % Tables.Count;
         }
 
         return removed;
@@ -68,7 +67,7 @@ public sealed partial class Keyspace
 
     private static long[] NoExpiries()
     {
-        var times = new long[HashSlot.Count];
+        var times = new long[Tables.Count];
         Array.Fill(times, KeyedValue.NoExpiry);
         return times;
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Slices;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
@@ -20,7 +21,7 @@ public sealed partial class Keyspace
     /// <remarks>All tables come into being, so that nobody can be working on one whose lock was not taken.</remarks>
     internal void Follow()
     {
-        for (var slot = 0; slot < HashSlot.Count; slot++)
+        for (var slot = 0; slot < Tables.Count; slot++)
         {
             Table(slot);
         }
@@ -41,6 +42,13 @@ public sealed partial class Keyspace
         var tables = LockAll();
         var lsn = Log.BeginEmptyEpoch(cluster, epoch);
         Clear(tables, lsn + 1);
+        if (ExistingTable(Tables.Catalog) is { LastLsn: > 0 } catalog)
+        {
+            catalog.RecordClear();
+            catalog.Clear();
+            ReadLayout();
+        }
+
         Unlock(tables);
         return lsn;
     }
@@ -66,23 +74,36 @@ public sealed partial class Keyspace
             return true;
         }
 
-        if (effect.Failed)
+        if (!effect.Failed)
         {
-            Refused = effect.Place;
-            return false;
-        }
-
-        lock (Table(effect.Slot))
-        {
-            if (!Apply(lsn, record, out effect))
+            lock (Table(effect.Slot))
             {
-                Refused = effect.Place;
-                return false;
+                return AppendLocked(lsn, record);
             }
-
-            Log.AppendShipped(lsn, record);
-            return true;
         }
+
+        using var hold = Locks.Enter();
+        foreach (var part in new RecordParts(record))
+        {
+            _ = RecordParts.TableOf(part) is < Tables.Count and var slot ? Locks.Join(slot) : null;
+        }
+
+        return AppendLocked(lsn, record);
+    }
+
+    /// <summary>Starts reading every table at one LSN.</summary>
+    internal SlotReader?[] ReadAll(Action atThatLsn)
+    {
+        var readers = new SlotReader?[Tables.Count];
+        var tables = LockAll();
+        foreach (var table in tables.Where(table => table.Slot != Tables.Catalog))
+        {
+            readers[table.Slot] = new SlotReader(table);
+        }
+
+        atThatLsn();
+        Unlock(tables);
+        return readers;
     }
 
     /// <summary>What was unknown in the last record that <see cref="Append"/> refused.</summary>
@@ -91,7 +112,7 @@ public sealed partial class Keyspace
     /// <summary>An empty store that notes accesses as this one does, to load something aside.</summary>
     internal Keyspace Another()
     {
-        var other = new Keyspace();
+        var other = new Keyspace { IsStandalone = IsStandalone };
         (other.Clock.CountsAccesses, other.Clock.IsUsed) = (Clock.CountsAccesses, Clock.IsUsed);
         (other.Clock.LogFactor, other.Clock.DecayMinutes) = (Clock.LogFactor, Clock.DecayMinutes);
         other.Clock.AdvanceTo(Clock);
@@ -101,7 +122,7 @@ public sealed partial class Keyspace
     /// <summary>Takes the contents of <paramref name="other"/>, which nobody may use afterwards, in the place of its own: all slots at once.</summary>
     internal void Adopt(Keyspace other)
     {
-        for (var slot = 0; slot < HashSlot.Count; slot++)
+        for (var slot = 0; slot < Tables.Count; slot++)
         {
             if (other.ExistingTable(slot) is not null)
             {
@@ -115,7 +136,20 @@ public sealed partial class Keyspace
             table.Become(other.Table(table.Slot));
         }
 
+        ReadLayout();
         Unlock(tables);
+    }
+
+    private bool AppendLocked(ulong lsn, ReadOnlySpan<byte> record)
+    {
+        if (!Apply(lsn, record, out var effect))
+        {
+            Refused = effect.Place;
+            return false;
+        }
+
+        Log!.AppendShipped(lsn, record);
+        return true;
     }
 
     private void AppendClear(ulong lsn, ReadOnlySpan<byte> record)
@@ -131,6 +165,7 @@ public sealed partial class Keyspace
     {
         while (true)
         {
+            Monitor.Enter(Locks);
             var tables = LockExisting();
             _creating.Enter();
             if (tables.Count == _tableCount)
@@ -144,9 +179,9 @@ public sealed partial class Keyspace
 
     private ArraySegment<SlotTable> LockExisting()
     {
-        var tables = ArrayPool<SlotTable>.Shared.Rent(HashSlot.Count);
+        var tables = ArrayPool<SlotTable>.Shared.Rent(Tables.Count);
         var count = 0;
-        for (var slot = 0; slot < HashSlot.Count; slot++)
+        for (var slot = 0; slot < Tables.Count; slot++)
         {
             if (ExistingTable(slot) is { } table)
             {
@@ -166,6 +201,7 @@ public sealed partial class Keyspace
             Monitor.Exit(table);
         }
 
+        Monitor.Exit(Locks);
         ArrayPool<SlotTable>.Shared.Return(tables.Array!, clearArray: true);
     }
 }

@@ -32,22 +32,22 @@ public sealed partial class Keyspace
     }
 
     /// <summary>A slot that is not hidden, with a chance in proportion to its number; -1 if there is none.</summary>
-    private int Draw(SlotCounts counts, Prng random)
+    private int Draw(SlotCounts counts, Prng random, int end = Tables.Count)
     {
         if (_hidden is not { } hidden)
         {
-            return counts.Draw(random);
+            return counts.Draw(random, end);
         }
 
         for (var draws = 0; draws < QuickDraws; draws++)
         {
-            var slot = counts.Draw(random);
+            var slot = counts.Draw(random, end);
             if (slot < 0 || !hidden.Contains(slot))
             {
                 return slot;
             }
         }
 
-        return counts.DrawBut(hidden, random);
+        return counts.DrawBut(hidden, random, end);
     }
 }

@@ -28,14 +28,15 @@ public sealed partial class Keyspace
     /// 0 at the end. A cursor is (slot, hash to go on from): every key present from the first call to the last is visited, whatever
     /// grew meanwhile. Keys that have expired, and hidden ones, are stepped over.
     /// </summary>
-    internal ulong Scan(ulong cursor, int count, long nowMs, KeyVisitor visit)
+    internal ulong Scan(ulong cursor, int count, long nowMs, KeyVisitor visit, int database = 0)
     {
+        var (first, end) = Tables.Of(Layout.Physical(database));
         var found = new List<Entry>();
         var left = count;
         var from = cursor & uint.MaxValue;
-        for (var slot = cursor >> 32; slot < HashSlot.Count; slot++, from = 0)
+        for (var slot = cursor >> 32; (long)slot < end - first; slot++, from = 0)
         {
-            if (_tables[slot] is not { } table || CountIn((int)slot) == 0 || IsHidden((int)slot))
+            if (_tables[first + (int)slot] is not { } table || CountIn(table.Slot) == 0 || IsHidden(table.Slot))
             {
                 continue;
             }
@@ -58,7 +59,7 @@ public sealed partial class Keyspace
             left -= found.Count;
             if (left <= 0)
             {
-                return slot + 1 < HashSlot.Count ? (slot + 1) << 32 : 0;
+                return (long)slot + 1 < end - first ? (slot + 1) << 32 : 0;
             }
         }
 
@@ -66,16 +67,16 @@ public sealed partial class Keyspace
     }
 
     /// <summary>Visits all keys (KEYS), slot by slot.</summary>
-    internal void VisitAll(long nowMs, KeyVisitor visit) => Scan(0, int.MaxValue, nowMs, visit);
+    internal void VisitAll(long nowMs, KeyVisitor visit, int database = 0) => Scan(0, int.MaxValue, nowMs, visit, database);
 
     /// <summary>A key at random as a copy, each with the same chance as far as the slots are concerned; null if there is none.</summary>
-    internal byte[]? RandomKey(long nowMs)
+    internal byte[]? RandomKey(long nowMs, int database = 0)
     {
         var random = ForkRandom();
         byte[]? key = null;
         for (var attempt = 0; attempt < RandomTries; attempt++)
         {
-            if (RandomTable(random) is not { } table)
+            if (RandomTable(random, Layout.Physical(database)) is not { } table)
             {
                 return key;
             }
@@ -100,7 +101,10 @@ public sealed partial class Keyspace
     }
 
     /// <summary>A slot with keys, weighted by how many it has.</summary>
-    private SlotTable? RandomTable(Prng random) => Draw(_counts, random) is >= 0 and var slot ? _tables[slot] : null;
+    private SlotTable? RandomTable(Prng random, int physical) =>
+        physical > 0 ? _tables[Tables.Of(physical).First]
+        : Draw(_counts, random, HashSlot.Count) is >= 0 and var slot ? _tables[slot]
+        : null;
 
     private static void VisitLive(Entry entry, long nowMs, KeyVisitor visit)
     {

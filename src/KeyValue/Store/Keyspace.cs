@@ -14,17 +14,20 @@ namespace Trefoil.KeyValue.Store;
 /// </remarks>
 public sealed partial class Keyspace
 {
-    private readonly SlotTable?[] _tables = new SlotTable?[HashSlot.Count];
+    private readonly SlotTable?[] _tables = new SlotTable?[Tables.Count];
     private readonly SlotCounts _counts = new();
     private readonly SlotCounts _expiring = new();
     private (long Expired, long Evicted, long Hits, long Misses) _before;
     private long _flushes;
+    private DatabaseLayout _layout;
+    private volatile bool _isStandalone;
 
     /// <summary>An empty keyspace; <paramref name="seed"/> decides what RANDOMKEY and HRANDFIELD draw.</summary>
     public Keyspace(ulong seed = 0x7265666f696c)
     {
         _random = new Prng(seed);
         _eviction = _random.Fork();
+        Locks = new SlotLocks(this);
     }
 
     /// <summary>Frees the native memory of a keyspace that nobody can reach any more.</summary>
@@ -32,6 +35,18 @@ public sealed partial class Keyspace
 
     /// <summary>Where changes are recorded; null while recovery applies what was recorded before, and in a store that forgets.</summary>
     internal KeyLog? Log { get; set; }
+
+    /// <summary>Taken first by whoever holds more than one table.</summary>
+    internal SlotLocks Locks { get; }
+
+    /// <summary>Commands may span tables, and database numbers count.</summary>
+    internal bool IsStandalone { get => _isStandalone; set => _isStandalone = value; }
+
+    /// <summary>What the catalog says. A sharded cluster has only physical database 0.</summary>
+    internal DatabaseLayout Layout => WasSwapped && IsStandalone ? _layout : default;
+
+    /// <summary>The layout has been other than the identity, so a key's table can change until it is locked.</summary>
+    internal bool WasSwapped { get; private set; }
 
     internal SliceLimits SliceLimits { get; set; } = SliceLimits.Default;
 
@@ -41,7 +56,7 @@ public sealed partial class Keyspace
     /// <summary>Replies that depend on records up to this LSN may leave.</summary>
     internal ulong ReleasedLsn => Log?.ReleasedLsn ?? ulong.MaxValue;
 
-    /// <summary>Number of keys of this node (DBSIZE): those in hidden slots are another node's.</summary>
+    /// <summary>Number of keys of this node, in all databases: those in hidden slots are another node's.</summary>
     public long Count => Visible(_counts);
 
     /// <summary>Those of them that have an expiry.</summary>
@@ -73,6 +88,7 @@ public sealed partial class Keyspace
     /// <remarks>Whoever refuses writes first and counts afterwards sees every key there will be.</remarks>
     public long CountSettled()
     {
+        using var hold = Locks.Enter();
         var count = 0L;
         for (var slot = 0; slot < _tables.Length; slot++)
         {
@@ -90,6 +106,21 @@ public sealed partial class Keyspace
 
     /// <summary>The table of <paramref name="slot"/> (0..16383); also the slot's lock.</summary>
     public SlotTable Table(int slot) => Volatile.Read(ref _tables[slot]) ?? CreateTable(slot);
+
+    /// <summary>The number of the table that has a key of a database.</summary>
+    internal int SlotOf(int database, ReadOnlySpan<byte> key) => Tables.Of(Layout.Physical(database), key);
+
+    /// <summary>How many keys a database has, and how many of them expire.</summary>
+    internal (long Keys, long Expiring) CountsOf(int database) => Layout.Physical(database) is > 0 and var physical
+        ? (_counts[Tables.Of(physical).First], _expiring[Tables.Of(physical).First])
+        : (Count - _counts.OtherDatabases, ExpiringCount - _expiring.OtherDatabases);
+
+    /// <summary>To be called when the catalog has changed, under its lock.</summary>
+    internal void ReadLayout()
+    {
+        _layout = Catalog.LayoutOf(ExistingTable(Tables.Catalog));
+        WasSwapped |= !_layout.IsIdentity;
+    }
 
     /// <summary>Starts loading a slot's table into the processor's cache. It needs no lock.</summary>
     internal void PrefetchTable(int slot) => Prefetch.Object(_tables[slot], SlotTable.ObjectSize);
@@ -135,6 +166,19 @@ public sealed partial class Keyspace
     internal bool Apply(ulong lsn, ReadOnlySpan<byte> record, out EffectReader effect)
     {
         effect = new EffectReader(record);
+        if (RecordParts.Spans(record))
+        {
+            foreach (var part in new RecordParts(record))
+            {
+                if (!Apply(lsn, part, out effect))
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+
         if (effect.IsClearAll)
         {
             ClearBefore(lsn);
@@ -161,24 +205,33 @@ public sealed partial class Keyspace
         }
 
         table.LastLsn = lsn;
+        if (effect.Slot == Tables.Catalog)
+        {
+            ReadLayout();
+        }
+
         return !effect.Failed;
     }
 
     private void Clear(ArraySegment<SlotTable> tables, ulong lsn)
     {
         _flushes++;
-        foreach (var table in tables)
+        foreach (var table in tables.Where(IsFlushed))
         {
             table.Clear();
             table.LastLsn = lsn;
         }
     }
 
+    /// <summary>A database that was never used gets no LSN, so snapshots do not name it: release 0.1.0 would refuse them.</summary>
+    private static bool IsFlushed(SlotTable table) =>
+        table.Slot < Tables.Catalog || (table.Slot > Tables.Catalog && (table.LastLsn > 0 || table.Count > 0));
+
     private void ClearBefore(ulong lsn)
     {
         foreach (var table in _tables)
         {
-            if (table is not null && table.LastLsn < lsn)
+            if (table is not null && IsFlushed(table) && table.LastLsn < lsn)
             {
                 table.Clear();
                 table.LastLsn = lsn;
@@ -186,7 +239,7 @@ public sealed partial class Keyspace
         }
     }
 
-    internal void CountChanged(int slot, int delta) => _counts.Add(slot, delta);
+    internal void CountChanged(int slot, int delta) => _counts.Add(slot, slot == Tables.Catalog ? 0 : delta);
 
     private SlotTable CreateTable(int slot)
     {

@@ -82,7 +82,7 @@ public sealed partial class SlotTable
         return true;
     }
 
-    private void RecordClear()
+    internal void RecordClear()
     {
         if (BeginEffect(EffectKind.ClearSlot, default) is not null)
         {

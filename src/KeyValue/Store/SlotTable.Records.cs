@@ -21,6 +21,16 @@ public sealed partial class SlotTable
         End();
     }
 
+    /// <summary>The effects that are not in the log yet; null if there are none.</summary>
+    internal EffectWriter? OpenRecord => _record;
+
+    /// <summary>The open record was appended at this LSN.</summary>
+    internal void Recorded(ulong lsn)
+    {
+        _record!.Return();
+        (_record, LastLsn) = (null, lsn);
+    }
+
     private EffectWriter? BeginEffect(EffectKind kind, ReadOnlySpan<byte> key)
     {
         if (_owner.Log is not { IsFollowing: false } log || _isImporting)
@@ -46,10 +56,5 @@ public sealed partial class SlotTable
         }
     }
 
-    private void Append(EffectWriter record)
-    {
-        _record = null;
-        LastLsn = _owner.Log!.Record(record.Written);
-        record.Return();
-    }
+    private void Append(EffectWriter record) => Recorded(_owner.Log!.Record(record.Written));
 }

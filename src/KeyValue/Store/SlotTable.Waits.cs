@@ -10,7 +10,16 @@ public sealed partial class SlotTable
     /// <summary>Somebody waits for a key that has changed: to be served before the lock is given back.</summary>
     internal bool HasReadyKeys => _waits is { HasReady: true };
 
-    internal void Await(BlockedPop blocked) => (_waits ??= new KeyWaits()).Add(blocked);
+    internal bool HasSpanningWaits => _waits is { HasSpanning: true };
+
+    internal void Await(BlockedPop blocked, byte[] key) => (_waits ??= new KeyWaits()).Add(blocked, key);
+
+    /// <summary>Empties the queues and returns them.</summary>
+    internal IEnumerable<(byte[] Key, List<BlockedPop> Waiting)> TakeWaits()
+    {
+        (var waits, _waits) = (_waits, null);
+        return waits?.All ?? [];
+    }
 
     internal void Forget(BlockedPop blocked)
     {

@@ -37,7 +37,7 @@ internal static class BitOperation
         var length = 0;
         for (var i = FirstSource; i < context.Count; i++)
         {
-            var entry = table.Read(context[i], context.NowMs);
+            var entry = context.Table(i).Read(context[i], context.NowMs);
             if (!context.IsStringOrNone(entry))
             {
                 return;
@@ -65,7 +65,7 @@ internal static class BitOperation
         Span<byte> digits = stackalloc byte[IntegerText.MaxLength];
         for (var i = FirstSource; i < context.Count; i++)
         {
-            var entry = context.Table().Find(context[i], context.NowMs);
+            var entry = context.Table(i).Find(context[i], context.NowMs);
             var source = entry.Exists ? entry.Text(digits) : default;
             if (i > FirstSource)
             {

@@ -51,9 +51,9 @@ internal static class BlockingPops
             return;
         }
 
-        var table = context.Table();
         for (var i = firstKey; i < firstKey + keyCount; i++)
         {
+            var table = context.Table(i);
             var entry = table.Find(context[i], context.NowMs);
             if (!entry.Exists)
             {
@@ -62,7 +62,7 @@ internal static class BlockingPops
 
             if (taking.Fits(entry))
             {
-                taking.Take(table, context[i], entry, context.Reply, context.NowMs);
+                taking.Take(table, context[i], entry, taking.Target is null ? table : context.Table(2), context.Reply, context.NowMs);
             }
             else
             {
@@ -72,7 +72,7 @@ internal static class BlockingPops
             return;
         }
 
-        if (context.Client.Running is not null)
+        if (context.Client.Running is not null || context.IsNested)
         {
             taking.Nothing(context.Reply);
             return;
@@ -84,8 +84,8 @@ internal static class BlockingPops
             keys[i] = context[firstKey + i].ToArray();
         }
 
-        var blocked = new BlockedPop(context.Client, context.Slot, keys, taking);
-        table.Await(blocked);
+        var blocked = new BlockedPop(context.Client, keys, taking);
+        Array.ForEach(keys, key => blocked.Await(key));
         blocked.Begin(timeout);
         context.Defer(blocked.Answer);
     }

@@ -8,7 +8,7 @@ internal static class CommonSubsequence
 {
     public static void Lcs(CommandContext context)
     {
-        var (left, right) = (context.Read(), context.Table().Read(context[2], context.NowMs));
+        var (left, right) = (context.Read(), context.Table(2).Read(context[2], context.NowMs));
         if ((left.Exists && !left.IsString) || (right.Exists && !right.IsString))
         {
             context.Reply.Error("ERR The specified keys must contain string values"u8);

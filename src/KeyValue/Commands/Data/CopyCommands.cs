@@ -1,35 +1,32 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Commands.Data;
 
-/// <summary>COPY, RENAME, RENAMENX: a value under another key of its slot, with its expiry.</summary>
+/// <summary>COPY, RENAME, RENAMENX: a value under another key, with its expiry.</summary>
 internal static class CopyCommands
 {
-    /// <summary>Redis' <c>databases</c>: a cluster uses the first only, and says of the others why not.</summary>
-    private const int Databases = 16;
-
     public static void Copy(CommandContext context)
     {
-        if (!TryOptions(context, out var replace))
+        if (!TryOptions(context, out var replace, out var database))
         {
             return;
         }
 
-        if (context[1].SequenceEqual(context[2]))
+        var isSameDatabase = database == context.Client.Database;
+        if (isSameDatabase && context[1].SequenceEqual(context[2]))
         {
             context.Reply.Error("ERR source and destination objects are the same"u8);
             return;
         }
 
-        var table = context.Table();
-        if (!context.Read().Exists || (!replace && table.Contains(context[2], context.NowMs)))
+        var target = isSameDatabase ? context.Table(2) : context.TableIn(database, context[2]);
+        if (!context.Read().Exists || (!replace && target.Contains(context[2], context.NowMs)))
         {
             context.Reply.Integer(0);
             return;
         }
 
-        SlabHeap.RequireRoom(table.BytesOf(context[1], context.NowMs));
-        table.Copy(context[1], context[2], context.NowMs);
+        ValueTransfer.Copy(context.Table(), context[1], target, context[2], context.NowMs);
         context.Reply.Integer(1);
     }
 
@@ -51,7 +48,7 @@ internal static class CopyCommands
         {
             context.Reply.Error(DataErrors.NoSuchKey);
         }
-        else if (context.Table().Contains(context[2], context.NowMs))
+        else if (context.Table(2).Contains(context[2], context.NowMs))
         {
             context.Reply.Integer(0);
         }
@@ -66,14 +63,13 @@ internal static class CopyCommands
     {
         if (!context[1].SequenceEqual(context[2]))
         {
-            context.Table().Rename(context[1], context[2], context.NowMs);
+            ValueTransfer.Move(context.Table(), context[1], context.Table(2), context[2], context.NowMs);
         }
     }
 
-    private static bool TryOptions(CommandContext context, out bool replace)
+    private static bool TryOptions(CommandContext context, out bool replace, out int database)
     {
-        replace = false;
-        var database = 0L;
+        (replace, database) = (false, context.Client.Database);
         for (var i = 3; i < context.Count; i++)
         {
             if (context.Is(i, "REPLACE"u8))
@@ -82,7 +78,7 @@ internal static class CopyCommands
             }
             else if (context.Is(i, "DB"u8) && i + 1 < context.Count)
             {
-                if (!TryDatabase(context, ++i, out database))
+                if (!Databases.TryNumber(context, ++i, out database))
                 {
                     return false;
                 }
@@ -94,34 +90,7 @@ internal static class CopyCommands
             }
         }
 
-        if (database == 0)
-        {
-            return true;
-        }
-
-        context.Reply.Error("ERR Copying to another database is not allowed in cluster mode"u8);
-        return false;
-    }
-
-    private static bool TryDatabase(CommandContext context, int index, out long database)
-    {
-        if (!context.TryInteger(index, out database))
-        {
-            return false;
-        }
-
-        if (database != (int)database)
-        {
-            context.Reply.Error($"ERR value is out of range, value must between {int.MinValue} and {int.MaxValue}");
-            return false;
-        }
-
-        if (database is >= 0 and < Databases)
-        {
-            return true;
-        }
-
-        context.Reply.Error("ERR DB index is out of range"u8);
-        return false;
+        return database == context.Client.Database
+            || Databases.AreOpen(context, "ERR Copying to another database is not allowed in cluster mode");
     }
 }

@@ -44,7 +44,7 @@ internal static class DataCommands
         new("expire", ExpireCommands.Expire),
         new("expireat", ExpireCommands.ExpireAt),
         new("expiretime", TimeToLiveCommands.ExpireTime),
-        new("move", context => context.Reply.Error("ERR MOVE is not allowed in cluster mode"u8)),
+        new("move", Databases.Move),
         new("persist", TimeToLiveCommands.Persist),
         new("pexpire", ExpireCommands.PExpire),
         new("pexpireat", ExpireCommands.PExpireAt),
@@ -70,7 +70,7 @@ internal static class DataCommands
         new("keys", KeyspaceCommands.Keys),
         new("randomkey", KeyspaceCommands.RandomKey),
         new("scan", KeyspaceCommands.Scan),
-        new("swapdb", context => context.Reply.Error("ERR SWAPDB is not allowed in cluster mode"u8)),
+        new("swapdb", Databases.Swap),
     ];
 
     private static CommandBinding[] Hashes =>

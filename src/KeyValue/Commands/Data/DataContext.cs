@@ -7,16 +7,28 @@ namespace Trefoil.KeyValue.Commands.Data;
 /// <summary>What data handlers ask of the context over and over.</summary>
 internal static class DataContext
 {
-    /// <summary>The table of the command's slot; its lock is held.</summary>
+    /// <summary>The table of the command's first key; its lock is held.</summary>
     public static SlotTable Table(this CommandContext context) => context.Store.Table(context.Slot);
+
+    /// <summary>The table of the key at an argument, locked. A command with several keys asks for each.</summary>
+    public static SlotTable Table(this CommandContext context, int index) =>
+        context.SpansSlots ? context.TableIn(context.Client.Database, context[index]) : context.Table();
+
+    /// <summary>Joins the table of any key of a database; needs <see cref="CommandContext.Locks"/>.</summary>
+    public static SlotTable TableIn(this CommandContext context, int database, ReadOnlySpan<byte> key)
+    {
+        var table = context.Locks!.Join(context.Store.SlotOf(database, key));
+        table.IsUntouched = context.Table().IsUntouched;
+        return table;
+    }
 
     /// <summary>Looks up the key at an argument, to be changed.</summary>
     public static KeyEntry Find(this CommandContext context, int index = 1) =>
-        context.Table().FindHashed(context.HashOf(index), context[index], context.NowMs);
+        context.Table(index).FindHashed(context.HashOf(index), context[index], context.NowMs);
 
     /// <summary>Looks up the key at an argument, to be read; counts the hit or miss.</summary>
     public static KeyEntry Read(this CommandContext context, int index = 1) =>
-        context.Table().ReadHashed(context.HashOf(index), context[index], context.NowMs);
+        context.Table(index).ReadHashed(context.HashOf(index), context[index], context.NowMs);
 
     /// <summary>Looks up the key at argument 1 to say something about it, which is no use of it; counts the hit or miss.</summary>
     public static KeyEntry Peek(this CommandContext context) => context.Table().Peek(context[1], context.NowMs);

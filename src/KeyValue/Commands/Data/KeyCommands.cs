@@ -8,11 +8,10 @@ internal static class KeyCommands
     /// <summary>UNLINK is the same: memory is freed by the collector either way.</summary>
     public static void Del(CommandContext context)
     {
-        var table = context.Table();
         var removed = 0;
         for (var i = 1; i < context.Count; i++)
         {
-            removed += table.Remove(context[i], context.NowMs) ? 1 : 0;
+            removed += context.Table(i).Remove(context[i], context.NowMs) ? 1 : 0;
         }
 
         context.Reply.Integer(removed);
@@ -21,11 +20,10 @@ internal static class KeyCommands
     /// <summary>A key named twice counts twice. That somebody asks whether it is there is no use of it.</summary>
     public static void Exists(CommandContext context)
     {
-        var table = context.Table();
         var found = 0;
         for (var i = 1; i < context.Count; i++)
         {
-            found += table.Peek(context[i], context.NowMs).Exists ? 1 : 0;
+            found += context.Table(i).Peek(context[i], context.NowMs).Exists ? 1 : 0;
         }
 
         context.Reply.Integer(found);
@@ -33,11 +31,10 @@ internal static class KeyCommands
 
     public static void Touch(CommandContext context)
     {
-        var table = context.Table();
         var found = 0;
         for (var i = 1; i < context.Count; i++)
         {
-            found += table.Read(context[i], context.NowMs).Exists ? 1 : 0;
+            found += context.Table(i).Read(context[i], context.NowMs).Exists ? 1 : 0;
         }
 
         context.Reply.Integer(found);

@@ -1,9 +1,9 @@
 namespace Trefoil.KeyValue.Commands.Data;
 
-/// <summary>Commands about all keys of this node: SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHALL, FLUSHDB. They hold no slot's lock.</summary>
+/// <summary>Commands about all keys of a database on this node: SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHALL, FLUSHDB.</summary>
 internal static class KeyspaceCommands
 {
-    public static void DbSize(CommandContext context) => context.Reply.Integer(context.Store.Count);
+    public static void DbSize(CommandContext context) => context.Reply.Integer(context.Store.CountsOf(context.Client.Database).Keys);
 
     /// <summary>ASYNC and SYNC are accepted and mean the same: the tables let go at once, freeing is the collector's work.</summary>
     public static void Flush(CommandContext context)
@@ -14,14 +14,28 @@ internal static class KeyspaceCommands
             return;
         }
 
-        context.Store.Clear();
-        context.Client.WrittenLsn = context.Store.LastLsn;
+        var isAll = context.Command.Name == "flushall";
+        if (context.Locks is { IsAtomic: true } locks && (!isAll || context.IsNested || context.Client.Running is not null))
+        {
+            var physical = context.Store.Layout.Physical(context.Client.Database);
+            foreach (var database in isAll ? Enumerable.Range(0, Store.Tables.Databases) : [physical])
+            {
+                locks.JoinDatabase(database).ForEach(table => table.RemoveAll());
+            }
+        }
+        else
+        {
+            context.Locks?.Commit();
+            context.Store.Clear();
+            context.Client.WrittenLsn = context.Store.LastLsn;
+        }
+
         context.Reply.Ok();
     }
 
     public static void RandomKey(CommandContext context)
     {
-        if (context.Store.RandomKey(context.NowMs) is { } key)
+        if (context.Store.RandomKey(context.NowMs, context.Client.Database) is { } key)
         {
             context.Reply.Bulk(key);
         }
@@ -44,7 +58,7 @@ internal static class KeyspaceCommands
                 reply.Bulk(entry.Key);
                 count++;
             }
-        });
+        }, context.Client.Database);
         reply.ArrayAt(mark, count);
     }
 
@@ -69,7 +83,8 @@ internal static class KeyspaceCommands
     private static ulong Collect(CommandContext context, ulong cursor, ScanOptions options, List<byte[]> keys)
     {
         var found = new List<(byte[] Key, Values.EntryType Type)>();
-        var next = context.Store.Scan(cursor, options.Count, context.NowMs, entry => found.Add((entry.Key.ToArray(), entry.Type)));
+        var next = context.Store.Scan(
+            cursor, options.Count, context.NowMs, entry => found.Add((entry.Key.ToArray(), entry.Type)), context.Client.Database);
         foreach (var (key, type) in found)
         {
             if (options.Accepts(key) && options.Accepts(type))

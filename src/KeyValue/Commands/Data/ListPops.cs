@@ -39,7 +39,7 @@ internal static class ListPops
             {
                 context.Reply.Array(2);
                 context.Reply.Bulk(context[i]);
-                Take(context.Table(), context.Reply, list.Value, count, fromHead);
+                Take(context.Table(i), context.Reply, list.Value, count, fromHead);
                 return;
             }
         }
@@ -148,9 +148,11 @@ internal static class ListPops
     }
 
     /// <summary>Moves one element to an end of the list at <paramref name="key"/> and replies with it, unless that key holds something else.</summary>
-    public static void Move(SlotTable table, RespWriter reply, ListValue source, ReadOnlySpan<byte> key, bool fromHead, bool toHead, long nowMs)
+    public static void Move(
+        SlotTable table, RespWriter reply, ListValue source, SlotTable targetTable, ReadOnlySpan<byte> key,
+        bool fromHead, bool toHead, long nowMs)
     {
-        var entry = table.Find(key, nowMs);
+        var entry = targetTable.Find(key, nowMs);
         var target = entry.List;
         if (entry.Exists && target is null)
         {
@@ -160,7 +162,7 @@ internal static class ListPops
 
         // In before out, so that a list turned around keeps its key and expiry even if this is its only element.
         var element = source[fromHead ? 0 : source.Count - 1].ToArray();
-        table.Push(key, target, element, toHead);
+        targetTable.Push(key, target, element, toHead);
         var moved = source.Entry.Is(target?.Entry) && toHead == fromHead ? 1 : 0;
         table.RemoveElements(source, fromHead ? moved : source.Count - 1 - moved, 1);
         reply.Bulk(element);
@@ -179,7 +181,7 @@ internal static class ListPops
             return;
         }
 
-        Move(context.Table(), context.Reply, source.Value, context[2], fromHead, toHead, context.NowMs);
+        Move(context.Table(), context.Reply, source.Value, context.Table(2), context[2], fromHead, toHead, context.NowMs);
     }
 
     /// <summary>Reads <c>LEFT</c> or <c>RIGHT</c>, or replies that it is neither.</summary>

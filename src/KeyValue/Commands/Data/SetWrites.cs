@@ -60,7 +60,7 @@ internal static class SetWrites
         var moved = context.Table().RemoveMember(source.Value, context[3]);
         if (moved)
         {
-            context.Table().AddMember(context[2], ref target, context[3]);
+            context.Table(2).AddMember(context[2], ref target, context[3]);
         }
 
         context.Reply.Integer(moved ? 1 : 0);

@@ -24,15 +24,14 @@ internal static class SortCommands
             return;
         }
 
-        if (options is { KeepsOrder: true, Store: > 0 } && entry.Set is not null)
+        if (options.KeepsOrder && (options.Store > 0 || context.IsNested) && entry.Set is not null)
         {
-            // A set has no order, so what is stored gets one.
-            options.KeepsOrder = false;
-            options.IsAlphabetic = true;
+            // A set has no order, so what is stored, or given to a script, gets one.
+            (options.KeepsOrder, options.IsAlphabetic, options.By) = (false, true, 0);
         }
 
         var elements = Elements(entry, options);
-        if (!options.KeepsOrder && !TryOrder(elements, options))
+        if (!options.KeepsOrder && !TryOrder(context, elements, options))
         {
             context.Reply.Error("ERR One or more scores can't be converted into double"u8);
             return;
@@ -41,17 +40,41 @@ internal static class SortCommands
         var from = (int)Math.Min(options.Skip, elements.Length);
         var count = elements.Length - from;
         count = options.Limit < 0 ? count : (int)Math.Min(options.Limit, count);
+        var result = options.Gets is { } patterns ? Get(context, elements.AsSpan(from, count), patterns) : elements.AsSpan(from, count);
         if (options.Store > 0)
         {
-            Store(context, context[options.Store], elements.AsSpan(from, count));
+            Store(context, options.Store, result);
             return;
         }
 
-        context.Reply.Array(count);
-        foreach (var element in elements.AsSpan(from, count))
+        context.Reply.Array(result.Length);
+        foreach (var element in result)
         {
-            context.Reply.Bulk(element.Bytes.Span);
+            if (element.IsMissing)
+            {
+                context.Reply.Null();
+            }
+            else
+            {
+                context.Reply.Bulk(element.Bytes.Span);
+            }
         }
+    }
+
+    private static Span<Element> Get(CommandContext context, ReadOnlySpan<Element> elements, List<int> patterns)
+    {
+        var (found, bytes) = (new List<Element>(), 0L);
+        foreach (var element in elements)
+        {
+            foreach (var pattern in patterns)
+            {
+                var value = SortPattern.Look(context, context[pattern], element.Bytes.Span);
+                found.Add(new Element { Bytes = value, IsMissing = value is null });
+                Memory.SlabHeap.RequireRoom(bytes += (value?.Length ?? 0) + 64);
+            }
+        }
+
+        return System.Runtime.InteropServices.CollectionsMarshal.AsSpan(found);
     }
 
     private static Element[] Elements(KeyEntry entry, in SortOptions options)
@@ -84,22 +107,27 @@ internal static class SortCommands
         return found.Close();
     }
 
-    private static bool TryOrder(Element[] elements, in SortOptions options)
+    private static bool TryOrder(CommandContext context, Element[] elements, in SortOptions options)
     {
-        if (!options.IsAlphabetic)
+        foreach (ref var element in elements.AsSpan())
         {
-            for (var i = 0; i < elements.Length; i++)
+            element.By = options.By > 0 ? SortPattern.Look(context, context[options.By], element.Bytes.Span) : null;
+            var weight = options.By > 0 ? element.By : element.Bytes.Span;
+            if (!options.IsAlphabetic && (options.By == 0 || element.By is not null)
+                && !DoubleText.TryParseWeight(weight, out element.Weight))
             {
-                if (!DoubleText.TryParseWeight(elements[i].Bytes.Span, out elements[i].Weight))
-                {
-                    return false;
-                }
+                return false;
             }
+
+            // Missing weights come before all others.
+            element.Weight = options.IsAlphabetic && element.By is not null ? 1 : element.Weight;
+            element.By = options.IsAlphabetic ? element.By : null;
         }
 
-        // Equal numbers by their bytes, as in Redis: the result does not depend on the way of sorting.
-        Array.Sort(elements, static (left, right) => left.Weight.CompareTo(right.Weight) is var order and not 0
-            ? order
+        // Equal weights by the elements' bytes, as in Redis: the result does not depend on the way of sorting.
+        Array.Sort(elements, static (left, right) =>
+            left.Weight.CompareTo(right.Weight) is var order and not 0 ? order
+            : left.By.AsSpan().SequenceCompareTo(right.By) is var text and not 0 ? text
             : left.Bytes.Span.SequenceCompareTo(right.Bytes.Span));
         if (options.Descends)
         {
@@ -109,9 +137,10 @@ internal static class SortCommands
         return true;
     }
 
-    private static void Store(CommandContext context, ReadOnlySpan<byte> key, ReadOnlySpan<Element> elements)
+    private static void Store(CommandContext context, int index, ReadOnlySpan<Element> elements)
     {
-        var table = context.Table();
+        var key = context[index];
+        var table = context.Table(index);
         table.Remove(key, context.NowMs);
         ListValue? list = null;
         foreach (var element in elements)
@@ -127,6 +156,8 @@ internal static class SortCommands
     {
         public ReadOnlyMemory<byte> Bytes;
         public double Weight;
+        public byte[]? By;
+        public bool IsMissing;
     }
 
     /// <summary>Copies of elements, one behind the other in one array: what they were read from may be replaced by the result.</summary>

@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Commands.Data;
 
-/// <summary>The options of SORT. Patterns that name other keys are refused as Redis 7.0 refuses them in a cluster: those keys may be elsewhere.</summary>
+/// <summary>The options of SORT.</summary>
 internal struct SortOptions
 {
     private const int First = 2;
@@ -18,6 +18,12 @@ internal struct SortOptions
 
     /// <summary>In the order in which the value has them.</summary>
     public bool KeepsOrder { get; set; }
+
+    /// <summary>Position of the pattern that names the weights; 0 if the elements are their own.</summary>
+    public int By { get; set; }
+
+    /// <summary>Positions of the patterns that name what is answered; null for the elements.</summary>
+    public List<int>? Gets { get; private set; }
 
     /// <summary>Position of the key for the result, 0 to answer it.</summary>
     public int Store { get; private set; }
@@ -86,18 +92,14 @@ internal struct SortOptions
         }
         else if (context.Is(i, "BY"u8) && left >= 1)
         {
-            if (context[++i].Contains((byte)'*'))
-            {
-                context.Reply.Error("ERR BY option of SORT denied in Cluster mode."u8);
-                return false;
-            }
-
-            KeepsOrder = true;
+            By = context[++i].Contains((byte)'*') ? i : 0;
+            KeepsOrder |= By == 0;
+            return By == 0 || SortPattern.IsAllowed(context, "BY");
         }
         else if (context.Is(i, "GET"u8) && left >= 1)
         {
-            context.Reply.Error("ERR GET option of SORT denied in Cluster mode."u8);
-            return false;
+            (Gets ??= []).Add(++i);
+            return SortPattern.IsAllowed(context, "GET");
         }
         else
         {

@@ -211,7 +211,7 @@ internal static class SortedSetAlgebra
         sources = new ScoreSource[number];
         for (var i = 0; i < number; i++)
         {
-            var entry = context.Table().Read(context[numberAt + 1 + i], context.NowMs);
+            var entry = context.Table(numberAt + 1 + i).Read(context[numberAt + 1 + i], context.NowMs);
             if (entry.Exists && entry.SortedSet is null && entry.Set is null)
             {
                 context.Reply.Error(DataErrors.WrongType);

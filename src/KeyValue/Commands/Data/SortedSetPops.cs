@@ -35,7 +35,7 @@ internal static class SortedSetPops
                 context.Reply.Array(2);
                 context.Reply.Bulk(context[i]);
                 context.Reply.Array(taken);
-                Take(context.Table(), context.Reply, set.Value, taken, lowest, nested: true);
+                Take(context.Table(i), context.Reply, set.Value, taken, lowest, nested: true);
                 return;
             }
         }

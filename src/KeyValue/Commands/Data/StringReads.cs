@@ -15,11 +15,10 @@ internal static class StringReads
     /// <summary>A key that holds no string answers null, not an error: MGET never fails.</summary>
     public static void MGet(CommandContext context)
     {
-        var table = context.Table();
         context.Reply.Array(context.Count - 1);
         for (var i = 1; i < context.Count; i++)
         {
-            var entry = table.Read(context[i], context.NowMs);
+            var entry = context.Table(i).Read(context[i], context.NowMs);
             context.Reply.StringOrNull(entry.IsString ? entry : default);
         }
     }

@@ -75,7 +75,7 @@ internal static class StringWrites
 
         for (var i = 1; i < context.Count; i += 2)
         {
-            if (context.Table().Find(context[i], context.NowMs).Exists)
+            if (context.Table(i).Find(context[i], context.NowMs).Exists)
             {
                 context.Reply.Integer(0);
                 return;
@@ -99,10 +99,9 @@ internal static class StringWrites
 
     private static void SetPairs(CommandContext context)
     {
-        var table = context.Table();
         for (var i = 1; i < context.Count; i += 2)
         {
-            table.SetString(context[i], context[i + 1], KeyedValue.NoExpiry);
+            context.Table(i).SetString(context[i], context[i + 1], KeyedValue.NoExpiry);
         }
     }
 

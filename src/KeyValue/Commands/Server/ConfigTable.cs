@@ -227,7 +227,7 @@ internal static class ConfigTable
         Fixed("dir", server => server.Settings.Directory) with { Key = "data_dir" },
         Fixed("dbfilename", _ => "dump.rdb"),
         Fixed("cluster-enabled", _ => "yes"),
-        Fixed("databases", _ => "1"),
+        Fixed("databases", server => server.View.IsStandalone ? Format(Store.Tables.Databases) : "1"),
         Fixed("io-threads", server => Format(server.Threads.Count)),
         Fixed("daemonize", _ => "no"),
         Fixed("tls-port", _ => "0"),

@@ -148,7 +148,7 @@ internal static class DebugCommands
     /// <summary>Looks a key up under its slot's lock: DEBUG says nowhere that it has keys, so nobody holds it. No access is noted.</summary>
     private static T Locked<T>(CommandContext context, ReadOnlySpan<byte> key, Func<KeyEntry, T> read)
     {
-        var table = context.Store.Table(HashSlot.Of(key));
+        var table = context.Store.Table(context.Store.SlotOf(context.Client.Database, key));
         lock (table)
         {
             return read(table.Look(key, context.NowMs));

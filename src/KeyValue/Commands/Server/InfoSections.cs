@@ -224,9 +224,12 @@ internal static class InfoSections
 
     public static void Keyspace(InfoText text, KeyValueServer server)
     {
-        if (server.Store.Count > 0)
+        for (var database = 0; database < Store.Tables.Databases; database++)
         {
-            text.Add("db0", $"keys={server.Store.Count},expires={server.Store.ExpiringCount},avg_ttl=0");
+            if (server.Store.CountsOf(database) is ( > 0 and var keys, var expiring))
+            {
+                text.Add($"db{database}", $"keys={keys},expires={expiring},avg_ttl=0");
+            }
         }
     }
 

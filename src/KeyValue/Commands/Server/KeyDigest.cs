@@ -34,20 +34,24 @@ internal struct KeyDigest
     public static KeyDigest OfAll(Keyspace keys, long nowMs)
     {
         var all = new KeyDigest();
-        var isEmpty = true;
-        keys.VisitAll(nowMs, entry =>
+        for (var database = 0; database < Tables.Databases; database++)
         {
-            if (isEmpty)
+            var isEmpty = true;
+            keys.VisitAll(nowMs, entry =>
             {
-                all.MixNumber(0); // the database
-                isEmpty = false;
-            }
+                if (isEmpty)
+                {
+                    all.MixNumber((uint)database);
+                    isEmpty = false;
+                }
 
-            var digest = new KeyDigest();
-            digest.Mix(entry.Key);
-            digest.Add(entry);
-            all.Include(digest._bytes);
-        });
+                var digest = new KeyDigest();
+                digest.Mix(entry.Key);
+                digest.Add(entry);
+                all.Include(digest._bytes);
+            }, database);
+        }
+
         return all;
     }
 

@@ -24,7 +24,7 @@ internal static class ClientLine
         text.Append(CultureInfo.InvariantCulture, $"id={client.Id} addr={client.Address} laddr={client.LocalAddress} fd={client.Descriptor}");
         text.Append(CultureInfo.InvariantCulture, $" name={client.Name} age={(nowMs - client.CreatedMs) / 1000}");
         text.Append(CultureInfo.InvariantCulture, $" idle={Math.Max(0, nowMs - client.LastInteractionMs) / 1000}");
-        text.Append(CultureInfo.InvariantCulture, $" flags={(flags.Length == 0 ? "N" : flags)} db=0");
+        text.Append(CultureInfo.InvariantCulture, $" flags={(flags.Length == 0 ? "N" : flags)} db={client.Database}");
         text.Append(CultureInfo.InvariantCulture, $" sub={Count(client, SubscriptionKind.Channel)} psub={Count(client, SubscriptionKind.Pattern)}");
         text.Append(CultureInfo.InvariantCulture, $" ssub={Count(client, SubscriptionKind.Shard)} multi={client.Transaction?.Commands.Count ?? -1}");
         text.Append(CultureInfo.InvariantCulture, $" qbuf={client.QueryBytes} qbuf-free={Math.Max(0, client.QueryCapacity - client.QueryBytes)}");

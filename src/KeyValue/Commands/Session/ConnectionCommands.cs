@@ -15,7 +15,7 @@ internal static class ConnectionCommands
         new("echo", context => context.Reply.Bulk(context[1])),
         new("hello", Hello),
         new("auth", Auth),
-        new("select", Select),
+        new("select", Data.Databases.Select),
         new("quit", Quit),
         new("reset", Reset),
         RelayCommands.ClusterOnly(new("readonly", context => ReadOnly(context, true))),
@@ -169,22 +169,6 @@ internal static class ConnectionCommands
             {
                 context.Reply.Error(refusal);
             }
-        }
-    }
-
-    private static void Select(CommandContext context)
-    {
-        if (!RespNumber.TryParse(context[1], out var index))
-        {
-            context.Reply.Error("ERR value is not an integer or out of range"u8);
-        }
-        else if (index != 0)
-        {
-            context.Reply.Error("ERR SELECT is not allowed in cluster mode"u8);
-        }
-        else
-        {
-            context.Reply.Ok();
         }
     }
 

@@ -20,12 +20,16 @@ internal sealed class Transaction
     /// <summary>Whether any of the commands may need more memory.</summary>
     public bool Grows { get; private set; }
 
+    /// <summary>Whether any of the commands runs a script or uses the function libraries.</summary>
+    public bool HasScripts { get; private set; }
+
     /// <summary>Memory that the queued commands occupy.</summary>
     public long Bytes { get; private set; }
 
     public void Add(QueuedCommand command)
     {
         _commands.Add(command);
+        HasScripts |= command.Spec.Reach >= CommandReach.Catalog;
         Grows |= command.Spec.Has(CommandFlags.DenyOom);
         Writes |= command.Spec.Has(CommandFlags.Write);
         Bytes += command.Arguments.Length + BytesPerCommand + (BytesPerArgument * (long)command.Ranges.Length);
@@ -49,6 +53,9 @@ internal sealed class TransactionRun(Transaction transaction, int slot)
     public bool Writes => transaction.Writes;
 
     public int Slot => slot;
+
+    /// <summary>It runs under <see cref="Store.SlotLocks"/>: in standalone mode, or because it has scripts.</summary>
+    public bool IsSpanning { get; init; }
 
     /// <summary>The command that runs next.</summary>
     public int Next { get; set; }

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Commands.Transactions;
@@ -51,12 +52,13 @@ internal static class TransactionCommands
             return;
         }
 
-        var table = context.Store.Table(context.Slot);
         for (var i = 1; i < context.Count; i++)
         {
+            var table = context.Table(i);
+
             // What has expired is removed first: that it goes is no change that anybody watches for.
             table.Contains(context[i], context.NowMs);
-            context.Client.AddWatch(new KeyWatch(context.Slot, context[i].ToArray()));
+            context.Client.AddWatch(new KeyWatch(table.Slot, context[i].ToArray()));
         }
 
         context.Reply.Ok();

@@ -11,6 +11,7 @@ namespace Trefoil.KeyValue.Commands.Transactions;
 /// Keys of one transaction are in one slot, as in Redis Cluster: neighbouring commands with keys run under one hold of its lock and are one
 /// record of the log. Commands without keys run between, without the lock (some take the locks of other slots, some wait for consensus).
 /// While one waits, other clients go on; the rest of the transaction is then admitted to the slot anew.
+/// In standalone mode, or with scripts, all commands up to one that waits run under <see cref="SlotLocks"/>, as one record.
 /// </remarks>
 internal sealed class TransactionRunner(KeyValueServer server, Router router, Admission admission, Dispatcher dispatcher)
 {
@@ -52,7 +53,7 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         }
         else if (slot != Router.Refused)
         {
-            Start(context, new TransactionRun(transaction, slot));
+            Start(context, new TransactionRun(transaction, slot) { IsSpanning = server.View.IsStandalone || transaction.HasScripts });
         }
 
         if (context.Parked is not null)
@@ -74,7 +75,7 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         context.Deferred = null;
         while (!run.IsDone)
         {
-            if (run.Commands[run.Next].Slot >= 0)
+            if (run.IsSpanning || run.Commands[run.Next].Slot >= 0)
             {
                 RunInSlot(context, run);
             }
@@ -103,15 +104,7 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
     {
         if (run.Slot >= 0 && server.Store.Table(run.Slot) is { HasReadyKeys: true } table)
         {
-            lock (table)
-            {
-                // At a shut gate they stay ready: whoever next has the lock serves them.
-                var term = server.Gate.Term;
-                if (server.Gate.MayRun)
-                {
-                    ReadyKeys.Serve(server, table, term);
-                }
-            }
+            ReadyKeys.ServeUnlocked(server, table);
         }
     }
 
@@ -184,50 +177,23 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
     /// <summary>Under the slot's lock: nothing watched has changed, everything may run here. Then the reply's head, and the commands.</summary>
     private void Start(CommandContext context, TransactionRun run)
     {
-        var broken = context.Client.IsWatchBroken(context.NowMs);
-        var table = run.Slot >= 0 ? context.Store.Table(run.Slot) : null;
-        if (table is not null)
+        using (run.IsSpanning ? new CommandHold(context) : default)
         {
-            Monitor.Enter(table);
-        }
+            var broken = context.Client.IsWatchBroken(context.NowMs);
+            var table = TableOf(context, run);
+            lock (table ?? (object)run)
+            {
+                if (!TryStart(context, run, table, broken, out var term))
+                {
+                    return;
+                }
 
-        try
-        {
-            context.Parked = Obstacle(context, run);
-            if (context.Parked is not null)
-            {
-                return;
-            }
-
-            if (!admission.TryPass(context, run, out var term) || (table is not null && !Admit(context, run, table, term)))
-            {
-                return;
-            }
-
-            if (run.Writes && !server.Cluster.AcceptsWrites)
-            {
-                context.Reply.Error($"EXECABORT Transaction discarded because of: {server.Cluster.RefusalReason}");
-                return;
-            }
-
-            if (broken || context.Client.HasBrokenWatch)
-            {
-                context.Reply.NullArray();
-                return;
-            }
-
-            context.Reply.Array(run.Commands.Count);
-            context.Client.Running = run;
-            if (table is not null && run.Commands[0].Slot >= 0)
-            {
-                RunSegment(context, run, table, term);
-            }
-        }
-        finally
-        {
-            if (table is not null)
-            {
-                Monitor.Exit(table);
+                context.Reply.Array(run.Commands.Count);
+                context.Client.Running = run;
+                if (!run.IsDone && (run.IsSpanning || run.Commands[0].Slot >= 0))
+                {
+                    RunSegment(context, run, table, term);
+                }
             }
         }
 
@@ -237,10 +203,38 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         }
     }
 
+    private bool TryStart(CommandContext context, TransactionRun run, SlotTable? table, bool broken, out int term)
+    {
+        term = 0;
+        context.Parked = Obstacle(context, run);
+        if (context.Parked is not null || !admission.TryPass(context, run, out term) || !Admit(context, run, table, term))
+        {
+            return false;
+        }
+
+        if (run.Writes && !server.Cluster.AcceptsWrites)
+        {
+            context.Reply.Error($"EXECABORT Transaction discarded because of: {server.Cluster.RefusalReason}");
+            return false;
+        }
+
+        if (broken || context.Client.HasBrokenWatch)
+        {
+            context.Reply.NullArray();
+            return false;
+        }
+
+        return true;
+    }
+
+    private static SlotTable? TableOf(CommandContext context, TransactionRun run) =>
+        run.Slot < 0 ? null : context.Locks?.Join(run.Slot) ?? context.Store.Table(run.Slot);
+
     private void RunInSlot(CommandContext context, TransactionRun run)
     {
-        var table = context.Store.Table(run.Slot);
-        lock (table)
+        using var hold = run.IsSpanning ? new CommandHold(context) : default;
+        var table = TableOf(context, run);
+        lock (table ?? (object)run)
         {
             if (Obstacle(context, run) is { } landing)
             {
@@ -261,9 +255,9 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         }
     }
 
-    private bool Admit(CommandContext context, TransactionRun run, SlotTable table, int term)
+    private bool Admit(CommandContext context, TransactionRun run, SlotTable? table, int term)
     {
-        if (!(server.View.HasMarks || table.IsBarred || !server.View.Owns(run.Slot)) || router.AdmitAll(context, run, table))
+        if (table is null || !(server.View.HasMarks || table.IsBarred || !server.View.Owns(run.Slot)) || router.AdmitAll(context, run, table))
         {
             return true;
         }
@@ -278,8 +272,14 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
     }
 
     /// <summary>The commands with keys up to the next one without, or to one that is deferred: one record of the log.</summary>
-    private void RunSegment(CommandContext context, TransactionRun run, SlotTable table, int term)
+    private void RunSegment(CommandContext context, TransactionRun run, SlotTable? table, int term)
     {
+        if (run.IsSpanning || table is null)
+        {
+            RunSpanning(context, run, term);
+            return;
+        }
+
         table.BeginRecord();
         try
         {
@@ -301,6 +301,18 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         }
 
         context.Client.DependsOn(table.LastLsn, term);
+    }
+
+    private void RunSpanning(CommandContext context, TransactionRun run, int term)
+    {
+        context.IsOnPrimary = term != 0 || server.Gate.MayRun;
+        do
+        {
+            RunNext(context, run);
+        }
+        while (!run.IsDone && context.Deferred is null);
+
+        CommandHold.Finish(context, term);
     }
 
     private void RunNext(CommandContext context, TransactionRun run)

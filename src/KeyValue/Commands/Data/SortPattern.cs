@@ -1,0 +1,46 @@
+using Trefoil.KeyValue.Values;
+
+namespace Trefoil.KeyValue.Commands.Data;
+
+/// <summary>The patterns of SORT's BY and GET: <c>#</c>, <c>key*</c> and <c>key*->field</c>.</summary>
+internal static class SortPattern
+{
+    /// <summary>Patterns name keys that routing and ACLs cannot see. False after replying why that is not allowed.</summary>
+    public static bool IsAllowed(CommandContext context, string option)
+    {
+        if (context.Locks is not { IsAtomic: true })
+        {
+            context.Reply.Error($"ERR {option} option of SORT denied in Cluster mode.");
+            return false;
+        }
+
+        if (!context.Server.Guard.MayReadAllKeys(context.Client))
+        {
+            context.Reply.Error($"ERR {option} option of SORT denied due to insufficient ACL permissions.");
+            return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>A copy of what the pattern names for an element; null if there is no such string or field.</summary>
+    public static byte[]? Look(CommandContext context, ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> element)
+    {
+        var star = pattern.IndexOf((byte)'*');
+        if (star < 0)
+        {
+            return pattern is [(byte)'#'] ? element.ToArray() : null;
+        }
+
+        var rest = pattern[(star + 1)..];
+        var arrow = rest.IndexOf("->"u8) is >= 0 and var at && at + 2 < rest.Length ? at : rest.Length;
+        byte[] key = [.. pattern[..star], .. element, .. rest[..arrow]];
+        var entry = context.TableIn(context.Client.Database, key).Read(key, context.NowMs);
+        if (arrow == rest.Length)
+        {
+            return entry.IsString ? entry.Text(stackalloc byte[IntegerText.MaxLength]).ToArray() : null;
+        }
+
+        return entry.Hash is { } hash && hash.TryGet(rest[(arrow + 2)..], out var value) ? value.ToArray() : null;
+    }
+}

@@ -1,0 +1,163 @@
+using Trefoil.KeyValue.Effects;
+using Trefoil.Primitives;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>Holds any number of tables for one command, transaction or script, and logs their effects as one record.</summary>
+/// <remarks>
+/// A keyspace has one. It is its own lock, taken before any table's, and only its holder may hold several tables. So
+/// tables are joined on demand, in any order, without deadlock. They stay locked until the last <see cref="Exit"/>.
+/// </remarks>
+internal sealed class SlotLocks(Keyspace keys)
+{
+    private const int KeptBytes = 1 << 20;
+
+    private readonly bool[] _isJoined = new bool[Tables.Count];
+    private readonly List<SlotTable> _joined = [];
+    private readonly List<SlotTable> _changed = [];
+    private ByteWriter _record = new();
+    private int _depth;
+
+    /// <summary>The effects of several tables may share a record. Otherwise each table's are a record of their own.</summary>
+    public bool IsAtomic { get; private set; }
+
+    /// <summary>In the order in which they were joined.</summary>
+    public IReadOnlyList<SlotTable> Joined => _joined;
+
+    /// <summary>The newest record that this hold appended; 0 if none.</summary>
+    public ulong WrittenLsn { get; private set; }
+
+    /// <summary>The newest record of any joined table.</summary>
+    public ulong LastLsn
+    {
+        get
+        {
+            var last = 0UL;
+            foreach (var table in _joined)
+            {
+                last = Math.Max(last, table.LastLsn);
+            }
+
+            return last;
+        }
+    }
+
+    /// <summary>Holds may nest. Unless they do, the caller holds no table.</summary>
+    public Hold Enter()
+    {
+        Monitor.Enter(this);
+        if (_depth++ == 0)
+        {
+            (IsAtomic, WrittenLsn) = (keys.IsStandalone, 0);
+        }
+
+        return new Hold(this);
+    }
+
+    /// <summary>Locks a table until the hold ends. Its effects wait for <see cref="Commit"/>.</summary>
+    public SlotTable Join(int slot)
+    {
+        var table = keys.Table(slot);
+        if (!_isJoined[slot])
+        {
+            Monitor.Enter(table);
+            _isJoined[slot] = true;
+            _joined.Add(table);
+            table.BeginRecord();
+        }
+
+        return table;
+    }
+
+    /// <summary>Joins every table of a physical database.</summary>
+    public List<SlotTable> JoinDatabase(int database)
+    {
+        var (first, end) = Tables.Of(database);
+        return [.. Enumerable.Range(first, end - first).Select(Join)];
+    }
+
+    /// <summary>Appends the effects so far to the log. The tables stay locked.</summary>
+    public void Commit()
+    {
+        var bytes = 0L;
+        foreach (var table in _joined)
+        {
+            if (table.OpenRecord is not { } part)
+            {
+                continue;
+            }
+
+            if (_changed.Count > 0 && (!IsAtomic || bytes + part.Length > keys.Log!.SplitBytes))
+            {
+                Append();
+                bytes = 0;
+            }
+
+            _changed.Add(table);
+            bytes += part.Length;
+        }
+
+        if (_changed.Count > 0)
+        {
+            Append();
+        }
+    }
+
+    private void Append()
+    {
+        WrittenLsn = keys.Log!.Record(_changed is [var only] ? only.OpenRecord!.Written : Combine());
+        foreach (var table in _changed)
+        {
+            table.Recorded(WrittenLsn);
+        }
+
+        _changed.Clear();
+        _record = _record.Length > KeptBytes ? new ByteWriter() : _record;
+    }
+
+    private ReadOnlySpan<byte> Combine()
+    {
+        _record.Clear();
+        _record.UInt16(RecordParts.Spanning);
+        foreach (var table in _changed)
+        {
+            _record.Bytes(table.OpenRecord!.Written);
+        }
+
+        return _record.Written;
+    }
+
+    private void Exit()
+    {
+        try
+        {
+            if (--_depth == 0)
+            {
+                Commit();
+                Release();
+            }
+        }
+        finally
+        {
+            Monitor.Exit(this);
+        }
+    }
+
+    private void Release()
+    {
+        foreach (var table in _joined)
+        {
+            table.EndRecord();
+            _isJoined[table.Slot] = false;
+            Monitor.Exit(table);
+        }
+
+        _joined.Clear();
+    }
+
+    /// <summary>Disposing it commits and unlocks.</summary>
+    internal readonly struct Hold(SlotLocks? locks) : IDisposable
+    {
+        public void Dispose() => locks?.Exit();
+    }
+}
