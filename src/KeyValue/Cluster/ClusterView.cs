@@ -17,7 +17,7 @@ internal sealed class ClusterView
         Self = self;
         _self = topology.PositionOf(self);
         IsStandalone = topology.IsStandalone();
-        IsClosing = topology.SettingOf(PlacementSettings.StandaloneKey) == "closing";
+        IsClosing = topology.SettingOf(PlacementSettings.StandaloneKey) == StandaloneRules.Closing;
     }
 
     public Topology Topology { get; }

@@ -58,7 +58,7 @@ public sealed class KeyValueServer : IDisposable
         Unowned = new UnownedKeys(this);
         SlowLimitsChanged();
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
-        Store.Hidden = _view.Hidden;
+        (Store.Hidden, Store.IsStandalone) = (_view.Hidden, _view.IsStandalone);
         HoldsCopy = _view.IsReplica;
         FullMap = _view.Topology;
         cluster.TopologyChanged += Refresh;
