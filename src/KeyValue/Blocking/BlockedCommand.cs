@@ -66,7 +66,7 @@ internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
             return false;
         }
 
-        Leave();
+        client.Context.Server.Busy.OrLater(Leave);
         Complete(answer);
         return true;
     }

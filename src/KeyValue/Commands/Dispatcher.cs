@@ -49,6 +49,11 @@ internal sealed class Dispatcher
         var mark = context.Reply.Length;
         var view = _server.View;
         var spec = named is { SubcommandIndex: null } ? named : Find(context, named);
+        if (_server.Busy.Any && spec is not null && TryRunBesideScript(context, spec, mark))
+        {
+            return;
+        }
+
         if (spec is null || Refuse(context, spec) || (context.Slot = _router.Route(context, spec, view)) == Router.Refused
             || (_server.Memory.IsExceeded && RefuseGrowth(context, spec)) || _copies.Refuse(context, spec, view)
             || !MayQueue(context, spec, view) || RefuseListener(context, spec))
@@ -103,6 +108,47 @@ internal sealed class Dispatcher
         }
 
         EndAsking(context, spec);
+    }
+
+    /// <summary>While a script is busy, perhaps on its thread: nothing here takes a slot's lock, evicts or runs alone.</summary>
+    private bool TryRunBesideScript(CommandContext context, CommandSpec spec, int mark)
+    {
+        var (client, busy) = (context.Client, _server.Busy);
+        if (!busy.IsOn)
+        {
+            // With one event loop these would be read only after the threshold, or the script's end.
+            var waits = spec.Name is "script|kill" or "function|kill" or "function|stats" or "shutdown";
+            context.Parked = waits ? Task.Delay(TimeSpan.FromMilliseconds(5), _server.Time) : null;
+            return waits;
+        }
+
+        var isRefused = Refuse(context, spec) || RefuseListener(context, spec);
+        if (isRefused || !spec.Has(CommandFlags.AllowBusy))
+        {
+            if (!isRefused)
+            {
+                busy.Refuse(context);
+            }
+
+            AbortTransaction(context, spec, mark);
+            _server.Statistics.Rejected(context, spec, mark);
+        }
+        else
+        {
+            (context.Command, client.LastCommand, context.Slot) = (spec, spec, Router.Keyless);
+            if (client.Transaction is not null && !TransactionCommands.IsImmediate(spec))
+            {
+                Transactions.Queue(context, spec);
+                return true;
+            }
+
+            (spec.Name == "watch" ? TransactionCommands.WatchWhileBusy : spec.Handler!)(context);
+            Note(context, spec, mark, sharesClock: false);
+            Tell(context, spec);
+        }
+
+        EndAsking(context, spec);
+        return true;
     }
 
     /// <summary>In a transaction the keys of an open slot are looked at when a command is queued, and again at EXEC.</summary>

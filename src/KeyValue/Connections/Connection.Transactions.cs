@@ -30,19 +30,23 @@ public sealed partial class Connection
         Context.Store.Table(watch.Slot).Watch(watch);
     }
 
+    /// <summary>A watch that no table knows of.</summary>
+    internal void AddBrokenWatch()
+    {
+        if (!HasBrokenWatch)
+        {
+            (_watches ??= []).Add(new KeyWatch(0, []) { IsBroken = true });
+        }
+    }
+
     /// <summary>Watches nothing any more; takes the locks of the slots.</summary>
     internal void DropWatches()
     {
-        foreach (var watch in _watches ?? [])
+        if (_watches is not null)
         {
-            var table = Context.Store.Table(watch.Slot);
-            lock (table)
-            {
-                table.Unwatch(watch);
-            }
+            Unwatch(_watches);
+            _watches = null;
         }
-
-        _watches = null;
     }
 
     /// <summary>True if no watched key is in another slot.</summary>
@@ -65,4 +69,16 @@ public sealed partial class Connection
 
         return HasBrokenWatch;
     }
+
+    private void Unwatch(List<KeyWatch> watches) => Context.Server.Busy.OrLater(() =>
+    {
+        foreach (var watch in watches)
+        {
+            var table = Context.Store.Table(watch.Slot);
+            lock (table)
+            {
+                table.Unwatch(watch);
+            }
+        }
+    });
 }

@@ -18,6 +18,19 @@ internal static class TransactionCommands
     /// <summary>True for what runs at once even after MULTI.</summary>
     public static bool IsImmediate(CommandSpec spec) => spec.Name is "exec" or "discard" or "multi" or "watch" or "quit" or "reset";
 
+    /// <summary>The keys cannot be looked at while a script is busy, so they count as changed: EXEC answers nil.</summary>
+    public static void WatchWhileBusy(CommandContext context)
+    {
+        if (context.Client.Transaction is not null)
+        {
+            Watch(context);
+            return;
+        }
+
+        context.Client.AddBrokenWatch();
+        context.Reply.Ok();
+    }
+
     private static void Multi(CommandContext context)
     {
         if (context.Client.Transaction is not null)

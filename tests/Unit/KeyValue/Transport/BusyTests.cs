@@ -1,0 +1,161 @@
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Server;
+using Trefoil.Security;
+using Trefoil.Unit.Testing;
+using Xunit;
+
+namespace Trefoil.Unit.KeyValue.Transport;
+
+/// <summary>What other clients get while a script holds a slot's lock past the threshold.</summary>
+public sealed class BusyTests : IDisposable
+{
+    private const string Refusal = "-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-busy-").FullName;
+    private readonly List<LoopbackClient> _clients = [];
+    private volatile bool _hasBegun;
+    private volatile bool _mayEnd;
+
+    public static TheoryData<RespTransport, int, bool, bool> Servers => new()
+    {
+        { RespTransport.Epoll, 1, false, false }, { RespTransport.Epoll, 1, true, false },
+        { RespTransport.Epoll, 4, false, false }, { RespTransport.Epoll, 4, true, true },
+        { RespTransport.Kestrel, 1, true, false },
+    };
+
+    public void Dispose()
+    {
+        _clients.ForEach(client => client.Dispose());
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    [Theory]
+    [MemberData(nameof(Servers))]
+    public async Task Old_and_new_clients_are_refused_and_one_of_them_kills_the_script(
+        RespTransport transport, int threads, bool tls, bool runsAlone)
+    {
+        await using var service = await StartAsync(transport, threads, tls);
+        var old = await ConnectAsync(service, 5);
+
+        await BeginAsync(service, old[1], runsAlone ? "DBSIZE\r\nECHO after\r\n" : "GETDEL k\r\nECHO after\r\n");
+
+        foreach (var client in old.Where(client => client != old[1]).Concat(await ConnectAsync(service, 4)))
+        {
+            Assert.Equal(Refusal, await client.CallAsync("SET", "k", new string('x', 300)));
+            Assert.Contains("proto", await client.CallAsync("HELLO", "2"), StringComparison.Ordinal);
+        }
+
+        Assert.Equal(Refusal, await old[0].CallAsync("SHUTDOWN"));
+        Assert.Equal("+OK", await old[0].CallAsync("UNWATCH"));
+        Assert.Equal("-ERR killed", await old[1].ReplyAsync());
+        Assert.Equal("$after", await old[1].ReplyAsync());
+        Assert.Equal(":0", await old[2].CallAsync("EXISTS", "k"));
+        Assert.StartsWith("-NOTBUSY", await old[0].CallAsync("UNWATCH"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_loop_that_waits_for_the_scripts_slot_still_serves_its_other_clients()
+    {
+        await using var service = await StartAsync(RespTransport.Epoll, 2, tls: false);
+        service.Server.Settings.BusyReplyThresholdMs = 0;
+        var clients = await ConnectAsync(service, 4);
+        var id = long.Parse((await clients[0].CallAsync("CLIENT", "ID"))[1..], null);
+        await clients[1].SendAsync("GETDEL k\r\n");
+        await Eventually.True("the script runs", () => _hasBegun, Deadline);
+        await clients[0].SendAsync("INCR k\r\n");
+        await Eventually.True("INCR waits", () => service.Server.Clients.Find(id)!.LastCommand!.Name == "incr", Deadline);
+
+        service.Server.Settings.BusyReplyThresholdMs = 1;
+
+        Assert.Equal(Refusal, await clients[2].CallAsync("PING"));
+        Assert.Equal("+OK", await (await ConnectAsync(service, 1))[0].CallAsync("UNWATCH"));
+        Assert.Equal(":1", await clients[0].ReplyAsync());
+    }
+
+    [Fact]
+    public async Task Transactions_are_voided_and_a_watch_counts_as_broken()
+    {
+        await using var service = await StartAsync(RespTransport.Epoll, 1, tls: false);
+        var clients = await ConnectAsync(service, 3);
+        await BeginAsync(service, clients[0], "GETDEL k\r\n");
+
+        Assert.Equal("+OK", await clients[1].CallAsync("MULTI"));
+        Assert.Equal(Refusal, await clients[1].CallAsync("INCR", "k"));
+        Assert.Equal($"-EXECABORT Transaction discarded because of: {Refusal[1..]}", await clients[1].CallAsync("EXEC"));
+        Assert.Equal("+OK", await clients[2].CallAsync("WATCH", "k"));
+        _mayEnd = true;
+        await clients[0].ReplyAsync();
+
+        await clients[2].SendAsync("MULTI\r\nINCR k\r\nEXEC\r\nEXISTS k\r\n");
+        const string Replies = "+OK\r\n+QUEUED\r\n*-1\r\n:0\r\n";
+        Assert.Equal(Replies, await clients[2].ReadAsync(Replies.Length));
+    }
+
+    [Fact]
+    public async Task A_pop_that_was_served_before_is_answered_and_one_whose_client_left_takes_nothing()
+    {
+        await using var service = await StartAsync(RespTransport.Epoll, 1, tls: false);
+        var clients = await ConnectAsync(service, 3);
+        await clients[1].SendAsync("BLPOP {k}a 0\r\n");
+        await clients[2].SendAsync("BLPOP {k}b 0\r\n");
+        await Eventually.True("both wait", () => service.Server.Clients.All.Count(client => client.Waiting) == 2, Deadline);
+
+        await BeginAsync(service, clients[0], "RPUSH {k}a x\r\nGETDEL k\r\nRPUSH {k}b y\r\nLLEN {k}b\r\n");
+
+        Assert.Equal("*[${k}a,$x]", await clients[1].ReplyAsync());
+        clients[2].Dispose();
+        await Eventually.True("the client is gone", () => service.Server.Clients.Count == 2, Deadline);
+        _mayEnd = true;
+        const string Replies = ":1\r\n+OK\r\n:1\r\n:1\r\n";
+        Assert.Equal(Replies, await clients[0].ReadAsync(Replies.Length));
+    }
+
+    private static async Task BeginAsync(LoopbackServer service, LoopbackClient client, string commands)
+    {
+        await client.SendAsync(commands);
+        await Eventually.True("the script is busy", () => service.Server.Busy.IsOn, Deadline);
+    }
+
+    private async Task<List<LoopbackClient>> ConnectAsync(LoopbackServer service, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            _clients.Add(await service.ConnectAsync());
+            await _clients[^1].CallAsync("PING");
+        }
+
+        return _clients[^count..];
+    }
+
+    private async Task<LoopbackServer> StartAsync(RespTransport transport, int threads, bool tls)
+    {
+        if (tls)
+        {
+            var now = TimeProvider.System.GetUtcNow();
+            using var authority = CertificateAuthority.Create(now.AddDays(-9), now.AddDays(9));
+            CertificateAuthority.WriteNode(_directory, authority, ["localhost"], now.AddDays(-1), now.AddDays(1));
+        }
+
+        var service = await LoopbackServer.StartAsync(
+            transport, tls: tls ? new(_directory, TlsMode.Require, Assert.Fail, TimeProvider.System) : null, threads: threads);
+        service.Server.Settings.BusyReplyThresholdMs = 1;
+        service.Server.Table.Find("getdel"u8)!.Handler = service.Server.Table.Find("dbsize"u8)!.Handler = Spin;
+        service.Server.Table.Find("unwatch"u8)!.Handler = context => context.Server.Busy.Kill(context, functions: false);
+        return service;
+    }
+
+    private void Spin(CommandContext context)
+    {
+        var script = new RunningScript();
+        script.Begin(context, isFunction: false);
+        _hasBegun = true;
+        while (!context.Server.Busy.Poll(script) && !_mayEnd)
+        {
+        }
+
+        context.Server.Busy.End(script);
+        context.Reply.Raw(_mayEnd ? "+OK\r\n"u8 : "-ERR killed\r\n"u8);
+    }
+}
