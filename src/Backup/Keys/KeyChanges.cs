@@ -6,6 +6,11 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
+/// <summary>What one shard gave. One that is idle has no slots, and does not hold up the time.</summary>
+internal sealed record ShardStep(
+    LogPlace Place, ReadOnlyMemory<byte> Record = default, bool HasMore = false, ArchiveGap? Gap = null,
+    bool IsIdle = false);
+
 /// <summary>Reads the logs of all shards. One that does not answer holds up the time, but not the others.</summary>
 /// <remarks>
 /// A cursor is stored as: version (1), cluster id (16 bytes), topology version, Unix time of the read, and a
@@ -13,8 +18,9 @@ namespace Trefoil.Backup.Keys;
 /// </remarks>
 internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
 {
+    public const int BatchBytes = 8 << 20;
+
     private const byte Version = 1;
-    private const int BatchBytes = 8 << 20;
     private const int LeastShardBytes = 64 << 10;
     private const int MaxReasonBytes = 1024;
 
@@ -42,6 +48,18 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
             : batch with { Gap = new ArchiveGap(fromMs.Value, NowMs, "the cluster has a new id") };
     }
 
+    public static async Task<ShardStep> ReadShardAsync(
+        IClusterLink link, Topology topology, NodeRecord primary, LogPlace place, int maxBytes,
+        CancellationToken cancellation)
+    {
+        var request = KeyMessages.Request();
+        place.Write(request);
+        request.Varint(topology.Version);
+        request.Varint(KeyCallNames.ShardsOf(topology));
+        request.Varint((ulong)maxBytes);
+        return Parse(await link.AskAsync(primary, KeyCallNames.Changes, request, cancellation), place);
+    }
+
     private static Cursor Parse(ReadOnlySpan<byte> bytes)
     {
         var reader = new ByteReader(bytes);
@@ -56,22 +74,22 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         return cursor;
     }
 
-    private static Step Parse(ReadOnlyMemory<byte> answer, LogPlace asked)
+    private static ShardStep Parse(ReadOnlyMemory<byte> answer, LogPlace asked)
     {
         var reader = new ByteReader(answer.Span);
         var (place, lost, hasMore) = (LogPlace.Read(ref reader), reader.Text(MaxReasonBytes), reader.Bool());
         KeyMessages.RequireAnswer(!reader.Failed && place.Shard == asked.Shard);
         var gap = lost.Length == 0 ? null
             : new ArchiveGap(asked.ThroughMs, place.ThroughMs + 1, $"keys of shard {asked.Shard}: {lost}");
-        return new Step(place, answer[^reader.Remaining..], hasMore, gap);
+        return new ShardStep(place, answer[^reader.Remaining..], hasMore, gap);
     }
 
     /// <summary>A shard without slots cannot be read: its last writes are known only from their new owner.</summary>
-    private Step Ended(LogPlace place)
+    private ShardStep Ended(LogPlace place)
     {
         var record = new ChangeRecord(place);
         record.Unknown(place.ThroughMs, NowMs);
-        return new Step(place with { HasSlots = false }, place.HasSlots ? record.Written : default, IsIdle: true);
+        return new ShardStep(place with { HasSlots = false }, place.HasSlots ? record.Written : default, IsIdle: true);
     }
 
     private async Task<ChangeBatch> ReadAsync(
@@ -95,8 +113,8 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
                 failure.IsTransient && (before is not null || !topology.HasSlots(primary)))
             {
                 // A node that refuses is alive, and will soon give the rest of its log.
-                return topology.HasSlots(primary) ? new Step(place with { HasSlots = true })
-                    : failure.Status == 421 && place.HasSlots && NowMs - place.ThroughMs < 10_000 ? new Step(place)
+                return topology.HasSlots(primary) ? new ShardStep(place with { HasSlots = true })
+                    : failure.Status == 421 && place.HasSlots && NowMs - place.ThroughMs < 10_000 ? new ShardStep(place)
                     : Ended(place);
             }
         }));
@@ -116,22 +134,17 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
             gaps is [] ? null : new ArchiveGap(gaps.Min(gap => gap.FromMs), gaps.Max(gap => gap.ToMs), gaps[0].Reason));
     }
 
-    private async Task<Step> AskAsync(
+    private async Task<ShardStep> AskAsync(
         Topology topology, NodeRecord primary, LogPlace place, int maxBytes, CancellationToken cancellation)
     {
-        var request = KeyMessages.Request();
-        place.Write(request);
-        request.Varint(topology.Version);
-        request.Varint(KeyCallNames.ShardsOf(topology));
-        request.Varint((ulong)maxBytes);
         var patience = _patience.GetValueOrDefault(primary.Id, Patience);
         using var timeout = new CancellationTokenSource(topology.HasSlots(primary) ? patience : Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
-            var answer = await link.AskAsync(primary, KeyCallNames.Changes, request, either.Token);
+            var step = await ReadShardAsync(link, topology, primary, place, maxBytes, either.Token);
             _patience.TryRemove(primary.Id, out _);
-            return Parse(answer, place);
+            return step;
         }
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {
@@ -141,9 +154,4 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
     }
 
     private sealed record Cursor(ClusterId Cluster, ulong Version, long ReadMs, List<LogPlace> Places);
-
-    /// <summary>What one shard gave. One that is idle has no slots, and does not hold up the time.</summary>
-    private sealed record Step(
-        LogPlace Place, ReadOnlyMemory<byte> Record = default, bool HasMore = false, ArchiveGap? Gap = null,
-        bool IsIdle = false);
 }

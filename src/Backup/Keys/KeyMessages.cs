@@ -1,5 +1,6 @@
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -38,6 +39,13 @@ internal static class KeyMessages
 
     public static NodeRecord? PrimaryOf(this Topology topology, NodeId shard) =>
         topology.Primaries().FirstOrDefault(node => KeyCallNames.ShardOf(node) == shard);
+
+    /// <summary>The databases beyond the slots exist only in standalone mode, where one node owns all slots.</summary>
+    public static NodeRecord? OwnerOfTable(this Topology topology, int table) => topology.OwnerOf(Tables.SlotOf(table));
+
+    /// <summary>The shards that own slots. Each has a catalog of its own.</summary>
+    public static NodeId[] OwningShards(this Topology topology) =>
+        [.. topology.Primaries().Where(node => topology.SlotCountOf(node.Id) > 0).Select(KeyCallNames.ShardOf)];
 
     /// <summary>Whether a primary owns or imports slots. One that does not may be down without harm.</summary>
     public static bool HasSlots(this Topology topology, NodeRecord primary) =>

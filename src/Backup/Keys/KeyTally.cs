@@ -2,18 +2,21 @@ using System.Buffers.Binary;
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;
 
 /// <summary>Counts and hashes the keys in the records of slot copies, however these are ordered and cut.</summary>
+/// <remarks>The entries of the catalog are hashed, but are not counted as keys.</remarks>
 /// <param name="horizonMs">The digest leaves out what expires before; null to count only.</param>
 internal sealed class KeyTally(long? horizonMs)
 {
     private readonly ByteWriter _key = new();
     private readonly ByteWriter _input = new();
     private EntryType _type = EntryType.None;
+    private int _table;
     private long _expireAtMs;
     private long _elements;
     private UInt128 _contents;
@@ -35,12 +38,13 @@ internal sealed class KeyTally(long? horizonMs)
                 continue;
             }
 
-            if (_type is EntryType.None or EntryType.String || !reader.Key.SequenceEqual(_key.Written))
+            if (_type is EntryType.None or EntryType.String || reader.Slot != _table
+                || !reader.Key.SequenceEqual(_key.Written))
             {
                 EndKey();
                 _key.Raw(reader.Key);
-                (_type, _expireAtMs) = (reader.Type, reader.ExpireAtMs);
-                keys++;
+                (_table, _type, _expireAtMs) = (reader.Slot, reader.Type, reader.ExpireAtMs);
+                keys += _table == Tables.Catalog ? 0 : 1;
             }
 
             _contents += horizonMs is null ? 0 : HashOf(reader);
@@ -72,12 +76,17 @@ internal sealed class KeyTally(long? horizonMs)
     {
         if (_type != EntryType.None && _expireAtMs >= horizonMs)
         {
+            if (_table >= HashSlot.Count)
+            {
+                _input.UInt32((uint)_table);
+            }
+
             _input.Byte((byte)_type);
             _input.UInt64((ulong)_expireAtMs);
             _input.UInt64((ulong)(_contents >> 64));
             _input.UInt64((ulong)_contents);
             _input.Raw(_key.Written);
-            _digest = Sum(_digest, new ModelDigest(1, HashInput()));
+            _digest = Sum(_digest, new ModelDigest(_table == Tables.Catalog ? 0 : 1, HashInput()));
         }
 
         _key.Clear();

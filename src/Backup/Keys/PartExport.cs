@@ -24,6 +24,20 @@ internal sealed class PartExport(
     /// <summary>Of the keys that clients see.</summary>
     public ModelDigest Digest { get; private set; }
 
+    /// <summary>The newest record of this shard's log that a copy has.</summary>
+    public LogPosition NewestOf(NodeId shard) => _runs.Where(run => run.Section?.Shard == shard)
+        .Select(run => new LogPosition(run.Section!.Epoch, run.Section.Positions[^1]))
+        .Aggregate(default(LogPosition), LogPosition.Later);
+
+    /// <summary>For a part of one table: the digest of this shard's copy.</summary>
+    public Task<ModelDigest> DigestOfAsync(NodeId shard) => link.RetryAsync(
+        async topology =>
+        {
+            await CopyAsync(topology, topology.PrimaryOf(shard) ?? throw Moved(slots.Start), slots, mustOwn: false);
+            return tally.Take();
+        },
+        cancellation);
+
     /// <summary>Copies each slot from its owner and then from its importers, so that no moving key is missed.</summary>
     public async Task CopyServedAsync()
     {
@@ -68,9 +82,9 @@ internal sealed class PartExport(
             importers[i] = reader.Node();
         }
 
-        var (file, bytes) = (reader.Varint(), (long)reader.Varint());
+        var file = reader.Varint();
         KeyMessages.RequireAnswer(!reader.Failed && section.First == wanted.Start && section.Last <= wanted.End);
-        return new Header(section, importers, file, bytes, answer[^reader.Remaining..]);
+        return new Header(section, importers, file, answer[^reader.Remaining..]);
     }
 
     private static BackupFailure Moved(int slot) =>
@@ -79,7 +93,7 @@ internal sealed class PartExport(
     /// <summary>Returns the next slot.</summary>
     private async Task<int> CopyServedAsync(Topology topology, int slot)
     {
-        if (topology.OwnerOf(slot) is not { } owner)
+        if (topology.OwnerOfTable(slot) is not { } owner)
         {
             return slot + 1;
         }
@@ -136,13 +150,17 @@ internal sealed class PartExport(
         _runs.Add(new PartRun(0, null, IsServed: false));
         KeyMessages.RequireAnswer(await AddAsync(header.Frames, header.Section, mustOwn) == header.Frames.Length);
         var pending = new ByteWriter();
-        for (var offset = 0L; offset < header.FileBytes;)
+        for (var offset = 0L; header.File != 0;)
         {
             request = KeyMessages.Request();
             request.Varint(header.File);
             request.Varint((ulong)offset);
             var page = await link.AskAsync(node, KeyCallNames.Held, request, cancellation);
-            KeyMessages.RequireAnswer(!page.IsEmpty);
+            if (page.IsEmpty)
+            {
+                break;
+            }
+
             offset += page.Length;
             pending.Raw(page.Span);
             if (await AddAsync(pending.WrittenMemory, header.Section, mustOwn) is > 0 and var taken)
@@ -183,6 +201,5 @@ internal sealed class PartExport(
         return at;
     }
 
-    private sealed record Header(
-        SlotSection Section, NodeId[] Importers, ulong File, long FileBytes, ReadOnlyMemory<byte> Frames);
+    private sealed record Header(SlotSection Section, NodeId[] Importers, ulong File, ReadOnlyMemory<byte> Frames);
 }

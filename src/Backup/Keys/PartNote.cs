@@ -1,5 +1,8 @@
+using System.Globalization;
 using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
@@ -12,7 +15,7 @@ namespace Trefoil.Backup.Keys;
 /// </param>
 internal sealed record PartRun(long Records, SlotSection? Section, bool IsServed);
 
-/// <summary>The format of a part, which has 256 slots.</summary>
+/// <summary>The format of a part, which has 256 slots, the catalog, or one further database.</summary>
 /// <remarks>
 /// A record is a version (1) and a WAL record of a plain <see cref="KeyValue.SlotMigration.SlotCopy"/>. The note is a
 /// version (1) and for each run: the number of records (varint), a kind (0 broken off, 1 other, 2 served) and, unless
@@ -21,7 +24,21 @@ internal sealed record PartRun(long Records, SlotSection? Section, bool IsServed
 internal static class PartNote
 {
     public const byte Version = 1;
-    public const int Slots = 256;
+
+    private const int Slots = 256;
+
+    /// <summary>The parts that every backup has.</summary>
+    public static SlotRange[] OfSlots { get; } =
+        [.. Enumerable.Range(0, HashSlot.Count / Slots).Select(at => new SlotRange(at * Slots, ((at + 1) * Slots) - 1))];
+
+    /// <summary>Has a run for each shard. Backups from before functions lack it.</summary>
+    public static SlotRange Catalog { get; } = new(Tables.Catalog, Tables.Catalog);
+
+    /// <summary>The parts of physical databases 1 to 15, which only a standalone backup has.</summary>
+    public static SlotRange[] OfDatabases { get; } =
+        [.. Enumerable.Range(Tables.Catalog + 1, Tables.Databases - 1).Select(at => new SlotRange(at, at))];
+
+    public static string NameOf(SlotRange tables) => tables.Start.ToString("d5", CultureInfo.InvariantCulture);
 
     public static ReadOnlyMemory<byte> Write(IEnumerable<PartRun> runs)
     {

@@ -4,26 +4,35 @@ using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>Makes the slots of one part as they were at the restore point, and sends them.</summary>
+/// <summary>Takes the next record of a table. Its bytes are valid until the task ends.</summary>
+internal delegate ValueTask RecordTaker(int table, ReadOnlyMemory<byte> record);
+
+/// <summary>Makes the tables of one part as they were at the restore point, and passes on their records.</summary>
 /// <remarks>
 /// A slot without changes passes through. Any other is built in memory, one at a time, where nothing expires: the
 /// log says when a key did.
 /// </remarks>
-internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, SlotSender sender)
+internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, RecordTaker take)
 {
     private const int SpillBytes = 4 << 20;
 
     private readonly Lazy<Keyspace> _keys = new(() => new Keyspace());
     private readonly Lazy<Keyspace> _imported = new(() => new Keyspace());
 
-    public async Task RunAsync(SnapshotPart part, int firstSlot, List<PartRun> runs, CancellationToken cancellation)
+    /// <summary>The keys of a further database go to their hash slots: it is database 0 of a sharded cluster.</summary>
+    public bool Spreads { get; init; }
+
+    public async Task RunAsync(PlannedPart part, CancellationToken cancellation)
     {
-        using var copies = new SlotSpill(Path.Combine(source.Scratch, $"keys-{firstSlot}"), SpillBytes);
+        var (tables, runs) = (part.Tables, part.Runs);
+        using var copies = new SlotSpill(Path.Combine(source.Scratch, $"keys-{tables.Start}"), SpillBytes);
         var (run, left) = (-1, 0L);
-        await foreach (var stored in source.ReadAsync(part, cancellation))
+        await foreach (var stored in part.Stored is null
+            ? AsyncEnumerable.Empty<ReadOnlyMemory<byte>>() : source.ReadAsync(part.Stored, cancellation))
         {
             for (; left == 0; left = runs[run].Records)
             {
@@ -31,7 +40,7 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, SlotS
             }
 
             left--;
-            var slot = SlotOf(stored.Span, firstSlot);
+            var slot = SlotOf(stored.Span, tables);
             if (ShardUsing(slot, runs[run]) is not { } shard)
             {
                 continue;
@@ -39,7 +48,7 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, SlotS
 
             if (PassesThrough(slot))
             {
-                await sender.AddAsync(slot, stored[1..]);
+                await take(slot, stored[1..]);
             }
             else
             {
@@ -48,20 +57,20 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, SlotS
         }
 
         KeyMessages.RequireStored(left == 0 && runs.Skip(run + 1).All(rest => rest.Records == 0));
-        foreach (var slot in Enumerable.Range(firstSlot, PartNote.Slots).Where(slot => !PassesThrough(slot)))
+        foreach (var slot in Enumerable.Range(tables.Start, tables.Count).Where(slot => !PassesThrough(slot)))
         {
-            await SendAsync(Build(slot, copies));
+            var table = Build(slot, copies);
+            await (Spreads ? SpreadAsync(table) : SendAsync(slot, table.Entries()));
+            table.Clear();
         }
-
-        await sender.FlushAsync();
     }
 
-    private static int SlotOf(ReadOnlySpan<byte> stored, int firstSlot)
+    private static int SlotOf(ReadOnlySpan<byte> stored, SlotRange tables)
     {
         var reader = new ByteReader(stored);
         var (version, slot) = (reader.Byte(), reader.UInt16());
         KeyMessages.RequireStored(
-            !reader.Failed && version == PartNote.Version && slot >= firstSlot && slot < firstSlot + PartNote.Slots);
+            !reader.Failed && version == PartNote.Version && slot >= tables.Start && slot <= tables.End);
         return slot;
     }
 
@@ -76,7 +85,7 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, SlotS
         KeyMessages.RequireStored(!effect.Failed);
     }
 
-    private bool PassesThrough(int slot) => plan.Sources[slot].Length <= 1 && !plan.Changes.Has(slot);
+    private bool PassesThrough(int slot) => !Spreads && plan.Sources[slot].Length <= 1 && !plan.Changes.Has(slot);
 
     private int? ShardUsing(int slot, PartRun run)
     {
@@ -124,22 +133,29 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, SlotS
         return result;
     }
 
-    private async Task SendAsync(SlotTable table)
+    private async Task SpreadAsync(SlotTable table)
+    {
+        foreach (var slot in table.Entries().GroupBy(entry => (int)HashSlot.Of(entry.Key)).OrderBy(slot => slot.Key))
+        {
+            await SendAsync(slot.Key, slot);
+        }
+    }
+
+    private async Task SendAsync(int slot, IEnumerable<KeyEntry> entries)
     {
         var frames = new ByteWriter();
         using var copy = new SlotCopy { IsPlain = true };
-        foreach (var entry in table.Entries())
+        foreach (var entry in entries)
         {
-            copy.Write(table.Slot, entry, frames);
+            copy.Write(slot, entry, frames);
             if (frames.Length > 0)
             {
-                await SendAsync(table.Slot, frames);
+                await SendAsync(slot, frames);
             }
         }
 
         copy.Close(frames);
-        await SendAsync(table.Slot, frames);
-        table.Clear();
+        await SendAsync(slot, frames);
     }
 
     private async Task SendAsync(int slot, ByteWriter frames)
@@ -147,7 +163,7 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, SlotS
         for (var rest = frames.WrittenMemory; !rest.IsEmpty;)
         {
             var length = (int)new ByteReader(rest.Span).UInt32();
-            await sender.AddAsync(slot, rest.Slice(sizeof(uint), length));
+            await take(slot, rest.Slice(sizeof(uint), length));
             rest = rest[(sizeof(uint) + length)..];
         }
 

@@ -1,12 +1,17 @@
 using System.Globalization;
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
 /// <summary>One shard's share of a slot: its copy in the backup, and its changes between two places.</summary>
 internal readonly record struct SlotSource(int Shard, PartRun? Run, long From = 0, long To = long.MaxValue);
+
+/// <summary>A part's tables, and what the backup has of them: nothing if it is from a cluster without them.</summary>
+internal sealed record PlannedPart(SnapshotPart? Stored, SlotRange Tables, List<PartRun> Runs);
 
 /// <summary>Says which records make each slot at the restore point.</summary>
 /// <remarks>
@@ -20,27 +25,28 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
     private readonly Dictionary<NodeId, ShardHistory> _shards = [];
     private long _order;
 
-    public List<(SnapshotPart Part, int FirstSlot, List<PartRun> Runs)> Parts { get; } = [];
+    /// <summary>The parts that hold keys: those of the slots, and then those of the further databases.</summary>
+    public List<PlannedPart> Parts { get; } = [];
+
+    public PlannedPart Catalog { get; private set; } = null!;
 
     public SlotSpill Changes { get; } = new(Path.Combine(source.Scratch, "key-changes"), SpillBytes);
 
-    /// <summary>By slot. Of two sources with the same key, the first counts.</summary>
-    public SlotSource[][] Sources { get; } = new SlotSource[HashSlot.Count][];
-
-    public static string NameOf(int firstSlot) => firstSlot.ToString("d5", CultureInfo.InvariantCulture);
+    /// <summary>By table. Of two sources with the same key, the first counts.</summary>
+    public SlotSource[][] Sources { get; } = new SlotSource[Tables.Count][];
 
     public async Task ReadAsync(CancellationToken cancellation)
     {
-        KeyMessages.RequireStored(source.Parts.Count == HashSlot.Count / PartNote.Slots);
-        foreach (var part in source.Parts)
+        var stored = source.Parts.ToDictionary(part => part.Name);
+        Parts.AddRange(PartNote.OfSlots.Concat(PartNote.OfDatabases).Select(tables => Take(stored, tables)));
+        Catalog = Take(stored, PartNote.Catalog);
+        stored.Remove(LogCopy.PartName, out var log);
+        KeyMessages.RequireStored(stored.Count == 0);
+        if (log is not null)
         {
-            var (first, runs) = (Parts.Count * PartNote.Slots, PartNote.Read(part.Note.Span));
-            KeyMessages.RequireStored(part.Name == NameOf(first));
-            Parts.Add((part, first, runs));
-            foreach (var run in runs.Where(run => run.Section is not null && (run.IsServed || source.UntilMs is not null)))
+            await foreach (var record in source.ReadAsync(log, cancellation))
             {
-                KeyMessages.RequireStored(run.Section!.First >= first && run.Section.Last < first + PartNote.Slots);
-                ShardOf(run.Section.Shard).Start(run);
+                Follow(record.Span, untilMs: null);
             }
         }
 
@@ -52,9 +58,10 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
             }
         }
 
-        for (var slot = 0; slot < HashSlot.Count; slot++)
+        for (var table = 0; table < Tables.Count; table++)
         {
-            Sources[slot] = source.UntilMs is null ? Served(slot) : AtRestorePoint(slot);
+            Sources[table] = table == Tables.Catalog ? Catalogs()
+                : source.UntilMs is null && log is null ? Served(table) : AtRestorePoint(table);
         }
     }
 
@@ -66,7 +73,29 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
     private ShardHistory ShardOf(NodeId id) =>
         _shards.TryGetValue(id, out var shard) ? shard : _shards[id] = new ShardHistory(_shards.Count);
 
-    private void Follow(ReadOnlySpan<byte> record, long untilMs)
+    private PlannedPart Take(Dictionary<string, SnapshotPart> stored, SlotRange tables)
+    {
+        KeyMessages.RequireStored(stored.Remove(PartNote.NameOf(tables), out var part) || !tables.IsValid);
+        var runs = part is null ? [] : PartNote.Read(part.Note.Span);
+        var needsAll = source.UntilMs is not null || tables == PartNote.Catalog;
+        foreach (var run in runs.Where(run => run.Section is not null && (run.IsServed || needsAll)))
+        {
+            KeyMessages.RequireStored(run.Section!.First >= tables.Start && run.Section.Last <= tables.End);
+            ShardOf(run.Section.Shard).Start(run);
+        }
+
+        return new PlannedPart(part, tables, runs);
+    }
+
+    /// <summary>Those of all shards that own slots, in the order of their first slots.</summary>
+    private SlotSource[] Catalogs() =>
+    [
+        .. Sources.Take(HashSlot.Count).SelectMany(sources => sources.Take(1)).Select(owner => owner.Shard).Distinct()
+            .Select(number => new SlotSource(
+                number, _shards.Values.First(shard => shard.Number == number).Slots[Tables.Catalog].Run)),
+    ];
+
+    private void Follow(ReadOnlySpan<byte> record, long? untilMs)
     {
         var reader = new ByteReader(record);
         KeyMessages.RequireStored(reader.Byte() == ChangeRecord.Version);

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;
@@ -31,9 +32,12 @@ internal sealed class ShardHistory(int number)
 {
     private bool _isPast;
 
+    /// <summary>The end of the log that the backup itself has. The archive has the same records again.</summary>
+    private LogPosition _backupEnd;
+
     public int Number => number;
 
-    public ShardSlot[] Slots { get; } = new ShardSlot[HashSlot.Count];
+    public ShardSlot[] Slots { get; } = new ShardSlot[Tables.Count];
 
     /// <summary>A time around the restore point in which the archive does not say what the shard held.</summary>
     public (long FromMs, long ToMs)? Unknown { get; private set; }
@@ -53,10 +57,10 @@ internal sealed class ShardHistory(int number)
 
     /// <summary>Takes the rest of a <see cref="ChangeRecord"/>, after its shard.</summary>
     /// <param name="reader">The record.</param>
-    /// <param name="untilMs">The restore point.</param>
+    /// <param name="untilMs">The restore point; null for the backup's own log, which is taken whole.</param>
     /// <param name="spill">Takes the WAL records.</param>
     /// <param name="order">Counts the WAL records of all shards.</param>
-    public void Follow(ref ByteReader reader, long untilMs, SlotSpill spill, ref long order)
+    public void Follow(ref ByteReader reader, long? untilMs, SlotSpill spill, ref long order)
     {
         var (epoch, lsn, timeMs) = (reader.Varint(), reader.Varint(), 0L);
         while (!reader.Ended)
@@ -95,6 +99,8 @@ internal sealed class ShardHistory(int number)
 
             KeyMessages.RequireStored(!reader.Failed);
         }
+
+        _backupEnd = untilMs is null ? new LogPosition(epoch, lsn) : _backupEnd;
     }
 
     private static SlotRole[] RolesIn(ReadOnlySpan<byte> slots)
@@ -117,24 +123,37 @@ internal sealed class ShardHistory(int number)
 
     private void Take(ReadOnlySpan<byte> record, ref ulong epoch, ulong lsn, SlotSpill spill, long order)
     {
-        var effects = new EffectReader(record);
-        if (effects.IsClearAll)
+        if (EpochRecord.TryRead(record, out _, out var begun))
         {
-            for (var slot = 0; slot < HashSlot.Count; slot++)
-            {
-                Slots[slot].From = Slots[slot].Lacks(slot, epoch, lsn) ? order : Slots[slot].From;
-            }
-        }
-        else if (effects.Failed)
-        {
-            KeyMessages.RequireStored(EpochRecord.TryRead(record, out _, out var begun));
-
             // Epoch 0 only marks a copy as unlike all others.
             epoch = begun == 0 ? epoch : begun;
+            return;
         }
-        else if (Slots[effects.Slot].Lacks(effects.Slot, epoch, lsn))
+
+        if (!_backupEnd.IsBefore(new LogPosition(epoch, lsn)))
         {
-            spill.Add(effects.Slot, number, order, record);
+            return;
+        }
+
+        if (new EffectReader(record).IsClearAll)
+        {
+            for (var slot = 0; slot < Tables.Count; slot++)
+            {
+                var isCleared = slot != Tables.Catalog && Slots[slot].Lacks(slot, epoch, lsn);
+                Slots[slot].From = isCleared ? order : Slots[slot].From;
+            }
+
+            return;
+        }
+
+        foreach (var part in new RecordParts(record))
+        {
+            var effects = new EffectReader(part);
+            KeyMessages.RequireStored(!effects.Failed && !effects.IsClearAll);
+            if (Slots[effects.Slot].Lacks(effects.Slot, epoch, lsn))
+            {
+                spill.Add(effects.Slot, number, order, part);
+            }
         }
     }
 

@@ -25,8 +25,12 @@ internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long>
     /// <summary>A slot may be half written, and has to be sent again from its start.</summary>
     public bool IsBroken { get; private set; }
 
+    /// <summary>The shard that gets the records; null for the owner of each.</summary>
+    public NodeId? Shard { get; init; }
+
     public ModelDigest TakeDigest() => _tally.Take();
 
+    /// <summary>An empty record only empties the slot.</summary>
     public async ValueTask AddAsync(int slot, ReadOnlyMemory<byte> record)
     {
         if (slot != _slot ? _frames.Length >= BatchBytes : _frames.Length + record.Length > MaxRequestBytes)
@@ -41,7 +45,10 @@ internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long>
             Append(_clear.Written, 0, beginsSlot: true);
         }
 
-        Append(record.Span, _tally.Add(record.Span), beginsSlot: false);
+        if (!record.IsEmpty)
+        {
+            Append(record.Span, _tally.Add(record.Span), beginsSlot: false);
+        }
     }
 
     public async Task FlushAsync()
@@ -64,17 +71,20 @@ internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long>
         _frames.Raw(record);
     }
 
+    private NodeRecord? OwnerOf(Topology topology, int slot) =>
+        Shard is { } shard ? topology.PrimaryOf(shard) : topology.OwnerOfTable(slot);
+
     private int StartOf(int record) => record < _records.Count ? _records[record].Start : _frames.Length;
 
     /// <summary>Sends records from this one on to its owner, and returns how many were stored.</summary>
     private async Task<int> SendAsync(Topology topology, int first)
     {
         var (slot, start, _, beginsSlot) = _records[first];
-        var owner = topology.OwnerOf(slot) ?? throw new BackupFailure(
+        var owner = OwnerOf(topology, slot) ?? throw new BackupFailure(
             $"Slot {slot} has no owner. Assign all slots, as 'redis-cli --cluster fix' does, and restore again.")
         { IsTransient = true };
         var end = first + 1;
-        while (end < _records.Count && topology.Owns(owner.Id, _records[end].Slot)
+        while (end < _records.Count && OwnerOf(topology, _records[end].Slot)?.Id == owner.Id
             && StartOf(end + 1) - start <= MaxRequestBytes)
         {
             end++;

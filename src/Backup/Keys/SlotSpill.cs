@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;
@@ -10,8 +11,8 @@ internal readonly record struct SpilledRecord(int Shard, long Order, ReadOnlyMem
 /// <remarks>One thread adds; afterwards any may read.</remarks>
 internal sealed class SlotSpill(string path, int memoryBytes) : IDisposable
 {
-    private readonly ByteWriter?[] _buffers = new ByteWriter?[HashSlot.Count];
-    private readonly List<(long Offset, int Length)>?[] _extents = new List<(long, int)>?[HashSlot.Count];
+    private readonly ByteWriter?[] _buffers = new ByteWriter?[Tables.Count];
+    private readonly List<(long Offset, int Length)>?[] _extents = new List<(long, int)>?[Tables.Count];
     private SafeFileHandle? _file;
     private long _fileBytes;
     private long _buffered;
@@ -71,7 +72,7 @@ internal sealed class SlotSpill(string path, int memoryBytes) : IDisposable
     {
         var blocks = new List<ReadOnlyMemory<byte>>();
         var start = _fileBytes;
-        for (var slot = 0; slot < HashSlot.Count; slot++)
+        for (var slot = 0; slot < Tables.Count; slot++)
         {
             if (_buffers[slot] is { } buffer)
             {

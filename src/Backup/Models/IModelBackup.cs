@@ -20,6 +20,9 @@ internal interface IModelBackup
     /// <param name="cancellation">Ends the call.</param>
     Task<ChangeBatch> ReadChangesAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation);
 
+    /// <summary>Fails if this cluster cannot take the source. Called before anything of any model is written.</summary>
+    Task CheckTargetAsync(IRestoreSource source, CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Writes the source into the cluster. After an interruption, a second call completes the work.</summary>
     /// <returns>What <see cref="DigestAsync"/> must then give, computed from the source alone.</returns>
     Task<ModelDigest> RestoreAsync(IRestoreSource source, CancellationToken cancellation);

@@ -6,6 +6,9 @@ internal interface ISnapshotWriter
     /// <summary>Begins a part. A restore sees the parts in the ordinal order of their names.</summary>
     IPartWriter Begin(string name);
 
+    /// <summary>Begins a part that the rate limit does not hold up: its source keeps records only for a while.</summary>
+    IPartWriter BeginUnlimited(string name) => Begin(name);
+
     /// <summary>For the progress display: about how many items the model has.</summary>
     void Expect(long items);
 }

@@ -80,6 +80,17 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         using var scratch = new ScratchDirectory(options.Scratch);
         if (resumed is null)
         {
+            foreach (var model in models)
+            {
+                var stored = manifest.Models.First(stored => stored.Name == model.Name);
+                var source = new RestoreSource(repository, plan, stored, new(RunPhase.Check, model.Name, null))
+                {
+                    HorizonMs = repository.NowMs,
+                    Scratch = scratch.Empty(),
+                };
+                await model.CheckTargetAsync(source, cancellation);
+            }
+
             // The check may have taken long, and a client may have written meanwhile.
             await RefuseDataAsync(models, cancellation);
             await cluster.State.WriteRestoreMarkAsync(mark.Encode(), cancellation);

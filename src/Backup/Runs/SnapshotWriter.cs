@@ -23,13 +23,15 @@ internal sealed class SnapshotWriter(ChunkUploads uploads, RateLimit limit, Prog
 
     public IPartWriter Begin(string name) => new Part(name, _parts, uploads, limit, meter);
 
+    public IPartWriter BeginUnlimited(string name) => new Part(name, _parts, uploads, null, meter);
+
     public void Expect(long items) => meter.Expect(items);
 
     private static bool EndsChunk(ReadOnlySpan<byte> record) =>
         ((Crc32C.Of(record) * 0x9E3779B97F4A7C15UL) >> 32) % (MeanChunkBytes - MinChunkBytes) <= (ulong)record.Length;
 
     private sealed class Part(
-        string name, ConcurrentDictionary<string, ManifestPart> parts, ChunkUploads uploads, RateLimit limit,
+        string name, ConcurrentDictionary<string, ManifestPart> parts, ChunkUploads uploads, RateLimit? limit,
         ProgressMeter meter)
         : IPartWriter
     {
@@ -49,7 +51,7 @@ internal sealed class SnapshotWriter(ChunkUploads uploads, RateLimit limit, Prog
                 await CutAsync(cancellation);
             }
 
-            await limit.WaitAsync(record.Length, cancellation);
+            await (limit?.WaitAsync(record.Length, cancellation) ?? Task.CompletedTask);
         }
 
         public async Task CompleteAsync(ReadOnlyMemory<byte> note, CancellationToken cancellation)

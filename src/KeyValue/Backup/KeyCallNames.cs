@@ -4,21 +4,24 @@ using Trefoil.Sharding;
 namespace Trefoil.KeyValue.Backup;
 
 /// <summary>The calls of <c>trefoil backup</c> for keys. Each request and answer starts with <see cref="Version"/>.</summary>
-/// <remarks>Numbers are varints. <em>Frames</em> are records of a plain slot copy, each after a 4-byte length.</remarks>
+/// <remarks>
+/// Numbers are varints. <em>Frames</em> are records of a plain slot copy, each after a 4-byte length. A slot is any of
+/// the <see cref="Store.Tables"/>.
+/// </remarks>
 internal static class KeyCallNames
 {
     public const byte Version = 1;
 
-    /// <summary>Shard → the number of keys that it serves.</summary>
+    /// <summary>Shard → the number of keys that it serves, and of its function libraries.</summary>
     public const string Count = "keys/count";
 
     /// <summary>
     /// Shard, least topology version, first slot, last slot, whether it must own them → a <see cref="SlotSection"/>,
-    /// the shards that import its one slot, the id and length of a held file (0: none), frames.
+    /// the shards that import its one slot, the id of a held file (0: none), frames.
     /// </summary>
     public const string Export = "keys/export";
 
-    /// <summary>File id, offset → the next bytes of the frames that an export left in a file.</summary>
+    /// <summary>File id, offset → the next bytes of the frames that an export left in a file; none at its end.</summary>
     public const string Held = "keys/held";
 
     /// <summary>

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Backup;
@@ -22,7 +23,7 @@ internal sealed record SlotSection(
     {
         var (shard, epoch, version, role) = (reader.Node(), reader.Varint(), reader.Varint(), (SlotRole)reader.Byte());
         var (first, count) = (reader.Varint(), reader.Varint());
-        if (role > SlotRole.Importer || first >= HashSlot.Count || count == 0 || count > HashSlot.Count - first)
+        if (role > SlotRole.Importer || first >= Tables.Count || count == 0 || count > Tables.Count - first)
         {
             reader.Fail();
             (first, count) = (0, 0);

@@ -8,16 +8,18 @@ namespace Trefoil.Node.Backup;
 internal sealed class KeyCalls : IDisposable
 {
     private readonly KeyFiles _files;
+    private readonly HeldCopies _held;
     private readonly KeyFeed _feed;
 
     public KeyCalls(KeyValueServer server, BackupCalls calls, string directory)
     {
         _files = new KeyFiles(directory, server.Time);
+        _held = new HeldCopies(_files, server.Time);
         _feed = new KeyFeed(server);
-        var (export, restore) = (new KeyExport(server, _files), new KeyRestore(server, _files));
+        var (export, restore) = (new KeyExport(server, _files, _held), new KeyRestore(server, _files));
         calls.Reads[KeyCallNames.Count] = (request, _) => Task.FromResult(export.Count(request.Span));
         calls.Reads[KeyCallNames.Export] = export.CopyAsync;
-        calls.Reads[KeyCallNames.Held] = (request, _) => Task.FromResult(export.ReadHeld(request.Span));
+        calls.Reads[KeyCallNames.Held] = _held.ReadAsync;
         calls.Reads[KeyCallNames.Changes] = _feed.ReadAsync;
         calls.Writes[KeyCallNames.Import] = restore.ImportAsync;
         calls.Writes[KeyCallNames.Stage] = (request, _) => Task.FromResult(restore.Stage(request));
@@ -50,5 +52,6 @@ internal sealed class KeyCalls : IDisposable
     {
         _feed.Dispose();
         _files.Dispose();
+        _held.Dispose();
     }
 }

@@ -11,7 +11,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Node.Backup;
 
 /// <summary>Copies slots for a backup, each as it is at one moment.</summary>
-internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
+internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopies held)
 {
     private const int AnswerBytes = 2 << 20;
 
@@ -25,8 +25,15 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
         KeyCalls.Require(reader.Ended);
         _ = new KeyTerm(server, shard);
         var (view, answer) = (server.View, KeyCalls.Answer());
-        answer.Varint((ulong)Enumerable.Range(0, HashSlot.Count).Where(view.Serves)
+        answer.Varint((ulong)Enumerable.Range(0, Tables.Count)
+            .Where(slot => slot != Tables.Catalog && RoleIn(view, slot) != SlotRole.None)
             .Sum(slot => (long)server.Store.CountIn(slot)));
+        var catalog = server.Store.Table(Tables.Catalog);
+        lock (catalog)
+        {
+            answer.Varint((ulong)catalog.Entries().Count(entry => entry.Key.StartsWith(Tables.FunctionPrefix)));
+        }
+
         return answer.WrittenMemory;
     }
 
@@ -55,7 +62,6 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
             answer.Varint((ulong)copy.Importers.Length);
             Array.ForEach(copy.Importers, answer.Node);
             answer.Varint(copy.File);
-            answer.Varint((ulong)copy.FileBytes);
             answer.Raw(copy.Frames.Written);
             return answer.WrittenMemory;
         }
@@ -66,37 +72,25 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
         }
     }
 
-    public ReadOnlyMemory<byte> ReadHeld(ReadOnlySpan<byte> request)
-    {
-        var reader = KeyCalls.Open(request);
-        var (id, offset) = (reader.Varint(), (long)reader.Varint());
-        KeyCalls.Require(reader.Ended && offset >= 0);
-        var left = files.LengthOf(id) - offset;
-        KeyCalls.Require(left > 0);
-        var answer = new byte[1 + Math.Min(left, AnswerBytes)];
-        answer[0] = KeyCallNames.Version;
-        files.Read(id, offset, answer.AsMemory(1));
-        if (left <= AnswerBytes)
-        {
-            files.Drop(id);
-        }
-
-        return answer;
-    }
-
     private static (NodeId Shard, ulong Version, SlotRange Slots, bool MustOwn) Parse(ReadOnlySpan<byte> request)
     {
         var reader = KeyCalls.Open(request);
         var (shard, version, first, last) = (reader.Node(), reader.Varint(), reader.Varint(), reader.Varint());
         var mustOwn = reader.Bool();
-        KeyCalls.Require(reader.Ended && first <= last && last < HashSlot.Count);
+        KeyCalls.Require(reader.Ended && first <= last && last < Tables.Count);
         return (shard, version, new SlotRange((int)first, (int)last), mustOwn);
     }
 
-    private static SlotRole RoleIn(ClusterView view, int slot) =>
-        view.Owns(slot) ? SlotRole.Owner : view.Serves(slot) ? SlotRole.Importer : SlotRole.None;
+    /// <summary>Each shard has its own catalog. The further databases go with the slots.</summary>
+    private static SlotRole RoleIn(ClusterView view, int slot) => slot switch
+    {
+        Tables.Catalog => SlotRole.Owner,
+        > Tables.Catalog => view.Owns(slot) ? SlotRole.Owner : SlotRole.None,
+        _ => view.Owns(slot) ? SlotRole.Owner : view.Serves(slot) ? SlotRole.Importer : SlotRole.None,
+    };
 
-    private static NodeId[] ImportersOf(ClusterView view, int slot) => !view.HasMarks || !view.Owns(slot) ? [] :
+    private static NodeId[] ImportersOf(ClusterView view, int slot) =>
+        !view.HasMarks || slot >= HashSlot.Count || !view.Owns(slot) ? [] :
         [.. view.Topology.Nodes.Where(node => view.Topology.Marks.Find(slot, node.Id)?.Kind == SlotMarkKind.Importing)
             .Select(KeyCallNames.ShardOf)];
 
@@ -136,16 +130,15 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
             reader = new SlotReader(table);
         }
 
+        if (isLarge)
+        {
+            copy.File = held.Start(reader, slot);
+            return true;
+        }
+
         using (reader)
         {
-            if (isLarge)
-            {
-                WriteToFile(copy, reader, slot);
-            }
-            else
-            {
-                WriteSorted(copy, reader, slot);
-            }
+            WriteSorted(copy, reader, slot);
         }
 
         return true;
@@ -173,19 +166,6 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
         table.Clear();
     }
 
-    private void WriteToFile(Copy copy, SlotReader reader, int slot)
-    {
-        copy.File = files.Create();
-        using var plain = new SlotCopy { IsPlain = true };
-        var sink = new RecordSink(plain, slot, copy.Frames) { KeepsStringsWhole = true };
-        for (var more = true; more; copy.Frames.Clear())
-        {
-            more = sink.Write(reader);
-            files.Write(copy.File, copy.FileBytes, copy.Frames.WrittenMemory);
-            copy.FileBytes += copy.Frames.Length;
-        }
-    }
-
     /// <summary>An answer in the making.</summary>
     private sealed class Copy(int first, SlotRole role, bool mustOwn, ulong position) : IDisposable
     {
@@ -210,8 +190,6 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files)
         public ByteWriter Frames { get; } = new();
 
         public ulong File { get; set; }
-
-        public long FileBytes { get; set; }
 
         public bool HasRoom => Frames.Length < AnswerBytes && File == 0 && Importers.Length == 0;
 

@@ -1,10 +1,12 @@
 using Trefoil.Assertions.Model;
 using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Backup;
 
@@ -66,7 +68,8 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
                 continue;
             }
 
-            KeyCalls.Require((!key.IsEmpty && key == reader.Key) || HashSlot.Of(reader.Key) == reader.Slot);
+            KeyCalls.Require(reader.Slot == Tables.Catalog ? IsCatalogEntry(reader)
+                : reader.Slot > Tables.Catalog || (!key.IsEmpty && key == reader.Key) || HashSlot.Of(reader.Key) == reader.Slot);
             key = reader.Key;
             hasStrings |= reader.Type == EntryType.String;
             KeyCalls.Require(reader.Type is EntryType.String or EntryType.None
@@ -82,6 +85,27 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         var growth = effects == 1 && reader.Kind == EffectKind.ClearSlot ? 0
             : record.Length + ((long)effects * BytesPerEffect);
         return new Checked(record, reader.Slot, collections, growth);
+    }
+
+    private static bool IsCatalogEntry(CopyReader entry) =>
+        entry is { Kind: EffectKind.SetString, ExpireAtMs: KeyedValue.NoExpiry }
+        && (entry.Key.SequenceEqual(DatabaseLayout.Key)
+            ? DatabaseLayout.TryRead(entry.Bytes, out _)
+            : entry.Key.StartsWith(Tables.FunctionPrefix));
+
+    /// <summary>Every member must understand the table, and only a standalone cluster may have further databases.</summary>
+    private static void RequireTable(int table, ClusterView view)
+    {
+        if (table > Tables.Catalog && view is not { IsStandalone: true, IsClosing: false })
+        {
+            throw BackupRefusal.Malformed("a sharded cluster has only database 0: restore into a standalone one");
+        }
+
+        if (table == Tables.Catalog && FeatureLevel.Of(view.Topology) < FeatureLevel.Standalone)
+        {
+            throw BackupRefusal.Malformed(
+                $"function libraries need feature level {FeatureLevel.Standalone}: raise it, and restore again");
+        }
     }
 
     private List<Checked> Parse(ReadOnlyMemory<byte> request)
@@ -127,14 +151,28 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         lock (table)
         {
             var view = server.View;
-            if (!term.Lasts || !view.Owns(record.Slot) || view.MarkOf(record.Slot) is not null || table.IsBarred)
+            var isCatalog = record.Slot == Tables.Catalog;
+            if (!term.Lasts || table.IsBarred
+                || (!isCatalog && (!view.Owns(record.Slot) || view.MarkOf(Tables.SlotOf(record.Slot)) is not null)))
             {
                 return false;
             }
 
+            // A cluster without functions keeps a log and snapshots that release 0.1.0 can read.
+            if (isCatalog && record.Growth == 0 && table.Count == 0)
+            {
+                return true;
+            }
+
+            RequireTable(record.Slot, view);
             RequireTypes(record, table);
             table.Import(record.Bytes.Span);
             table.RemoveExpired(server.NowMs, int.MaxValue);
+            if (isCatalog)
+            {
+                server.Store.ReadLayout();
+            }
+
             return true;
         }
     }

@@ -41,10 +41,10 @@ internal sealed class Disaster(TestRepository repository) : IAsyncDisposable
 
     public async Task RunAsync(Site site, int bulkKeys, bool movesSlots)
     {
-        Data = await FixedData.WriteAsync(site, bulkKeys);
+        Data = await FixedData.WriteAsync(site, bulkKeys, usesDatabases: !movesSlots);
         await StartArchiverAsync(site);
         await BackUpUnchangedDataAsync(site);
-        History.Start(site);
+        History.Start(site, spansSlots: !movesSlots);
         await History.GrowAsync();
         await BackUpThroughFailoverAsync(site, bytesPerSecond: bulkKeys * 500);
         await (movesSlots ? site.AddPrimaryAsync() : Task.CompletedTask);

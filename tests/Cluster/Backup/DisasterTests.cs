@@ -18,6 +18,7 @@ public sealed class DisasterTests
         }
 
         var recovery = new Recovery(repository, disaster);
+        await recovery.MeetShardedTargetAsync();
         await using (var target = await Site.StartAsync(1))
         {
             await recovery.MeetDamageAsync(target);

@@ -7,7 +7,8 @@ namespace Trefoil.Cluster.Backup;
 
 /// <summary>Data that is written once, with a user and a setting, and what the first cluster answered about it.</summary>
 /// <param name="bulkKeys">How many keys of 1000 bytes it has.</param>
-internal sealed class FixedData(int bulkKeys)
+/// <param name="usesDatabases">It also has a key that SWAPDB brought to database 7.</param>
+internal sealed class FixedData(int bulkKeys, bool usesDatabases)
 {
     private static readonly string[] Lenses =
         ["recency", "all", "confidence", "vote", "authority", "consensus", "skeptic", "layered"];
@@ -23,9 +24,9 @@ internal sealed class FixedData(int bulkKeys)
     /// <summary>The claim that wins by recency, so that its retraction changes the answers.</summary>
     public string Winner { get; private set; } = "";
 
-    public static async Task<FixedData> WriteAsync(Site site, int bulkKeys)
+    public static async Task<FixedData> WriteAsync(Site site, int bulkKeys, bool usesDatabases = false)
     {
-        var data = new FixedData(bulkKeys);
+        var data = new FixedData(bulkKeys, usesDatabases);
         await Task.WhenAll(data.WriteKeysAsync(site), data.WriteClaimsAsync(site), WritePointsAsync(site));
         await site.ChangeAsync("ACL", "SETUSER", "ann", "on", ">ann-pw", "~type:*", "+@all", "-@dangerous");
         await site.ChangeAsync("CONFIG", "SET", "assertion-cool-down", "4711");
@@ -51,6 +52,11 @@ internal sealed class FixedData(int bulkKeys)
         Assert.Equal("text", (await ann.SendAsync("GET", "type:string")).Text);
         Assert.StartsWith("NOPERM", (await ann.SendAsync("GET", "bulk:0")).Text, StringComparison.Ordinal);
         Assert.Equal("assertion-cool-down 4711", await site.CallAsync(site.Running.First(), "CONFIG", "GET", "assertion-cool-down"));
+        if (usesDatabases)
+        {
+            await using var seventh = site.ClientOf("ann", "ann-pw", database: 7);
+            Assert.Equal("swapped", (await seventh.SendAsync("GET", "type:string")).Text);
+        }
     }
 
     private IEnumerable<(string Name, Func<Task<string>> Ask)> Questions(Site site)
@@ -91,6 +97,13 @@ internal sealed class FixedData(int bulkKeys)
         {
             Assert.All(await Task.WhenAll(group.Select(write => site.Keys.SendAsync(write.Split(' ')))),
                 reply => Assert.False(reply.IsError, reply.Text));
+        }
+
+        if (usesDatabases)
+        {
+            await using var third = site.ClientOf("", "", database: 3);
+            Assert.Equal("OK", (await third.SendAsync("SET", "type:string", "swapped")).Text);
+            Assert.Equal("OK", await site.CallAsync((await site.PrimariesAsync())[0], "SWAPDB", "3", "7"));
         }
     }
 

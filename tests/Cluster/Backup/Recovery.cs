@@ -22,6 +22,16 @@ internal sealed class Recovery(TestRepository repository, Disaster disaster)
         AssertFails(await repository.RunAsync("restore", target, options), "not empty");
     }
 
+    /// <summary>A cluster that is not standalone refuses the other databases, and stays as it is.</summary>
+    public async Task MeetShardedTargetAsync()
+    {
+        using var target = KeyBackupTests.StaticNode();
+        await target.StartAsync();
+        string[] options = ["--node", $"127.0.0.1:{target.Port}", "--model", "keys", "--backup", disaster.BaseBackup];
+        AssertFails(await repository.RunAsync("restore", null, options), "database 7", "standalone", "Nothing was written");
+        Assert.Equal("0", await RespCall.RunAsync(target.Port, "DBSIZE"));
+    }
+
     /// <summary>Replays the failover and the slot move, but not the mistakes. The first attempt is killed.</summary>
     /// <returns>The digests.</returns>
     public async Task<string> RestoreUntilAsync(Func<Task<Site>> startTarget)

@@ -60,9 +60,16 @@ internal sealed class Site : IAsyncDisposable
         }
     }
 
-    public ClusterClient ClientOf(string user, string password) => new(
+    public ClusterClient ClientOf(string user, string password, int database = 0) => new(
         [.. _nodes.All.Take(_size).Select(node => new HostPort("127.0.0.1", node.Port))],
-        new() { User = user, Password = () => password, TlsAuthorities = _certs?.Authorities, Deadline = Deadline },
+        new()
+        {
+            User = user,
+            Password = () => password,
+            TlsAuthorities = _certs?.Authorities,
+            Deadline = Deadline,
+            Database = database,
+        },
         TimeProvider.System);
 
     /// <summary>Sends a command to one node; an error is returned as its text.</summary>
@@ -119,9 +126,10 @@ internal sealed class Site : IAsyncDisposable
         return (primary, killedMs);
     }
 
-    /// <summary>Starts another node and moves half of the slots to it.</summary>
+    /// <summary>Ends standalone mode, starts another node and moves half of the slots to it.</summary>
     public async Task AddPrimaryAsync()
     {
+        await ChangeAsync("CONFIG", "SET", "sharded", "yes");
         await ChangeAsync("CONFIG", "SET", "placement", "manual");
         await SeededNodes.StartAsync(_nodes[_size]);
         await SettleAsync();

@@ -9,24 +9,25 @@ namespace Trefoil.Cluster.Backup;
 /// <summary>Keeps writing to all three models, and records when each write was sent and acknowledged.</summary>
 internal sealed class WriteHistory : IAsyncDisposable
 {
-    private const string Key = "key", Element = "element", Claim = "claim", Point = "point";
+    private const string Key = "key", Pair = "pair", Element = "element", Claim = "claim", Point = "point";
 
     /// <summary>Appending is not idempotent, so these lists show a change that is replayed twice.</summary>
     private const int Lists = 8;
 
-    private static readonly string[] Kinds = [Key, Element, Claim, Point];
+    private static readonly string[] Kinds = [Key, Pair, Element, Claim, Point];
 
     private readonly ConcurrentQueue<Write> _writes = [];
     private readonly long _expiryMs = NowMs + (long)TimeSpan.FromDays(30).TotalMilliseconds;
     private CancellationTokenSource? _stop;
     private Task _writing = Task.CompletedTask;
+    private bool _spansSlots;
     private int _next;
 
     public static long NowMs => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public void Start(Site site)
+    public void Start(Site site, bool spansSlots)
     {
-        _stop = new();
+        (_stop, _spansSlots) = (new(), spansSlots);
         var stop = _stop.Token;
         _writing = Task.WhenAll(Kinds.Select(kind => Task.Run(() => RepeatAsync(site, kind, stop), stop)));
     }
@@ -77,7 +78,7 @@ internal sealed class WriteHistory : IAsyncDisposable
 
     private async Task RepeatAsync(Site site, string kind, CancellationToken stop)
     {
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(kind is Key or Element ? 40 : 150));
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(kind is Key or Pair or Element ? 40 : 150));
         while (!stop.IsCancellationRequested)
         {
             var (number, sentMs) = (Interlocked.Increment(ref _next), NowMs);
@@ -91,6 +92,7 @@ internal sealed class WriteHistory : IAsyncDisposable
     {
         Key => !(await site.Keys.SendAsync(
             ["SET", $"ledger:{n}", $"entry-{n}", .. n % 3 == 0 ? ["PXAT", $"{_expiryMs + n}"] : Array.Empty<string>()])).IsError,
+        Pair => !(await site.Keys.SendAsync("MSET", HalfOf(n, "a"), $"entry-{n}", HalfOf(n, "b"), $"entry-{n}")).IsError,
         Element => !(await site.Keys.SendAsync("RPUSH", $"ledger-list:{n % Lists}", $"entry-{n}")).IsError,
         Claim => (await site.SendAsync(
             "/v1/assertions", $$"""{"subject":"ledger/{{n}}","predicate":"is","object":{"Text":"entry-{{n}}"},"confidence":0.9}""",
@@ -119,11 +121,22 @@ internal sealed class WriteHistory : IAsyncDisposable
         return Numbers(kind switch
         {
             Key => string.Concat(await Task.WhenAll(writes.Select(write => ReadKeyAsync(site, write.Number)))),
+            Pair => string.Concat(await Task.WhenAll(writes.Select(write => ReadPairAsync(site, write.Number)))),
             Element => string.Concat((await Task.WhenAll(Enumerable.Range(0, Lists).Select(
                     list => site.Keys.SendAsync("LRANGE", $"ledger-list:{list}", "0", "-1"))))
                 .SelectMany(reply => reply.Items ?? []).Select(item => item.Text)),
             _ => (await site.QueryAsync("SELECT v FROM ledger")).Body,
         });
+    }
+
+    private string HalfOf(int n, string half) => _spansSlots ? $"pair:{n}:{half}" : $"pair:{{{n}}}:{half}";
+
+    /// <summary>A restore may lack a pair, but never a half of it.</summary>
+    private async Task<string?> ReadPairAsync(Site site, int n)
+    {
+        var halves = (await site.Keys.SendAsync("MGET", HalfOf(n, "a"), HalfOf(n, "b"))).Items;
+        Assert.Equal(halves?[0].Text, halves?[1].Text);
+        return halves?[0].Text;
     }
 
     /// <summary>A key counts only with its exact expiry.</summary>

@@ -1,5 +1,10 @@
+using System.Text;
+using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Store;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 using Trefoil.Unit.KeyValue.Replication;
+using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -10,11 +15,12 @@ internal sealed class LoneKeys : IDisposable
 {
     private readonly MemoryDisk _disk = new();
     private readonly bool _appendOnly;
+    private readonly bool _isStandalone;
     private ulong _epoch;
 
-    public LoneKeys(bool appendOnly = true)
+    public LoneKeys(bool appendOnly = true, bool standalone = false)
     {
-        _appendOnly = appendOnly;
+        (_appendOnly, _isStandalone) = (appendOnly, standalone);
         Node = Start();
         Link = new KeyLink(Node);
     }
@@ -59,6 +65,20 @@ internal sealed class LoneKeys : IDisposable
         return Node.Server.NowMs;
     }
 
+    /// <summary>The keys of each database as clients see them, and the function libraries.</summary>
+    public string Everything()
+    {
+        var lines = Node.Libraries();
+        for (var database = 0; database < Tables.Databases; database++)
+        {
+            Node.Keys.VisitAll(
+                long.MinValue,
+                entry => lines.Add($"{database} {Encoding.Latin1.GetString(entry.Key)} {KeyDigest.OfValue(entry)}"), database);
+        }
+
+        return string.Join('\n', lines.Order(StringComparer.Ordinal));
+    }
+
     public void Restart()
     {
         Node.Dispose();
@@ -74,7 +94,10 @@ internal sealed class LoneKeys : IDisposable
 
     private Copy Start()
     {
-        var node = Copy.Open(_disk, Clock, _appendOnly, backlogBytes: 8192);
+        var cluster = RespSession.Whole();
+        cluster.Commit(id => new TopologyCommand.SetSetting(id, FeatureLevel.Key, $"{FeatureLevel.Newest}"));
+        cluster.Commit(id => new TopologyCommand.SetSetting(id, PlacementSettings.StandaloneKey, _isStandalone ? "true" : ""));
+        var node = Copy.Open(_disk, Clock, _appendOnly, backlogBytes: 8192, cluster: cluster);
         node.Replica.HasPeers = false;
         node.Lead(node.Server.Cluster.Topology.ClusterId, ++_epoch);
         return node;

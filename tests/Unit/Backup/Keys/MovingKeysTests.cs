@@ -70,6 +70,26 @@ public sealed class MovingKeysTests : IDisposable
         Assert.Equal(contents, await LoneKeys.RestoredAsync(_archive));
     }
 
+    [Fact]
+    public async Task The_libraries_of_all_shards_are_restored_to_every_primary()
+    {
+        _shards.Commit(id => new TopologyCommand.SetSetting(id, FeatureLevel.Key, $"{FeatureLevel.Newest}"));
+        _shards.Commit(id => new TopologyCommand.MoveSlot(id, TwoShards.SlotOf("a"), _shards.SourceId, _shards.TargetId));
+        _shards.Source.SetLibrary("both", "of the first slot");
+        _shards.Target.SetLibrary("both", "of a later slot");
+        _shards.Target.SetLibrary("second", "code");
+        var token = TestContext.Current.CancellationToken;
+        await _link.Model.ExportAsync(_archive, token);
+        var uneven = await _link.Model.DigestAsync(0, token);
+
+        var expected = await _link.Model.RestoreAsync(_archive, token);
+
+        Assert.Equal(expected, await _link.Model.DigestAsync(0, token));
+        Assert.NotEqual(expected, uneven);
+        Assert.All([_shards.Source, _shards.Target], node =>
+            Assert.Equal(["function:both of the first slot", "function:second code"], node.Libraries()));
+    }
+
     public void Dispose()
     {
         _steps.ForEach(step => step.Backup.Dispose());

@@ -40,6 +40,8 @@ internal sealed class StoredKeys : ISnapshotWriter, IRestoreSource, IDisposable
 
     public IPartWriter Begin(string name) => _parts[name] = new Part();
 
+    public void Remove(string part) => Assert.True(_parts.TryRemove(part, out _));
+
     public void Expect(long items) => Assert.True(items >= 0);
 
     public void Restored(long items) => Assert.True(items >= 0);
