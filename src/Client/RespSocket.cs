@@ -152,6 +152,19 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation = default) =>
         _socket.ReceiveAsync(buffer, cancellation);
 
+    /// <summary>Half-closes the connection. A failure shows at the next read.</summary>
+    public void ShutdownSend()
+    {
+        try
+        {
+            _socket.Socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        {
+            Error = SocketError.NotConnected;
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _socket.Dispose();
 

@@ -57,6 +57,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             StopRequested = stopRequested,
             Warn = warning => KeyNotices.Warning(log, warning),
         };
+        server.Primary.ExpectsStandalone = config.MustJoin && !config.Sharded;
         server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
         stops.Push(NodeHost.Stop(server.Dispose));
         if (Configure(server, config, disk) is { } problem)

@@ -31,7 +31,16 @@ internal sealed class BlockedCommands
     {
         foreach (var (blocked, _) in _waiting)
         {
-            if (blocked.Redirection() is { } error)
+            if (blocked.Redirection() is not { } error)
+            {
+                continue;
+            }
+
+            if (blocked.Client.Route.IsAtPrimary)
+            {
+                blocked.Abandon();
+            }
+            else
             {
                 blocked.End(reply => reply.Error(error));
             }

@@ -313,7 +313,10 @@ internal sealed class Router(KeyValueServer server)
 
     private static int RedirectTo(string kind, CommandContext context, int slot, NodeRecord node)
     {
-        context.Reply.Error(Redirection(kind, slot, node, context.Server));
+        // A plain Redis client follows no redirect. It gets here only if the primary changed during its batch.
+        var isPlain = context.Client.Route.IsAtPrimary;
+        context.Client.CloseAfterReply |= isPlain;
+        context.Reply.Error(isPlain ? "TRYAGAIN The primary has changed. Reconnect" : Redirection(kind, slot, node, context.Server));
         return Refused;
     }
 

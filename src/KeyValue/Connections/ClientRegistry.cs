@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Connections;
@@ -47,6 +48,7 @@ public sealed class ClientRegistry
 
     internal void Remove(Connection connection)
     {
+        connection.Route.Close();
         connection.DropWatches();
         connection.Context.Server.PubSub.Forget(connection);
         connection.Context.Server.Monitors.Remove(connection);
@@ -71,7 +73,8 @@ public sealed class ClientRegistry
             return;
         }
 
-        foreach (var client in All)
+        // The primary applies its own limits to the clients that are relayed to it.
+        foreach (var client in All.Where(client => client.Route.State != RouteState.Outgoing))
         {
             if (idleMs > 0 && nowMs - client.LastInteractionMs > idleMs && !client.Waiting && !client.IsSubscribed && !client.IsMonitor)
             {

@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 using Trefoil.Wire.Resp;
 
@@ -61,9 +60,10 @@ internal sealed class CommandLoop(Connection client, KeyValueServer server)
     /// </remarks>
     public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
-        if (client.Opening == Opening.Unknown)
+        if (client.Route.Run(buffer, ref start, end) is { } routed)
         {
-            client.Opening = FirstCommand.Read(buffer.AsSpan(start, end - start));
+            _parked = routed == LoopState.Deferred;
+            return _parked ? Wait(new ValueTask(client.Route.Work)) : routed;
         }
 
         if (server.Monitors.Any)

@@ -88,6 +88,7 @@ public sealed partial class Connection
     internal void Sent(int bytes)
     {
         Output.Drain(bytes);
+        Route.Sent(bytes);
         _held.Bytes = Math.Max(0, _held.Bytes - bytes);
         if (Output.Length == 0)
         {

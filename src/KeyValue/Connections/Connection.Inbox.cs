@@ -53,6 +53,12 @@ public sealed partial class Connection
             return;
         }
 
+        Post(message);
+    }
+
+    /// <summary>As <see cref="Deliver"/>, for a sender that limits itself.</summary>
+    internal void Post(byte[] message)
+    {
         if (_inbox.Add(message))
         {
             Wake();

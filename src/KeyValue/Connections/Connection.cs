@@ -26,6 +26,7 @@ public sealed partial class Connection
         CreatedMs = LastInteractionMs = server.NowMs;
         Authenticated = !server.Guard.NeedsLogin;
         Context = new CommandContext(this, server);
+        Route = new ConnectionRoute(this, server);
         Loop = new CommandLoop(this, server);
     }
 
@@ -33,10 +34,10 @@ public sealed partial class Connection
     public long Id { get; }
 
     /// <summary><c>ip:port</c> of the client.</summary>
-    public string Address { get; }
+    public string Address { get; internal set; }
 
     /// <summary><c>ip:port</c> it connected to.</summary>
-    public string LocalAddress { get; }
+    public string LocalAddress { get; internal set; }
 
     /// <summary>File descriptor, or -1 if the transport does not tell.</summary>
     public int Descriptor { get; internal set; } = -1;
@@ -71,11 +72,11 @@ public sealed partial class Connection
     /// <summary>The database that SELECT chose.</summary>
     internal int Database { get; set; }
 
-    /// <summary>What its first command asked for.</summary>
-    internal Opening Opening { get; set; }
+    /// <summary>Where its commands run.</summary>
+    internal ConnectionRoute Route { get; }
 
     /// <summary>It began with TREFOIL.LOCAL: it stays on this node and sees the cluster, in either mode.</summary>
-    internal bool IsLocal => Opening == Opening.Local;
+    internal bool IsLocal => Route.State == RouteState.Local;
 
     /// <summary>It is shown a plain Redis server.</summary>
     internal bool SeesStandalone => !IsLocal && Context.Server.View.IsStandalone;
@@ -135,7 +136,11 @@ public sealed partial class Connection
     internal SnapshotStream? Streaming { get; set; }
 
     /// <summary>Closes without waiting for what is written; from any thread, at any time.</summary>
-    public void Abort() => _abort();
+    public void Abort()
+    {
+        _abort();
+        Route.Close();
+    }
 
     internal void LogIn(Caller? caller, bool gavePortPassword = false) =>
         (Caller, GavePortPassword, Granted, Authenticated) = (caller, gavePortPassword, default, true);

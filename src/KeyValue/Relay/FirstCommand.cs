@@ -12,6 +12,9 @@ internal enum Opening
 
     /// <summary>To stay on this node, and to see the cluster.</summary>
     Local,
+
+    /// <summary>To pass a client on to this node: a <see cref="Preamble"/> follows.</summary>
+    Relay,
 }
 
 /// <summary>Recognizes the first command without consuming it, so that an ordinary client's bytes stay untouched.</summary>
@@ -24,6 +27,7 @@ internal static class FirstCommand
         ("TREFOIL.LOCAL\r\n"u8.ToArray(), Opening.Local),
         ("TREFOIL.LOCAL\n"u8.ToArray(), Opening.Local),
         ("*1\r\n$12\r\nTREFOIL.PEER\r\n"u8.ToArray(), Opening.Local),
+        (Encoding.ASCII.GetBytes(Preamble.Name + " "), Opening.Relay),
     ];
 
     public static Opening Read(ReadOnlySpan<byte> input)

@@ -8,6 +8,7 @@ using Trefoil.KeyValue.Diagnostics;
 using Trefoil.KeyValue.Migration;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.PubSub;
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
@@ -56,6 +57,7 @@ public sealed class KeyValueServer : IDisposable
         Published = new PublishedSettings(this);
         Import = storage is null ? null : new KeyImport(this, storage);
         Unowned = new UnownedKeys(this);
+        Primary = new PrimaryWatch(this);
         SlowLimitsChanged();
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
         (Store.Hidden, Store.IsStandalone) = (_view.Hidden, _view.IsStandalone);
@@ -201,6 +203,9 @@ public sealed class KeyValueServer : IDisposable
 
     internal UnownedKeys Unowned { get; }
 
+    /// <summary>Where the clients of a standalone cluster belong.</summary>
+    internal PrimaryWatch Primary { get; }
+
     /// <summary>CLIENT PAUSE.</summary>
     internal ClientPause Pause { get; }
 
@@ -250,6 +255,7 @@ public sealed class KeyValueServer : IDisposable
         Busy.Tick();
         Clients.Tick(this, now);
         Guard.Sweep();
+        Primary.Tick();
         PubSub.DropMoved(View);
         Blocked.DropMoved();
         Publishes.Tick();

@@ -185,6 +185,9 @@ internal sealed unsafe class EpollConnection : IDisposable
             case Posted.Handshake when !IsClosed:
                 Admit(_admission!.OnStepped());
                 break;
+            case Posted.Mail when !IsClosed && _state == LoopState.Hungry && Client.Route.WantsTurn:
+                Continue(RunQuery());
+                break;
             case Posted.Mail when !IsClosed && Client.TakeMail():
                 _loop.MarkDirty(this);
                 break;
@@ -243,7 +246,7 @@ internal sealed unsafe class EpollConnection : IDisposable
 
             UpdateInterest();
         }
-        else if (_state == LoopState.Closing || (_state == LoopState.Hungry && _inputEnded))
+        else if (_state == LoopState.Closing || (_state == LoopState.Hungry && _inputEnded && !Client.Route.OutlivesInput()))
         {
             Close();
         }

@@ -33,12 +33,13 @@ internal sealed class PipePump(
             }
 
             var needsInput = state == LoopState.Hungry && !_hasNewInput;
-            if (state == LoopState.Closing || client.CloseAfterReply || (needsInput && _inputEnded))
+            if (state == LoopState.Closing || client.CloseAfterReply
+                || (needsInput && _inputEnded && !client.Route.OutlivesInput()))
             {
                 return;
             }
 
-            if (needsInput)
+            if (needsInput && !_inputEnded)
             {
                 Take(await _input.ReadAsync());
             }

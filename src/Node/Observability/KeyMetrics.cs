@@ -1,5 +1,6 @@
 using Trefoil.Http;
 using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.Node.Observability;
@@ -24,6 +25,12 @@ internal static class KeyMetrics
         metrics.Counter(Prefix + "_hits_total", "Reads that found their key.", () => keys()?.Store.Hits);
         metrics.Counter(Prefix + "_misses_total", "Reads that did not find their key.", () => keys()?.Store.Misses);
         metrics.Gauge(Prefix + "_clients", "Connections to the RESP port.", () => keys()?.Clients.Count);
+        metrics.Gauge(
+            Prefix + "_relayed_clients", "Connections that this node passes on to the primary, in standalone mode.",
+            () => keys()?.Primary.Count(RouteState.Outgoing));
+        metrics.Gauge(
+            Prefix + "_waiting_clients", "New connections that wait for a primary, in standalone mode.",
+            () => keys()?.Primary.Count(RouteState.Waiting));
         metrics.Counter(
             Prefix + "_rejected_connections_total", "Connections refused by the RESP port.",
             () => keys()?.Statistics.RejectedConnections.Value);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.PubSub;
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -52,6 +53,12 @@ internal static class InfoSections
         text.Add("blocked_clients", clients.Count(client => client.Waiting));
         text.Add("tracking_clients", 0);
         text.Add("clients_in_timeout_table", server.Blocked.WithTimeout);
+        if (server.Primary.IsStandalone)
+        {
+            text.Add("relay_incoming_clients", server.Primary.Count(RouteState.Incoming));
+            text.Add("relay_outgoing_clients", server.Primary.Count(RouteState.Outgoing));
+            text.Add("relay_waiting_clients", server.Primary.Count(RouteState.Waiting));
+        }
     }
 
     public static void Memory(InfoText text, KeyValueServer server)

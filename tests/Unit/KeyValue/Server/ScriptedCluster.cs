@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Replication;
@@ -10,6 +11,7 @@ internal sealed class ScriptedCluster : IClusterSource
 {
     private TopologyMachine _machine = new();
     private readonly Queue<(TaskCompletionSource<CommandResult> Answer, TopologyCommand Command)> _held = new();
+    private volatile Topology? _standalone;
     private ulong _index;
     private ulong _sequence;
 
@@ -35,14 +37,14 @@ internal sealed class ScriptedCluster : IClusterSource
     /// <summary>Proposals wait for <see cref="Release"/>.</summary>
     public bool Hold { get; set; }
 
-    public Dictionary<NodeId, NodeHealth> Health { get; } = [];
+    public ConcurrentDictionary<NodeId, NodeHealth> Health { get; } = [];
 
     /// <summary>Which of them is this one.</summary>
     public int SelfIndex { get; init; }
 
     public NodeId Self => Ids[SelfIndex];
 
-    public Topology Topology => _machine.Topology;
+    public Topology Topology => _standalone ?? _machine.Topology;
 
     public bool AcceptsWrites { get; set; } = true;
 
@@ -57,6 +59,15 @@ internal sealed class ScriptedCluster : IClusterSource
     /// <summary>A node is found there from now on.</summary>
     public void Move(int node, string host, int respPort) =>
         Apply(new TopologyCommand.UpdateNode(Next(), Ids[node], new NodeEndpoints(host, RespPort: respPort, SwimPort: respPort + 10_000), ""));
+
+    /// <summary>Lays the setting over the machine's topology, whose rules allow it only at the founding.</summary>
+    public void SetStandalone(bool isOn)
+    {
+        var topology = _machine.Topology;
+        Setting[] settings = [.. topology.Settings, new(PlacementSettings.StandaloneKey, "true")];
+        _standalone = isOn ? topology with { Settings = [.. settings.OrderBy(each => each.Key, StringComparer.Ordinal)] } : null;
+        Changed();
+    }
 
     public void Changed() => TopologyChanged?.Invoke();
 
@@ -169,7 +180,7 @@ internal sealed class ScriptedCluster : IClusterSource
     private CommandResult Apply(TopologyCommand command)
     {
         var result = _machine.Apply(++_index, command);
-        TopologyChanged?.Invoke();
+        SetStandalone(_standalone is not null);
         return result;
     }
 

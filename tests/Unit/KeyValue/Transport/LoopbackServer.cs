@@ -30,9 +30,9 @@ internal sealed class LoopbackServer(KeyValueServer server, ScriptedCluster clus
 
     public static async Task<LoopbackServer> StartAsync(
         RespTransport transport, ScriptedCluster? cluster = null, Keyspace? keys = null, KeyStorage? storage = null,
-        ServingGate? gate = null, Tls? tls = null, int? threads = null)
+        ServingGate? gate = null, Tls? tls = null, int? threads = null, AccessControl? access = null)
     {
-        var settings = new ServerSettings { IoThreads = threads ?? DefaultThreads };
+        var settings = new ServerSettings { IoThreads = threads ?? DefaultThreads, Access = access };
         cluster ??= RespSession.Whole();
         var server = new KeyValueServer(keys ?? new Keyspace(), cluster, TimeProvider.System, settings, new Prng(1), storage)
         {
@@ -73,6 +73,9 @@ internal sealed class LoopbackClient(Socket socket) : IDisposable
 
     /// <summary>Something has come that was not read.</summary>
     public bool HasReply => socket.Available > 0;
+
+    /// <summary>As the server sees it.</summary>
+    public string Address => $"127.0.0.1:{((IPEndPoint)socket.LocalEndPoint!).Port}";
 
     public Task SecureAsync(TlsDialer dialer) =>
         _link.SecureAsync(stream => dialer.HandshakeAsync(stream, "localhost", 0, CancellationToken.None));

@@ -1,0 +1,247 @@
+using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Server;
+
+namespace Trefoil.KeyValue.Relay;
+
+/// <summary>Where a connection's commands run.</summary>
+internal enum RouteState
+{
+    /// <summary>Not decided: its first command is incomplete.</summary>
+    New,
+
+    /// <summary>Here, in either mode: it began with TREFOIL.LOCAL.</summary>
+    Local,
+
+    /// <summary>Here, in either mode: a server without a port, as in the simulator, dials nobody.</summary>
+    Unrouted,
+
+    /// <summary>Here, while the cluster is not standalone.</summary>
+    Cluster,
+
+    /// <summary>Nowhere yet: it waits for a primary.</summary>
+    Waiting,
+
+    /// <summary>Here, while this node is the primary of a standalone cluster.</summary>
+    Direct,
+
+    /// <summary>As <see cref="Direct"/>, and it came through another node.</summary>
+    Incoming,
+
+    /// <summary>On the primary, to which this node passes its bytes.</summary>
+    Outgoing,
+}
+
+/// <summary>Decides where a connection's commands run, and ends it when that place is no longer right.</summary>
+/// <remarks>Belongs to the connection's flow, except for <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
+#pragma warning disable CA1001 // A token source without a timer holds nothing, and other threads may still cancel it.
+internal sealed class ConnectionRoute(Connection client, KeyValueServer server)
+#pragma warning restore CA1001
+{
+    /// <summary>How long a preamble waits on a node that may be about to learn that it is the primary.</summary>
+    private static readonly TimeSpan PreambleWait = TimeSpan.FromSeconds(1);
+
+    private readonly PrimaryWatch _watch = server.Primary;
+    private volatile RouteState _state;
+    private volatile bool _isDismissed;
+    private CancellationTokenSource? _closed;
+    private PrimarySearch? _search;
+    private RelayLink? _link;
+    private long? _preambleAt;
+    private bool _inputEnded;
+    private int _term;
+
+    public RouteState State => _state;
+
+    /// <summary>It was promised a plain Redis server, so it must never be redirected.</summary>
+    public bool IsAtPrimary => _state is RouteState.Direct or RouteState.Incoming;
+
+    /// <summary>When woken, it must run although no bytes have come.</summary>
+    public bool WantsTurn => _isDismissed || _link is { Ended.IsCompleted: true };
+
+    /// <summary>What <see cref="LoopState.Deferred"/> waits for.</summary>
+    public Task Work { get; private set; } = Task.CompletedTask;
+
+    private bool IsMisplaced => _state switch
+    {
+        RouteState.Direct or RouteState.Incoming => !_watch.StillServes(_term),
+        RouteState.Cluster => server.View.IsStandalone,
+        _ => false,
+    };
+
+    /// <summary>Takes the bytes that are not for this node; null if the rest is to run here.</summary>
+    public LoopState? Run(byte[] buffer, ref int start, int end) => _state switch
+    {
+        RouteState.New => Open(buffer, ref start, end),
+        RouteState.Waiting => EndSearch(buffer, ref start, end),
+        RouteState.Outgoing => Forward(_link!, buffer, ref start, end),
+        _ => (_isDismissed || IsMisplaced) && client.Running is null ? LoopState.Closing : null,
+    };
+
+    /// <summary>The client will send nothing more. True if replies may still come, so that it must stay open.</summary>
+    public bool OutlivesInput()
+    {
+        _inputEnded = true;
+        _link?.EndInput();
+        return _link is not null;
+    }
+
+    public void Sent(int bytes) => _link?.Sent(bytes);
+
+    public void Close() => _closed?.Cancel();
+
+    /// <summary>On the tick: has a misplaced connection close behind its replies, or at once if that takes too long.</summary>
+    public void Sweep(bool isOverdue)
+    {
+        if (_state == RouteState.Outgoing)
+        {
+            // When the mode ends, the primary closes first, behind the reply to the command that ended it.
+            _isDismissed |= server.View.IsStandalone ? _watch.IsLost(_link!.Primary) : isOverdue;
+        }
+
+        if (!(_isDismissed |= IsMisplaced))
+        {
+            return;
+        }
+
+        if (isOverdue)
+        {
+            client.Abort();
+        }
+        else
+        {
+            Close();
+            client.Blocked?.Abandon();
+            client.Wake();
+        }
+    }
+
+    private LoopState? Open(byte[] buffer, ref int start, int end)
+    {
+        switch (FirstCommand.Read(buffer.AsSpan(start, end - start)))
+        {
+            case Opening.Unknown:
+                return LoopState.Hungry;
+            case Opening.Local:
+                _state = RouteState.Local;
+                return null;
+            case Opening.Relay:
+                return Accept(buffer, ref start, end);
+            case Opening.Ordinary when server.Transport.Length == 0:
+                _state = RouteState.Unrouted;
+                return null;
+            default:
+                return Place();
+        }
+    }
+
+    private LoopState? Place()
+    {
+        _term = server.Gate.Term; // before the gate is asked
+        if (!_watch.IsStandalone || _watch.IsServing)
+        {
+            _state = _watch.IsStandalone ? RouteState.Direct : RouteState.Cluster;
+            return null;
+        }
+
+        _closed ??= new();
+        (_state, _search) = (RouteState.Waiting, new(client, server, _closed.Token));
+        return Wait(_search.RunAsync());
+    }
+
+    private LoopState? EndSearch(byte[] buffer, ref int start, int end)
+    {
+        if (_search!.Refusal is { } refusal)
+        {
+            start = end;
+            return Refuse(refusal);
+        }
+
+        // The primary may have changed since it answered, and so far nothing was sent to it.
+        if (_search.Link is not { } link || _watch.IsLost(link.Primary))
+        {
+            Close();
+            _closed = null;
+            return Place();
+        }
+
+        // Logins are the primary's business: this node must not close it when its users change.
+        client.Authenticated = false;
+        link.Start();
+        (_link, _search) = (link, null);
+        _state = RouteState.Outgoing;
+        return Forward(link, buffer, ref start, end);
+    }
+
+    private LoopState Forward(RelayLink link, byte[] buffer, ref int start, int end)
+    {
+        var hasEnded = link.Ended.IsCompleted;
+        client.LastInteractionMs = server.NowMs;
+        client.TakeMail();
+        if (hasEnded)
+        {
+            return LoopState.Closing;
+        }
+
+        while (start < end)
+        {
+            var count = Math.Min(end - start, RelayLink.ChunkBytes);
+            var sending = link.SendAsync(buffer.AsSpan(start, count));
+            start += count;
+            if (!sending.IsCompletedSuccessfully)
+            {
+                return Wait(sending);
+            }
+        }
+
+        return _inputEnded ? Wait(link.Ended) : LoopState.Hungry;
+    }
+
+    /// <summary>Answers a preamble. A node that is not the primary refuses and never relays, so there are no chains.</summary>
+    private LoopState? Accept(byte[] buffer, ref int start, int end)
+    {
+        var input = buffer.AsSpan(start, Math.Min(end - start, Preamble.MaxBytes));
+        var length = input.IndexOf((byte)'\n') + 1;
+        if (length == 0 && input.Length < Preamble.MaxBytes)
+        {
+            return LoopState.Hungry;
+        }
+
+        if (Preamble.Parse(input[..length]) is not { } preamble || preamble.IsForged(server))
+        {
+            server.Guard.Access.Audit.Refused(null, client.Ip, "trefoil.relay", "not a node of this cluster");
+            return Refuse($"ERR {Preamble.Name} is only for nodes, and they must have the same cluster secret");
+        }
+
+        var (changed, isMeant) = (_watch.Changed, preamble.Primary == server.Cluster.Self);
+        _term = server.Gate.Term;
+        if (!isMeant || !_watch.IsServing)
+        {
+            return isMeant && server.Time.GetElapsedTime(_preambleAt ??= server.Time.GetTimestamp()) < PreambleWait
+                ? Wait(changed)
+                : Refuse(Preamble.NotPrimary);
+        }
+
+        if (preamble.IsBelieved(server))
+        {
+            (client.Address, client.LocalAddress) = (preamble.Client, preamble.Dialed);
+        }
+
+        start += length;
+        client.Output.Ok();
+        _state = RouteState.Incoming;
+        return null;
+    }
+
+    private LoopState Wait(Task work)
+    {
+        Work = work;
+        return LoopState.Deferred;
+    }
+
+    private LoopState Refuse(string error)
+    {
+        client.Output.Error(error);
+        client.CloseAfterReply = true;
+        return LoopState.Closing;
+    }
+}

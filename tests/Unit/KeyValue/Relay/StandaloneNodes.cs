@@ -1,0 +1,70 @@
+using System.Collections.Concurrent;
+using Trefoil.KeyValue.Relay;
+using Trefoil.KeyValue.Replication;
+using Trefoil.KeyValue.Server;
+using Trefoil.Primitives;
+using Trefoil.Security;
+using Trefoil.Sharding;
+using Trefoil.Unit.KeyValue.Server;
+using Trefoil.Unit.KeyValue.Transport;
+using Trefoil.Unit.Testing;
+
+namespace Trefoil.Unit.KeyValue.Relay;
+
+/// <summary>Three servers of a standalone cluster whose primary is the first. Each has its own view and its own keys.</summary>
+internal sealed class StandaloneNodes : IAsyncDisposable
+{
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+
+    private readonly List<LoopbackServer> _nodes = [];
+
+    public ConcurrentQueue<AuditEvent> Audit { get; } = [];
+
+    public LoopbackServer this[int index] => _nodes[index];
+
+    public static async Task<StandaloneNodes> StartAsync(RespTransport transport, Tls? tls = null, string secret = "")
+    {
+        var nodes = new StandaloneNodes();
+        for (var self = 0; self < 3; self++)
+        {
+            var cluster = new ScriptedCluster(3) { SelfIndex = self };
+            cluster.Assign(0, 0, HashSlot.Count - 1);
+            foreach (var replica in new[] { 1, 2 })
+            {
+                cluster.Follow(replica, 0);
+                cluster.Join(replica);
+            }
+
+            var access = new AccessControl([secret], nodes.Audit.Enqueue, TimeProvider.System);
+            var node = await LoopbackServer.StartAsync(transport, cluster, gate: ServingGate.AlwaysOpen(), tls: tls, access: access);
+            node.Server.Primary.Patience = Deadline;
+            nodes._nodes.Add(node);
+        }
+
+        foreach (var node in nodes._nodes)
+        {
+            for (var other = 0; other < 3; other++)
+            {
+                node.Cluster.Move(other, "127.0.0.1", nodes[other].Endpoint.Port);
+            }
+
+            node.Cluster.SetStandalone(true);
+        }
+
+        return nodes;
+    }
+
+    /// <summary>These nodes learn of a new primary.</summary>
+    public void Promote(int primary, params int[] seenBy) => Array.ForEach(seenBy, node => this[node].Cluster.Promote(primary));
+
+    public Task CountAsync(int node, RouteState state, int count) => Eventually.True(
+        $"node {node} has {count} {state}", () => this[node].Server.Primary.Count(state) == count, Deadline);
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var node in _nodes)
+        {
+            await node.DisposeAsync();
+        }
+    }
+}
