@@ -84,6 +84,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             var listener = await RespListener.StartAsync(server, node.Endpoint(config.RespPort), cancellation);
             stops.Push(listener.DisposeAsync);
             KeyRoutes.Add(node);
+            node.Api.NodeRoutes["/primary"] = exchange => PrimaryRoute.AnswerAsync(exchange, server);
             return null;
         }
         catch (IOException error)

@@ -50,6 +50,7 @@ internal static class RouteTable
             new("GET", "/v1/overview/feed", Need.Metrics, About.Node, operation.ByNodeAsync, "limit") { IsAlwaysOpen = true },
             new("GET", "/healthz", Need.Open, About.Node, OperationRoutes.HealthAsync) { IsAlwaysOpen = true },
             new("GET", "/readyz", Need.Open, About.Node, operation.ReadyAsync) { IsAlwaysOpen = true },
+            new("GET", "/primary", Need.Open, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },
             new("GET", "/metrics", Need.Metrics, About.Node, operation.MetricsAsync) { IsAlwaysOpen = true },
             new("GET", "/openapi.json", Need.Login, About.Node, OperationRoutes.OpenApiAsync) { IsAlwaysOpen = true },
             new("GET", "/ui", Need.Login, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },

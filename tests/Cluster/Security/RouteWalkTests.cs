@@ -37,7 +37,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
             (Node.Api, "GET", "/query", Need.Login), (Node.Api, "POST", "/query", Need.Login),
         ];
         Assert.Equal(
-            ["/healthz", "/readyz", "/ping", "/health"], routes.Where(route => route.Need == Need.Open).Select(route => route.Pattern));
+            ["/healthz", "/readyz", "/primary", "/ping", "/health"],
+            routes.Where(route => route.Need == Need.Open).Select(route => route.Pattern));
         Assert.Equal(
             ["/v1/keys", "/v1/keys/value", "/openapi.json", "/ui", "/ui/{path}", "/query", "/query", "/query", "/query"],
             routes.Where(route => route.Need == Need.Login).Select(route => route.Pattern));
@@ -48,6 +49,10 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         {
             lacking[need] = await cluster.UserAsync($"no{need}", [.. Rules.Where(rule => rule.Key != need).Select(rule => rule.Value)]);
         }
+
+        // Only nodes answer it without a login, and each in its own way.
+        Assert.Contains("\"primary\":", (await cluster.SendAsync(Node.Api + "/primary", null)).Body, StringComparison.Ordinal);
+        routes.RemoveAll(route => route.Pattern == "/primary");
 
         var stranger = 0;
         foreach (var (port, method, pattern, need) in routes)
