@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Trefoil.KeyValue.Scripting;
 
 namespace Trefoil.Node;
 
@@ -12,4 +13,14 @@ internal static partial class KeyNotices
         "memory: this process has a heap of {Heap} MiB; maxmemory is {MaxMemory} MiB, "
         + "proto-max-bulk-len {MaxBulk} MiB")]
     public static partial void MemoryLimited(ILogger log, long heap, long maxMemory, long maxBulk);
+
+    [LoggerMessage(EventId = 202, Message = "script: {Line}")]
+    public static partial void Script(ILogger log, LogLevel level, string line);
+
+    public static LogLevel LevelOfScript(int level) => level switch
+    {
+        ScriptLog.Warning => LogLevel.Warning,
+        ScriptLog.Notice => LogLevel.Information,
+        _ => LogLevel.Debug,
+    };
 }

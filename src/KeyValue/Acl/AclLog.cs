@@ -19,8 +19,9 @@ internal sealed class AclLog
     public void Add(Connection client, Denial denial, string user)
     {
         var (now, line) = (client.Context.NowMs, new StringBuilder());
-        var place = client.Transaction is null && client.Running is null ? "toplevel" : "multi";
-        ClientLine.Append(line, client, now);
+        var place = client.ScriptCaller is not null ? "lua"
+            : client.Transaction is null && client.Running is null ? "toplevel" : "multi";
+        ClientLine.Append(line, client.ScriptCaller ?? client, now);
         lock (_lock)
         {
             var same = _entries.Find(

@@ -74,6 +74,20 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
             && (granted.IsUnrestricted || granted.PlainlyAllows(spec, context.Words)))
         && Check(context, spec);
 
+    /// <summary>Why the client may not run a command of its script; null if it may.</summary>
+    public Denial? DenialOf(Connection client, CommandSpec spec, CommandArguments words) =>
+        client.Granted is var (users, granted) && users == access.Users
+            && (granted.IsUnrestricted || granted.PlainlyAllows(spec, words)) ? null
+        : UserOf(client) is { } user ? Permissions.Of(user).Check(spec, words)
+        : new("command", spec.Name);
+
+    /// <summary>Tells ACL LOG and the audit log.</summary>
+    public void NoteRefusal(Connection client, CommandSpec spec, Denial denial, string user)
+    {
+        Log.Add(client, denial, user);
+        access.Audit.Refused(user, (client.ScriptCaller ?? client).Ip, spec.Name, $"no permission for the {denial.Reason}");
+    }
+
     /// <summary>Checks credentials, at once or deferred, and then calls back on the client's flow with any error.</summary>
     /// <remarks>A token names its own user, so it may be sent as the default user's password.</remarks>
     public void LogIn(CommandContext context, string name, ReadOnlySpan<byte> secret, Action<string?> answer)
@@ -200,8 +214,7 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
                     "key" => "touch the specified keys",
                     _ => "access one of the channels used as arguments",
                 });
-        Log.Add(client, denial, user.Name);
-        access.Audit.Refused(user.Name, client.Ip, spec.Name, $"no permission for the {denial.Reason}");
+        NoteRefusal(client, spec, denial, user.Name);
         return true;
     }
 

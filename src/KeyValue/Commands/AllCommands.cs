@@ -6,6 +6,7 @@ using Trefoil.KeyValue.Commands.Session;
 using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Migration;
 using Trefoil.KeyValue.Relay;
+using Trefoil.KeyValue.Scripting;
 
 namespace Trefoil.KeyValue.Commands;
 
@@ -37,5 +38,6 @@ internal static class AllCommands
         .. BitCommands.Bindings,
         .. ObjectCommands.Bindings,
         .. WaitCommands.Bindings,
+        .. ScriptCommands.Bindings,
     ];
 }

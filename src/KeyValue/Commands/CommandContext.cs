@@ -77,6 +77,12 @@ public sealed class CommandContext
     /// <summary>A script issued the command.</summary>
     internal bool IsNested { get; set; }
 
+    /// <summary>The last time that a command found <c>maxmemory</c> exceeded, no room could be made.</summary>
+    internal bool LacksMemory { get; set; }
+
+    /// <summary>The reply is the error of a script's command, which the error statistics have already.</summary>
+    internal bool IsErrorCounted { get; set; }
+
     /// <summary>Where the keys of the command being routed stand; filled by whoever needs it, when it needs it.</summary>
     internal List<(int Position, KeySpecification Specification)> Keys { get; } = [];
 

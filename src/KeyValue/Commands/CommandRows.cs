@@ -40,6 +40,7 @@ internal static class CommandRows
             Index = index,
             IsAudited = AdminAudit.Covers(Text(row, "name"), Strings(row, "acl")),
             IsConcurrent = Isolation.IsConcurrent(Text(row, "name")),
+            IsScriptable = IsScriptable(Text(row, "name"), flags),
             Reach = Isolation.ReachOf(Text(row, "name")),
             Arity = row.GetProperty("arity").GetInt32(),
             Flags = flags,
@@ -54,6 +55,13 @@ internal static class CommandRows
             Documentation = row.TryGetProperty("docs", out var docs) ? docs : default,
         };
     }
+
+    /// <summary>As in Valkey, less what must wait for another node or thread. Blocking commands answer at once.</summary>
+    private static bool IsScriptable(string name, CommandFlags flags) => name is "wait" or "waitaof"
+        || flags.HasFlag(CommandFlags.Blocking)
+        || !(flags.HasFlag(CommandFlags.NoScript) || name is "migrate" or "memory|purge"
+            || name.StartsWith("trefoil.", StringComparison.Ordinal)
+            || (name.StartsWith("cluster|", StringComparison.Ordinal) && flags.HasFlag(CommandFlags.Admin)));
 
     private static KeySpecification Specification(JsonElement spec)
     {

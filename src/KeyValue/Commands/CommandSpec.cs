@@ -57,6 +57,9 @@ public sealed class CommandSpec
     /// <summary>It needs no isolation from other event loops, although it has no keys.</summary>
     internal bool IsConcurrent { get; init; }
 
+    /// <summary>A script may call it.</summary>
+    internal bool IsScriptable { get; init; }
+
     internal CommandReach Reach { get; init; }
 
     /// <summary>It has a key and takes about constant time: what Redis calls fast, and SET.</summary>
@@ -65,7 +68,7 @@ public sealed class CommandSpec
     internal NameIndex? SubcommandIndex { get; set; }
 
     /// <summary>It changes keys, or would be sent to replicas all the same: Redis has a flag for that (may_replicate), but COMMAND does not show it.</summary>
-    internal bool IsReplicated => Has(CommandFlags.Write) || Name is "publish" or "spublish" or "pfcount";
+    internal bool IsReplicated => Has(CommandFlags.Write) || Name is "publish" or "spublish" or "pfcount" or "eval" or "evalsha" or "fcall";
 
     /// <summary>True when <paramref name="count"/> arguments (with the name) satisfy <see cref="Arity"/>.</summary>
     public bool AcceptsArity(int count) => Arity >= 0 ? count == Arity : count >= -Arity;

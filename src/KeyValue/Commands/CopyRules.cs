@@ -7,6 +7,24 @@ namespace Trefoil.KeyValue.Commands;
 /// <remarks>Redis' checks, in its order, before a command runs or is queued; a slot that another node serves was redirected before.</remarks>
 internal sealed class CopyRules(KeyValueServer server)
 {
+    public const string MasterDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+
+    private const string NoReplicas = "NOREPLICAS Not enough good replicas to write.";
+    private const string ReadOnly = "READONLY You can't write against a read only replica.";
+
+    /// <summary>On a replica: it has lost its primary, and may not answer from its copy.</summary>
+    public bool IsStale => !server.Settings.ServesStaleData && server.Replication.Status is { LinkUp: false };
+
+    /// <summary>The error for a script's write, or null.</summary>
+    public string? WriteRefusal(ClusterView view) => view.IsReplica ? ReadOnly
+        : server.Replication.Status is { LacksCopies: true } || !IsCovered(server.Settings) ? NoReplicas
+        : null;
+
+    /// <summary>A script that may write waits for a missing copy before it starts, since it cannot wait afterwards.</summary>
+    public bool TryPark(CommandContext context) =>
+        server.Replication.Status is { LacksCopies: true } && !server.View.IsReplica && context.Client.Running is null
+        && (context.Parked = server.Replication.AwaitCopies(context.Client)) is not null;
+
     /// <summary>True with the error written, or the command parked.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec, ClusterView view)
     {
@@ -21,7 +39,7 @@ internal sealed class CopyRules(KeyValueServer server)
             context.Parked = lacksCopies ? server.Replication.AwaitCopies(context.Client) : null;
             if (context.Parked is null)
             {
-                context.Reply.Error("NOREPLICAS Not enough good replicas to write."u8);
+                context.Reply.Error(NoReplicas);
             }
 
             return true;
@@ -29,16 +47,16 @@ internal sealed class CopyRules(KeyValueServer server)
 
         if (Writes(context, spec, view))
         {
-            context.Reply.Error("READONLY You can't write against a read only replica."u8);
+            context.Reply.Error(ReadOnly);
             return true;
         }
 
-        if (server.Settings.ServesStaleData || spec.Has(CommandFlags.Stale) || server.Replication.Status is not { LinkUp: false })
+        if (!IsStale || spec.Has(CommandFlags.Stale))
         {
             return false;
         }
 
-        context.Reply.Error("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."u8);
+        context.Reply.Error(MasterDown);
         return true;
     }
 

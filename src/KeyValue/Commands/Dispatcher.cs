@@ -337,7 +337,7 @@ internal sealed class Dispatcher
     }
 
     /// <summary>Runs a command of the script that <paramref name="outer"/> runs. False if it was refused, with the error written.</summary>
-    /// <remarks>The caller has checked arity and permissions, and counts the command.</remarks>
+    /// <remarks>The caller has checked arity and permissions, and counts a refusal.</remarks>
     public bool RunNested(CommandContext inner, CommandSpec spec, CommandContext outer)
     {
         (inner.Locks, inner.IsNested, inner.Command) = (outer.Locks, true, spec);
@@ -346,7 +346,10 @@ internal sealed class Dispatcher
             return false;
         }
 
+        inner.Timer.Start();
         RunLocked(inner, spec);
+        Note(inner, spec, mark: 0, sharesClock: false);
+        Tell(inner, spec);
         return true;
     }
 
@@ -543,7 +546,8 @@ internal sealed class Dispatcher
     /// </summary>
     private bool RefuseGrowth(CommandContext context, CommandSpec spec)
     {
-        if (_server.Memory.TryMakeRoom())
+        context.LacksMemory = !_server.Memory.TryMakeRoom();
+        if (!context.LacksMemory)
         {
             return false;
         }

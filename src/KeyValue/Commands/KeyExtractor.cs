@@ -31,14 +31,16 @@ public static class KeyExtractor
             return true;
         }
 
-        foreach (var specification in spec.KeySpecs)
+        for (var i = 0; i < spec.KeySpecs.Count; i++)
         {
+            var specification = spec.KeySpecs[i];
             if (Start(specification.Begin, arguments, offset) is not { } first)
             {
                 continue;
             }
 
-            if (!Collect(specification, first, count, arguments, offset, found))
+            if (!Collect(specification, first, count, arguments, offset, found)
+                && !(spec.Has(CommandFlags.NoMandatoryKeys) && arguments[offset + first] is [(byte)'0']))
             {
                 return false;
             }

@@ -11,7 +11,7 @@ internal static class Unserved
     public static string? Reason(CommandSpec spec) => spec.Group switch
     {
         "stream" => "Trefoil has no streams. Keep entries in a list (RPUSH, BLPOP) or a sorted set (ZADD, ZRANGE)",
-        "scripting" => "Trefoil runs no scripts and no functions. Send the commands in MULTI and EXEC, with WATCH if one depends on another's answer",
+        "scripting" => "Trefoil runs no functions. Use EVAL",
         "geo" => "Trefoil has no geospatial commands. Keep geohashes as scores of a sorted set (ZADD, ZRANGE BYSCORE)",
         "hyperloglog" => "Trefoil has no HyperLogLog. Count the members of a set (SADD, SCARD) or bits (SETBIT, BITCOUNT)",
         _ => null,

@@ -56,7 +56,7 @@ internal sealed class Busy(KeyValueServer server)
     {
         if (script.IsLong)
         {
-            Update(running => [.. running.Where(other => other != script)]);
+            Forget(script);
         }
     }
 
@@ -149,6 +149,9 @@ internal sealed class Busy(KeyValueServer server)
 
         ServeClients();
     }
+
+    /// <summary>Apart from <see cref="End"/>, which would allocate the closure for every script.</summary>
+    private void Forget(RunningScript script) => Update(running => [.. running.Where(other => other != script)]);
 
     private void Update(Func<RunningScript[], RunningScript[]> change)
     {

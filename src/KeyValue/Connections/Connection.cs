@@ -135,6 +135,21 @@ public sealed partial class Connection
     /// <summary>What is sent instead of replies from SYNC to the end of the connection; null before.</summary>
     internal SnapshotStream? Streaming { get; set; }
 
+    /// <summary>Whose script this client runs commands for; null for a real client.</summary>
+    internal Connection? ScriptCaller { get; set; }
+
+    /// <summary>When that script started: what TIME answers in it.</summary>
+    internal long ScriptMicros { get; private set; }
+
+    /// <summary>Makes this the client of a script: it takes the caller's login, database and modes.</summary>
+    internal void ActFor(Connection caller, long nowMicros)
+    {
+        (ScriptCaller, ScriptMicros, Output.Protocol) = (caller, nowMicros, 2);
+        (Caller, GavePortPassword, Authenticated) = (caller.Caller, caller.GavePortPassword, caller.Authenticated);
+        (Database, ReadOnly, Asking, NoTouch) = (caller.Database, caller.ReadOnly, caller.Asking, caller.NoTouch);
+        (Granted, WrittenLsn) = (caller.Granted, caller.WrittenLsn);
+    }
+
     /// <summary>Closes without waiting for what is written; from any thread, at any time.</summary>
     public void Abort()
     {

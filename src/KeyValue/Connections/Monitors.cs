@@ -43,13 +43,16 @@ internal sealed class Monitors
     /// <param name="name">Its name as it was sent, if the context has other arguments by now; else empty.</param>
     public void Tell(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
     {
-        if (spec.Has(CommandFlags.Admin | CommandFlags.SkipMonitor) && spec.Name != "exec")
+        if (!spec.Has(CommandFlags.Admin | CommandFlags.SkipMonitor) || spec.Name == "exec")
         {
-            return;
+            Show(context, spec, name);
         }
+    }
 
-        var now = context.Server.Time.GetUtcNow();
-        var micros = (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+    /// <summary>As <see cref="Tell"/>, whatever the command's flags: a script is shown before its commands.</summary>
+    public void Show(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
+    {
+        var micros = context.Server.NowMicros;
         var line = new StringBuilder();
         line.Append(CultureInfo.InvariantCulture, $"+{micros / 1_000_000}.{micros % 1_000_000:d6} [{context.Client.Database} {context.Client.Address}]");
         if (!name.IsEmpty)

@@ -10,6 +10,7 @@ using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.PubSub;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Replication;
+using Trefoil.KeyValue.Scripting;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -53,6 +54,7 @@ public sealed class KeyValueServer : IDisposable
         Store.Clock.Advance(StartedMs);
         Pause = new ClientPause(time);
         Busy = new Busy(this);
+        Scripts = new ScriptHost(this);
         Publishes = new PublishLinks(this);
         Published = new PublishedSettings(this);
         Import = storage is null ? null : new KeyImport(this, storage);
@@ -139,6 +141,8 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>Wall clock, milliseconds since 1970.</summary>
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
+    internal long NowMicros => (Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
     /// <summary>The last topology in which every slot had an owner, else the newest: what CLUSTER SLOTS shows while the map has holes.</summary>
     internal Sharding.Topology FullMap { get; private set; }
 
@@ -179,7 +183,8 @@ public sealed class KeyValueServer : IDisposable
         Latency.Observe(spec.Has(CommandFlags.Fast) ? LatencyMonitor.FastCommand : LatencyMonitor.Command, micros / 1000, now);
         if (SlowLog.IsSlow(micros) && !spec.Has(CommandFlags.SkipSlowlog))
         {
-            SlowLog.Add(now / 1000, micros, SlowArguments.Of(context, spec), context.Client.Address, context.Client.Name);
+            var client = context.Client.ScriptCaller ?? context.Client;
+            SlowLog.Add(now / 1000, micros, SlowArguments.Of(context, spec), client.Address, client.Name);
         }
     }
 
@@ -211,6 +216,8 @@ public sealed class KeyValueServer : IDisposable
 
     /// <summary>Scripts that run for long.</summary>
     internal Busy Busy { get; }
+
+    internal ScriptHost Scripts { get; }
 
     /// <summary>MONITOR.</summary>
     internal Monitors Monitors { get; } = new();
@@ -296,6 +303,7 @@ public sealed class KeyValueServer : IDisposable
         Pause.Dispose();
         Publishes.Dispose();
         Migrations.Dispose();
+        Scripts.Dispose();
     }
 
     /// <summary>Sets a parameter as CONFIG SET does, before anybody uses the server; null, or what is wrong with the value.</summary>

@@ -26,6 +26,9 @@ public sealed class ServerSettings
     /// <summary>Milliseconds that a script runs before other clients get BUSY; 0: they wait for its end.</summary>
     public long BusyReplyThresholdMs { get; set; } = 5000;
 
+    /// <summary>Bytes that one Lua interpreter may hold.</summary>
+    public long LuaMemoryLimit { get; set; } = 256 << 20;
+
     /// <summary>Seconds between TCP keep-alive probes; 0: none. For connections accepted afterwards.</summary>
     public int TcpKeepAliveSeconds { get; set; } = 300;
 

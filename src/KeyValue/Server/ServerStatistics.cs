@@ -119,7 +119,12 @@ public sealed class ServerStatistics(TimeProvider time)
         if (IsError(context.Reply, mark))
         {
             context.Shard[spec].Failed++;
-            CountError(context.Reply.Written[mark..]);
+            if (!context.IsErrorCounted)
+            {
+                CountError(context.Reply.Written[mark..]);
+            }
+
+            context.IsErrorCounted = false;
         }
     }
 
@@ -204,6 +209,9 @@ public sealed class ServerStatistics(TimeProvider time)
     {
         var end = reply.IndexOfAny((byte)' ', (byte)'\r');
         var code = System.Text.Encoding.Latin1.GetString(reply[1..Math.Clamp(end, 1, 32)]);
+
+        // A script chooses its own error codes, and they become names in INFO.
+        code = code.Length > 0 && code.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-') ? code : "ERR";
         lock (_lock)
         {
             ErrorReplies++;

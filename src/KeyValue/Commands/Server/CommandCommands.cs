@@ -135,7 +135,7 @@ internal static class CommandCommands
         else
         {
             var keys = new List<(int Position, KeySpecification Specification)>();
-            if (KeyExtractor.TryFind(spec, context.Words, Offset, keys) && keys.Count > 0)
+            if (KeyExtractor.TryFind(spec, context.Words, Offset, keys) && (keys.Count > 0 || spec.Has(CommandFlags.NoMandatoryKeys)))
             {
                 CommandReplies.Keys(context, Offset, keys, withFlags);
             }

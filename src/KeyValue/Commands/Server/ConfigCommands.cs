@@ -164,6 +164,7 @@ internal static class ConfigCommands
         context.Server.Statistics.Reset();
         context.Server.Store.ResetStatistics();
         context.Server.Memory.ResetStatistics();
+        context.Server.Scripts.Cache.Evicted = 0;
         context.Reply.Ok();
     }
 }

@@ -69,6 +69,8 @@ internal static class ConfigTable
             s => s.IdleTimeoutSeconds, (s, v) => s.IdleTimeoutSeconds = (int)v),
         Number("busy-reply-threshold", "Milliseconds that a script runs before other clients get BUSY and may kill it (0 = never).",
             Whole(0), s => s.BusyReplyThresholdMs, (s, v) => s.BusyReplyThresholdMs = v) with { Alias = "lua-time-limit" },
+        Number("lua-memory-limit", "Maximum memory of the Lua interpreter, and size of a script's reply. A container's limit may lower it.",
+            Size(1 << 20, 1 << 30), s => s.LuaMemoryLimit, (s, v) => s.LuaMemoryLimit = v),
         Number("tcp-keepalive", "Seconds between TCP keepalive probes to Redis clients (0 = off).", Whole(0),
             s => s.TcpKeepAliveSeconds, (s, v) => s.TcpKeepAliveSeconds = (int)v),
         Number("proto-max-bulk-len", "Maximum size of one argument or string value.", Size(1 << 20),

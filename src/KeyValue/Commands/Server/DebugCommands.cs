@@ -25,6 +25,7 @@ internal static class DebugCommands
             "Answers with a sample of a RESP type."),
         ("QUICKLIST-PACKED-THRESHOLD <size>", "Accepted without effect: lists have one form here."),
         ("SET-ACTIVE-EXPIRE (0|1)", "Turns the background removal of expired keys off or on."),
+        ("SET-DISABLE-DENY-SCRIPTS (0|1)", "Forbids or allows DEBUG in scripts."),
         ("SLEEP <seconds>", "Blocks all commands for a time, which may be a fraction."),
     ];
 
@@ -63,6 +64,11 @@ internal static class DebugCommands
         else if (context.Is(1, "SET-ACTIVE-EXPIRE"u8))
         {
             context.Server.ExpiresActively = !context[2].SequenceEqual("0"u8);
+            context.Reply.Ok();
+        }
+        else if (context.Is(1, "SET-DISABLE-DENY-SCRIPTS"u8))
+        {
+            context.Server.Scripts.AllowsDebug = !context[2].SequenceEqual("0"u8);
             context.Reply.Ok();
         }
         else if (context.Is(1, "QUICKLIST-PACKED-THRESHOLD"u8))

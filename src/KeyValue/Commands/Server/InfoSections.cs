@@ -80,6 +80,14 @@ internal static class InfoSections
         text.Add("allocator_resident", SlabHeap.ResidentBytes);
         text.AddSize("gc_heap", GC.GetTotalMemory(false));
         text.AddSize("total_system_memory", memory.TotalAvailableMemoryBytes);
+        var scripts = server.Scripts.Cache;
+        var interpreter = scripts.Engine?.MemoryUsed ?? 0;
+        text.AddSize("used_memory_lua", interpreter);
+        text.Add("used_memory_vm_eval", interpreter);
+        text.Add("used_memory_scripts_eval", scripts.SourceBytes);
+        text.Add("number_of_cached_scripts", scripts.Count);
+        text.AddSize("used_memory_vm_total", interpreter);
+        text.AddSize("used_memory_scripts", scripts.SourceBytes);
         text.AddSize("maxmemory", server.Settings.MaxMemory);
         text.Add("maxmemory_policy", EvictionPolicies.NameOf(server.Settings.MaxMemoryPolicy));
         text.Add("mem_fragmentation_ratio", (Environment.WorkingSet / (double)Math.Max(1, used)).ToString("F2", CultureInfo.InvariantCulture));
@@ -105,6 +113,7 @@ internal static class InfoSections
         text.Add("expired_keys", server.Store.ExpiredCount);
         text.Add("evicted_keys", server.Store.EvictedCount);
         text.Add("evicted_clients", 0);
+        text.Add("evicted_scripts", server.Scripts.Cache.Evicted);
         text.Add("total_eviction_exceeded_time", server.Memory.ExceededMs + server.Memory.ExceededForMs);
         text.Add("current_eviction_exceeded_time", server.Memory.ExceededForMs);
         text.Add("keyspace_hits", server.Store.Hits);

@@ -72,7 +72,8 @@ internal static class MemoryCommands
         [
             ("peak.allocated", peak, true), ("total.allocated", used, true), ("startup.allocated", server.Store.OverheadBytes, true),
             ("replication.backlog", 0, true), ("clients.slaves", 0, true), ("clients.normal", server.Memory.BufferBytes, true),
-            ("cluster.links", 0, true), ("aof.buffer", server.Store.Log?.WaitingBytes ?? 0, true), ("lua.caches", 0, true),
+            ("cluster.links", 0, true), ("aof.buffer", server.Store.Log?.WaitingBytes ?? 0, true),
+            ("lua.caches", server.Scripts.Cache.SourceBytes, true),
             ("functions.caches", 0, true), (Database, 0, true), ("overhead.total", used - dataset, true), ("keys.count", keys, true),
             ("keys.bytes-per-key", keys == 0 ? 0 : dataset / keys, true), ("dataset.bytes", dataset, true),
             ("dataset.percentage", Percent(dataset, used), false), ("peak.percentage", Percent(used, peak), false),

@@ -29,8 +29,7 @@ internal static class ServerCommands
 
     private static void Time(CommandContext context)
     {
-        var now = context.Server.Time.GetUtcNow();
-        var micros = (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        var micros = context.IsNested ? context.Client.ScriptMicros : context.Server.NowMicros;
         context.Reply.Array(2);
         context.Reply.BulkInteger(micros / 1_000_000);
         context.Reply.BulkInteger(micros % 1_000_000);

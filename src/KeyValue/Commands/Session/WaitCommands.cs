@@ -97,7 +97,7 @@ internal static class WaitCommands
     /// <summary>Answers at once if there is nothing to wait for, or in a transaction, where nothing waits; else the wait, which is under way.</summary>
     private static BlockedWait? Begin(CommandContext context, TimeSpan timeout, Func<bool> isMet, Action<RespWriter> answer)
     {
-        if (context.Client.Running is not null || isMet())
+        if (context.Client.Running is not null || context.IsNested || isMet())
         {
             answer(context.Reply);
             return null;

@@ -150,6 +150,7 @@ public sealed class CommandTableTests
             if (keys is { Begin: KeySearchStart.Index begin, Find: KeySearch.KeyNumber number })
             {
                 arguments[begin.Position + number.NumberIndex] = "1";
+                arguments = spec.Has(CommandFlags.NoMandatoryKeys) ? [.. arguments, "k"] : arguments;
             }
         }
 

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Commands;
 
-/// <summary>Streams, scripts, geo and HyperLogLog: one clear error each, which names the command and what to do instead.</summary>
+/// <summary>Streams, functions, geo and HyperLogLog: one clear error each, which names the command and what to do instead.</summary>
 public sealed class UnservedTests
 {
     private static readonly string[] LeftOut = ["stream", "scripting", "geo", "hyperloglog"];
@@ -39,11 +39,7 @@ public sealed class UnservedTests
         Assert.Equal(
             "-ERR unknown command 'XADD': Trefoil has no streams. Keep entries in a list (RPUSH, BLPOP) or a sorted set (ZADD, ZRANGE)\r\n",
             session.Call("XADD s * f v"));
-        Assert.Equal(
-            "-ERR unknown command 'EVAL': Trefoil runs no scripts and no functions. Send the commands in MULTI and EXEC, with WATCH if one depends on "
-            + "another's answer\r\n",
-            session.Call("EVAL", "return 1", "0"));
-        Assert.StartsWith("-ERR unknown subcommand 'LOAD' of FUNCTION: Trefoil runs no scripts", session.Call("FUNCTION LOAD code"), StringComparison.Ordinal);
+        Assert.StartsWith("-ERR unknown subcommand 'LOAD' of FUNCTION: Trefoil runs no functions", session.Call("FUNCTION LOAD code"), StringComparison.Ordinal);
         Assert.Equal("-ERR unknown subcommand 'NOPE'. Try FUNCTION HELP.\r\n", session.Call("FUNCTION NOPE"));
     }
 

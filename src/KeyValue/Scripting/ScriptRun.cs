@@ -1,0 +1,245 @@
+using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Server;
+
+namespace Trefoil.KeyValue.Scripting;
+
+/// <summary>The script or function that is running: whether it may start, and whether each of its commands may run.</summary>
+/// <remarks>
+/// One instance serves one run after another. Commands run on a client of its own, so that SELECT and the protocol
+/// version do not reach the caller. Whatever depends on the node's state is refused before the first write.
+/// </remarks>
+internal sealed class ScriptRun(KeyValueServer server)
+{
+    private const string OutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
+
+    /// <summary>By how much a script may enlarge the keys if the process has no memory limit.</summary>
+    private const long MaxGrowth = 1L << 30;
+
+    /// <summary>Half of the size at which the log splits a record.</summary>
+    private const long MaxEffectBytes = 128 << 20;
+
+    private const int FewTables = 64;
+    private const int MaxUncountedBytes = 64 << 10;
+
+    private readonly Connection _client = new("lua", "", server, () => { });
+    private readonly RunningScript _running = new();
+    private readonly CopyRules _copies = new(server);
+    private ScriptFlags _flags;
+    private bool _lacksMemory;
+    private long _maxStoreBytes;
+    private long _effectBytes;
+    private long _uncountedBytes;
+
+    /// <summary>Has the EVAL or FCALL.</summary>
+    public CommandContext Caller => _running.Caller;
+
+    /// <summary>Takes the arguments of the script's commands, and has their replies.</summary>
+    public CommandContext Inner => _client.Context;
+
+    /// <summary>False between runs, as while a library is loaded.</summary>
+    public bool IsOn => _client.ScriptCaller is not null;
+
+    public bool IsFunction => _running.IsFunction;
+
+    /// <summary>The script has asked, by <c>set_repl</c>, that its next writes skip the log or the replicas.</summary>
+    public bool SkipsReplication { get; set; }
+
+    private bool HasWritten => _maxStoreBytes > 0;
+
+    /// <summary>Reads <c>numkeys</c> of EVAL or FCALL, or replies what is wrong with it.</summary>
+    public static bool TryCountKeys(CommandContext context, out int keys)
+    {
+        keys = 0;
+        if (!context.TryInteger(2, out var count))
+        {
+            return false;
+        }
+
+        if (count < 0 || count > context.Count - 3)
+        {
+            context.Reply.Error(count < 0
+                ? "ERR Number of keys can't be negative"u8
+                : "ERR Number of keys can't be greater than number of args"u8);
+            return false;
+        }
+
+        keys = (int)count;
+        return true;
+    }
+
+    /// <summary>False with the error written, or the command parked.</summary>
+    public bool TryBegin(CommandContext caller, ScriptFlags flags, bool isFunction)
+    {
+        var isReadOnlyCommand = caller.Command.Has(CommandFlags.ReadOnly);
+        _flags = isReadOnlyCommand ? flags | ScriptFlags.NoWrites : flags;
+        _lacksMemory = caller.LacksMemory && server.Memory.IsExceeded
+            && (flags & (ScriptFlags.AllowOom | ScriptFlags.NoWrites)) == 0;
+        if (!Has(ScriptFlags.NoWrites) && _copies.TryPark(caller))
+        {
+            return false;
+        }
+
+        if (StartRefusal(flags, isReadOnlyCommand) is { } refusal)
+        {
+            caller.Reply.Error(refusal);
+            return false;
+        }
+
+        if (server.Monitors.Any)
+        {
+            server.Monitors.Show(caller, caller.Command);
+        }
+
+        // One reading of the clock for the whole script. A transaction has its own already.
+        var micros = caller.Client.Running is null ? server.NowMicros : caller.NowMs * 1000;
+        Inner.NowMs = caller.NowMs = micros / 1000;
+        Inner.Shard = caller.Shard;
+        _client.ActFor(caller.Client, micros);
+        _client.Output.MaxBytes = (int)Math.Min(server.Scripts.MemoryLimit, Array.MaxLength);
+        _running.Begin(caller, isFunction);
+        (_maxStoreBytes, _uncountedBytes, SkipsReplication) = (0, MaxUncountedBytes + 1, false);
+        return true;
+    }
+
+    public void End()
+    {
+        server.Busy.End(_running);
+        _client.ScriptCaller = null;
+        _client.Output.Drain(_client.Output.Length);
+    }
+
+    /// <summary>Serves other clients if the script is overdue. True if it was killed.</summary>
+    public bool Interrupt() => IsOn && server.Busy.Poll(_running);
+
+    /// <summary>Runs or refuses the command in <see cref="Inner"/>, whose reply is then the only one there.</summary>
+    public void Call()
+    {
+        var inner = Inner;
+        inner.Reply.Drain(inner.Reply.Length);
+        var spec = Find();
+        if ((spec is null ? "ERR Unknown command called from script" : Refusal(spec)) is { } refusal)
+        {
+            inner.Reply.Error(refusal);
+            server.Statistics.Rejected(inner, spec, mark: 0);
+            return;
+        }
+
+        if (server.Dispatcher.RunNested(inner, spec!, Caller))
+        {
+            return;
+        }
+
+        server.Statistics.Rejected(inner, spec, mark: 0);
+        if (Has(ScriptFlags.AllowCrossSlotKeys) && inner.Reply.Written.EndsWith("same slot\r\n"u8))
+        {
+            inner.Reply.Truncate(0);
+            inner.Reply.Error("ERR When sharded, Trefoil keeps a script in one hash slot, even with allow-cross-slot-keys"u8);
+        }
+    }
+
+    /// <summary>The row of the command in <see cref="Inner"/>, or null.</summary>
+    public CommandSpec? Find()
+    {
+        var spec = server.Table.Find(Inner[0]);
+        return spec?.SubcommandIndex is null || Inner.Count == 1 ? spec : CommandTable.Find(spec, Inner[1]);
+    }
+
+    public Denial? DenialOf(CommandSpec spec) => server.Guard.DenialOf(Caller.Client, spec, Inner.Words);
+
+    private bool Has(ScriptFlags flag) => (_flags & flag) != 0;
+
+    private string? StartRefusal(ScriptFlags flags, bool isReadOnlyCommand)
+    {
+        var view = server.View;
+        var mayWrite = (flags & (ScriptFlags.NoWrites | ScriptFlags.Undeclared)) == 0;
+        return mayWrite && _lacksMemory ? OutOfMemory
+            : mayWrite && _copies.WriteRefusal(view) is { } refusal ? refusal
+            : view.IsReplica && _copies.IsStale && !Has(ScriptFlags.AllowStale) ? CopyRules.MasterDown
+            : Has(ScriptFlags.NoCluster) && !view.IsStandalone ? "ERR Can not run script on cluster, 'no-cluster' flag is set."
+            : mayWrite && isReadOnlyCommand ? "ERR Can not execute a script with write flag using *_ro command."
+            : null;
+    }
+
+    private string? Refusal(CommandSpec spec)
+    {
+        if (!spec.AcceptsArity(Inner.Count) || spec.Handler is null)
+        {
+            return "ERR Wrong number of args calling command from script";
+        }
+
+        if (!spec.IsScriptable && !(spec.Name == "debug" && server.Scripts.AllowsDebug))
+        {
+            return "ERR This Redis command is not allowed from script";
+        }
+
+        if (DenialOf(spec) is { } denial)
+        {
+            server.Guard.NoteRefusal(_client, spec, denial, Caller.Client.UserName);
+            return "ERR ACL failure in script: " + (denial.Reason == "command"
+                ? $"User {Caller.Client.UserName} has no permissions to run the '{denial.Subject}' command"
+                : $"No permissions to access a {denial.Reason}");
+        }
+
+        if (Has(ScriptFlags.AllowStale) && !spec.Has(CommandFlags.Stale) && server.View.IsReplica && _copies.IsStale)
+        {
+            return "ERR Can not execute the command on a stale replica";
+        }
+
+        return Has(ScriptFlags.NoWrites) && spec.IsReplicated ? "ERR Write commands are not allowed from read-only scripts."
+            : !spec.Has(CommandFlags.Write) ? null
+            : SkipsReplication ? "ERR Trefoil logs and replicates every write: remove set_repl from the script, or use REPL_ALL"
+            : HasWritten ? LaterWriteRefusal(spec)
+            : FirstWriteRefusal(spec);
+    }
+
+    private string? FirstWriteRefusal(CommandSpec spec)
+    {
+        var refusal = _lacksMemory && spec.Has(CommandFlags.DenyOom)
+            ? OutOfMemory
+            : _copies.WriteRefusal(server.View) ?? (_running.TryWrite() ? null : "ERR Script killed by user");
+        if (refusal is null)
+        {
+            var room = server.Settings.MemoryRoom;
+            _maxStoreBytes = room > 0 ? room / 8 * 7 : server.Store.Bytes + MaxGrowth;
+        }
+
+        return refusal;
+    }
+
+    /// <summary>As in Redis, <c>maxmemory</c> does not stop a script halfway. These limits keep the process alive.</summary>
+    private string? LaterWriteRefusal(CommandSpec spec)
+    {
+        var room = server.Settings.MemoryRoom;
+        var maxEffects = room > 0 ? Math.Min(room / 16, MaxEffectBytes) : MaxEffectBytes;
+        return EffectBytes(spec) > maxEffects
+            ? $"ERR The script has written more than {maxEffects} bytes, the limit of one script. Divide the work among calls"
+            : spec.Has(CommandFlags.DenyOom) && server.Store.Bytes > _maxStoreBytes
+            ? "OOM The script's writes have used up the memory that one script may take. Divide the work among calls"
+            : null;
+    }
+
+    /// <summary>The size of the script's record. Over many tables, it is summed only after a write that may be large.</summary>
+    private long EffectBytes(CommandSpec spec)
+    {
+        var joined = Caller.Locks!.Joined;
+        if (joined.Count <= FewTables || _uncountedBytes > MaxUncountedBytes)
+        {
+            (_effectBytes, _uncountedBytes) = (0, 0);
+            for (var i = 0; i < joined.Count; i++)
+            {
+                _effectBytes += joined[i].OpenRecord?.Length ?? 0;
+            }
+        }
+
+        _uncountedBytes += spec.Keys.Last == 1 && !spec.Has(CommandFlags.MovableKeys) ? 0 : MaxUncountedBytes;
+        for (var i = 0; i < Inner.Count; i++)
+        {
+            _uncountedBytes += Inner[i].Length + 8;
+        }
+
+        return _effectBytes;
+    }
+}
