@@ -5,6 +5,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 
 namespace Trefoil.Node;
@@ -32,6 +33,9 @@ internal static class KeyRecovery
                 && !known.IsVolatile(),
             Warn = warning => KeyNotices.Warning(log, warning),
         };
+
+        // A node that has not founded or joined its cluster yet goes by its settings.
+        keys.IsStandalone = topology.AssignedSlots > 0 ? topology.IsStandalone() : config is { IsManaged: true, Sharded: false };
         var opened = Load(disk, options, keys, random.Fork(), time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {

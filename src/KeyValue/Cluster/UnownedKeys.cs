@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>Keys that a primary holds in slots that are not its own, as after loading another server's file.</summary>
+/// <summary>Keys that a primary holds in slots that are not its own, or in databases that its mode lacks, as after loading another server's file.</summary>
 internal sealed class UnownedKeys(KeyValueServer server)
 {
     private ulong? _checkedEpoch;
@@ -17,7 +17,7 @@ internal sealed class UnownedKeys(KeyValueServer server)
             count += store.CountIn(slot) is > 0 and var keys && !view.Serves(slot) && !store.IsHidden(slot) ? keys : 0;
         }
 
-        return count;
+        return view.IsStandalone || server.HoldsCopy ? count : count + store.Count - store.CountsOf(0).Keys;
     }
 
     /// <summary>Warns once each time this node begins to serve.</summary>

@@ -42,6 +42,21 @@ public sealed class AclTests : IDisposable
         _server.Dispose();
     }
 
+    [Fact]
+    public void Sort_patterns_need_the_right_to_read_every_key()
+    {
+        Standalone.StandaloneCluster.Set(_admin.Cluster, Trefoil.Sharding.PlacementSettings.StandaloneKey, "true");
+        _admin.Call("RPUSH l 1");
+        _admin.Call("SET w1 x");
+        _admin.CallAndWait("ACL SETUSER ann on nopass ~l ~w* +@all");
+        _admin.CallAndWait("ACL SETUSER bob on nopass %R~* +@all");
+
+        Assert.Equal(Ok, _admin.CallAndWait("AUTH ann x"));
+        Assert.Equal("-ERR GET option of SORT denied due to insufficient ACL permissions.\r\n", _admin.Call("SORT l GET w*"));
+        Assert.Equal(Ok, _admin.CallAndWait("AUTH bob x"));
+        Assert.Equal("*1\r\n$1\r\nx\r\n", _admin.Call("SORT l GET w*"));
+    }
+
     [Theory]
     [InlineData("+@read ~*", "GET a", "")]
     [InlineData("+@read ~*", "SET a 1", "run the 'set' command")]

@@ -1,0 +1,152 @@
+using System.Text;
+using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Storage;
+using Trefoil.Unit.KeyValue.Commands;
+using Trefoil.Unit.KeyValue.Replication;
+using Xunit;
+
+namespace Trefoil.Unit.KeyValue.Standalone;
+
+/// <summary>What spans slots is whole in the log, on replicas and in snapshots.</summary>
+public sealed class AtomicityTests
+{
+    private static readonly ClusterId Cluster = new(7, 7);
+
+    [Theory]
+    [InlineData("MSET a 1 b 2 c 3")]
+    [InlineData("DEL s l")]
+    [InlineData("RENAME l other")]
+    [InlineData("MOVE l 4")]
+    [InlineData("LMOVE l other LEFT LEFT")]
+    [InlineData("FLUSHDB")]
+    [InlineData("SWAPDB 0 1")]
+    [InlineData("MULTI; SET a 1; PING; SELECT 3; SET a 2; FLUSHALL; SWAPDB 3 4; SET b 3; EXEC")]
+    public void It_is_one_record_and_its_reply_waits_for_it(string commands)
+    {
+        using var primary = Primary(new MemoryDisk());
+        primary.Session.Run("SET s 1; RPUSH l a b");
+        var before = primary.Log.LastLsn;
+
+        primary.Session.Run(commands);
+
+        var client = primary.Session.Client;
+        Assert.Equal((before + 1, before + 1, before + 1), (primary.Log.LastLsn, client.NeededLsn, client.WrittenLsn));
+    }
+
+    [Theory]
+    [InlineData("SET s 2", "MGET absent s")]
+    [InlineData("SET s 2", "MULTI; GET absent; GET s; EXEC")]
+    [InlineData("SET t 2", "MULTI; GET absent; DBSIZE; EXEC")]
+    [InlineData("SWAPDB 0 1", "GET s")]
+    public void A_read_waits_for_the_newest_record_that_it_saw(string write, string read)
+    {
+        using var primary = Primary(new MemoryDisk());
+        using var reader = primary.Session.Another();
+        primary.Session.Run($"SET s 1; {write}");
+
+        reader.Run(read);
+
+        Assert.Equal(primary.Log.LastLsn, reader.Client.NeededLsn);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Replicas_restarts_and_snapshots_in_between_give_the_same_databases(ulong seed)
+    {
+        var (random, disk) = (new Prng(seed), new MemoryDisk());
+        using var primary = Primary(disk);
+        using var replica = Copy.Open(new MemoryDisk(), cluster: StandaloneCluster.OfOne());
+        var pipe = new Pipe(random);
+        for (var round = 0; round < 4; round++)
+        {
+            // Slots of different LSNs, with records between them that the log then repeats.
+            Snapshot(primary, disk, isOfOneLsn: false, () => _ = random.Below(100) == 0 && Change(primary, random));
+            pipe.CatchUp(primary, replica);
+            primary.Log.WaitUntilDurable();
+            using var restarted = Copy.Open(disk.Clone(), cluster: StandaloneCluster.OfOne());
+
+            Assert.Equal(Contents(primary), Contents(replica));
+            Assert.Equal(Contents(primary), Contents(restarted));
+        }
+
+        Assert.True(primary.Keys.WasSwapped && primary.Keys.Count > primary.Keys.CountsOf(0).Keys);
+    }
+
+    [Fact]
+    public void A_saved_snapshot_is_of_one_instant()
+    {
+        var (random, disk) = (new Prng(3), new MemoryDisk());
+        using var primary = Primary(new MemoryDisk());
+        Assert.All(Enumerable.Range(0, 300), _ => Change(primary, random));
+        var before = Contents(primary);
+
+        Snapshot(primary, disk, isOfOneLsn: true, () => _ = random.Below(50) == 0 && Change(primary, random));
+
+        using var loaded = Copy.Open(disk, appendOnly: false, cluster: StandaloneCluster.OfOne());
+        Assert.NotEqual(before, Contents(primary));
+        Assert.Equal(before, Contents(loaded));
+    }
+
+    [Fact]
+    public void A_malformed_part_is_refused()
+    {
+        byte[][] records = [[0xfc, 0xff], [0xfc, 0xff, 9, 1], [0xfc, 0xff, 2, 0xff, 0xff], [0xfc, 0xff, 2, 0xfc, 0xff]];
+        Assert.All(records, record => Assert.True(RecordParts.Spans(record) && !new Keyspace().Apply(1, record)));
+    }
+
+    private static Copy Primary(MemoryDisk disk)
+    {
+        var copy = Copy.Open(disk, cluster: StandaloneCluster.OfOne());
+        copy.Lead(Cluster, 1);
+        return copy;
+    }
+
+    private static void Snapshot(Copy source, MemoryDisk disk, bool isOfOneLsn, Action betweenSlots)
+    {
+        disk.CreateDirectory(KeyStorageOptions.SnapshotDirectory);
+        using var file = disk.Open(SnapshotFiles.Current, create: true);
+        file.Truncate(0);
+        using var writer = new SnapshotWriter(file, source.Keys) { History = source.Log.History, IsOfOneLsn = isOfOneLsn };
+        Assert.True(writer.Run(source.Log.LastLsn, 0, () =>
+        {
+            betweenSlots();
+            return false;
+        }));
+    }
+
+    /// <summary>A write of any kind on keys without a hash tag. In a transaction, because some would block.</summary>
+    private static bool Change(Copy primary, Prng random)
+    {
+        var (one, other) = (random.Below(3), random.Below(3));
+        primary.Session.Run($"SELECT {one}; MULTI");
+        primary.Session.Call(random.Below(100) switch
+        {
+            < 3 => ["SWAPDB", $"{one}", $"{other}"],
+            < 8 => ["MOVE", $"t{"shlez"[random.Below(5)]}{random.Below(3)}", $"{other}"],
+            8 when one == 2 => ["FLUSHDB"],
+            _ => [.. WriteSamples.Draw(random, "").Select(word => word.Replace("{t}", "t", StringComparison.Ordinal))],
+        });
+        primary.Session.Call("EXEC");
+        primary.Server.CommitLog();
+        return true;
+    }
+
+    private static string Contents(Copy copy)
+    {
+        var lines = new List<string>();
+        for (var database = 0; database < Tables.Databases; database++)
+        {
+            copy.Keys.VisitAll(
+                long.MinValue,
+                entry => lines.Add($"{database} {Encoding.Latin1.GetString(entry.Key)} {entry.ExpireAtMs} {KeyDigest.OfValue(entry)}"),
+                database);
+        }
+
+        return string.Join('\n', lines.Order(StringComparer.Ordinal));
+    }
+}
