@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 

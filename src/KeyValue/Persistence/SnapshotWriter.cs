@@ -3,7 +3,6 @@ using System.Text.Unicode;
 using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
-using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;
 using Trefoil.Wire.Rdb;

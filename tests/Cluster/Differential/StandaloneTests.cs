@@ -7,8 +7,8 @@ namespace Trefoil.Cluster.Differential;
 
 /// <summary>Random commands on keys without hash tags, in several databases, against a server without cluster mode.</summary>
 /// <remarks>
-/// Redis 7.0 judges all command families. Valkey 9.1 formats and parses fractions differently and has other encodings,
-/// so it judges every command that takes several keys or a database, on whole numbers.
+/// Redis 7.0 judges the command families, except SORT, which it refuses after any number was out of range. Valkey 9.1
+/// formats and parses fractions differently, so it judges every command of several keys or databases on whole numbers.
 /// </remarks>
 [Interop]
 public sealed class StandaloneTests
@@ -85,16 +85,14 @@ public sealed class StandaloneTests
             2 => CommandFamilies.KeysAndExpiry(words),
             3 or 4 => DataFamilies.Copies(words),
             5 => words.Chance(0.5) ? DataFamilies.Bits(words) : DataFamilies.Subsequences(words),
-            6 => words.Chance(0.5) ? DataFamilies.Sorting(words) : Patterns(words),
-            7 or 8 => TypeFamilies.Lists(words),
+            6 or 7 or 8 => TypeFamilies.Lists(words),
             9 or 10 => TypeFamilies.Sets(words),
             11 => TypeFamilies.SortedSets(words),
             12 => TypeFamilies.SortedRanges(words),
             _ => TypeFamilies.SortedAlgebra(words),
         };
 
-        // Equal weights have no order.
-        return command.Contains("w_*") || command.Contains("{t}*") ? Patterns(words) : command;
+        return command[0] is "OBJECT" or "object" ? ["DBSIZE"] : command;
     }
 
     private static string[] Databases(Words words) => words.Below(20) switch

@@ -1,4 +1,3 @@
-using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Store;
 using Trefoil.Wire.Resp;
 

@@ -3,7 +3,6 @@ using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Commands.Session;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
-using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Commands.Server;
