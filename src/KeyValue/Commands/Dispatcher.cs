@@ -82,7 +82,7 @@ internal sealed class Dispatcher
 
         if (context.Client.Transaction is not null && !TransactionCommands.IsImmediate(spec))
         {
-            Transactions.Queue(context, spec);
+            Transactions.Queue(context, spec, view.IsStandalone);
             return;
         }
 
@@ -138,7 +138,7 @@ internal sealed class Dispatcher
             (context.Command, client.LastCommand, context.Slot) = (spec, spec, Router.Keyless);
             if (client.Transaction is not null && !TransactionCommands.IsImmediate(spec))
             {
-                Transactions.Queue(context, spec);
+                Transactions.Queue(context, spec, _server.View.IsStandalone);
                 return true;
             }
 
@@ -239,7 +239,14 @@ internal sealed class Dispatcher
         }
 
         using var hold = new CommandHold(context);
-        if (!Admit(context, spec, view, context.Slot < 0 ? null : context.Locks!.Join(context.Slot), out var term))
+        if (context.Locks!.IsAtomic != view.IsStandalone)
+        {
+            // The mode has changed since the command was routed.
+            context.Parked = Task.CompletedTask;
+            return false;
+        }
+
+        if (!Admit(context, spec, view, context.Slot < 0 ? null : context.Locks.Join(context.Slot), out var term))
         {
             return false;
         }
@@ -286,9 +293,7 @@ internal sealed class Dispatcher
 
         if (table is null)
         {
-            // The mode may have changed, and with it what the command may reach.
-            context.Parked = spec.Reach == CommandReach.Databases && !context.Locks!.IsAtomic ? Task.CompletedTask : null;
-            return context.Parked is null && _router.Route(context, spec, _server.View) != Router.Refused;
+            return _router.Route(context, spec, _server.View) != Router.Refused;
         }
 
         if (_router.Admit(context, spec, table))

@@ -7,6 +7,8 @@ namespace Trefoil.KeyValue.Commands;
 /// <remarks>Such a command cannot wait or be sent elsewhere. Where it would, it gets an error.</remarks>
 internal sealed class Joining(KeyValueServer server, Router router)
 {
+    public const string NowSharded = "The cluster has switched to sharded mode since MULTI";
+
     /// <summary>SELECT and SWAPDB may have changed a command's tables since it was queued. False with the error written.</summary>
     public bool JoinQueued(CommandContext context, CommandSpec spec)
     {
@@ -15,9 +17,13 @@ internal sealed class Joining(KeyValueServer server, Router router)
         {
             context.Slot = router.RouteHeld(context, spec);
         }
+        else if (context.Client.Running!.IsStandalone)
+        {
+            return Refuse(context, context.Reply.Length, $"ERR {NowSharded}");
+        }
         else if (context.Slot < 0 && spec.Reach == CommandReach.Script)
         {
-            context.Slot = context.Client.Running!.Slot;
+            context.Slot = context.Client.Running.Slot;
         }
 
         return Join(context, spec, context);

@@ -23,6 +23,9 @@ internal sealed class Transaction
     /// <summary>Whether any of the commands runs a script or uses the function libraries.</summary>
     public bool HasScripts { get; private set; }
 
+    /// <summary>A command was routed in standalone mode, so its keys need not share a slot.</summary>
+    public bool IsStandalone { get; set; }
+
     /// <summary>Memory that the queued commands occupy.</summary>
     public long Bytes { get; private set; }
 
@@ -51,6 +54,8 @@ internal sealed class TransactionRun(Transaction transaction, int slot)
     public IReadOnlyList<QueuedCommand> Commands => transaction.Commands;
 
     public bool Writes => transaction.Writes;
+
+    public bool IsStandalone => transaction.IsStandalone;
 
     public int Slot => slot;
 

@@ -16,9 +16,10 @@ namespace Trefoil.KeyValue.Commands.Transactions;
 internal sealed class TransactionRunner(KeyValueServer server, Router router, Admission admission, Dispatcher dispatcher)
 {
     /// <summary>Queues the command in the context, which was found to be served here.</summary>
-    public void Queue(CommandContext context, CommandSpec spec)
+    public void Queue(CommandContext context, CommandSpec spec, bool isStandalone)
     {
         var transaction = context.Client.Transaction!;
+        transaction.IsStandalone |= isStandalone;
         if (!transaction.IsAborted && !context.Client.HasBrokenWatch)
         {
             // Of a transaction that is void already no more is kept, as in Redis, where this shows: what was kept must be of one slot.
@@ -53,7 +54,10 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         }
         else if (slot != Router.Refused)
         {
-            Start(context, new TransactionRun(transaction, slot) { IsSpanning = server.View.IsStandalone || transaction.HasScripts });
+            Start(context, new TransactionRun(transaction, slot)
+            {
+                IsSpanning = transaction.IsStandalone || transaction.HasScripts || server.View.IsStandalone,
+            });
         }
 
         if (context.Parked is not null)
@@ -212,9 +216,10 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
             return false;
         }
 
-        if (run.Writes && !server.Cluster.AcceptsWrites)
+        if ((run.IsStandalone && !context.Locks!.IsAtomic ? Joining.NowSharded : run.Writes ? server.Cluster.RefusalReason : null)
+            is { } reason)
         {
-            context.Reply.Error($"EXECABORT Transaction discarded because of: {server.Cluster.RefusalReason}");
+            context.Reply.Error($"EXECABORT Transaction discarded because of: {reason}");
             return false;
         }
 

@@ -112,6 +112,16 @@ public sealed class DatabaseTests : IDisposable
     }
 
     [Fact]
+    public void A_transaction_that_was_queued_before_the_switch_to_sharded_does_not_run()
+    {
+        _session.Run("MULTI; MSET a 1 b 2");
+        _session.Cluster.Set(PlacementSettings.StandaloneKey, "");
+
+        Assert.StartsWith("-EXECABORT", _session.Run("EXEC"), StringComparison.Ordinal);
+        Assert.Equal(0, _session.Server.Store.TotalCount);
+    }
+
+    [Fact]
     public void A_layout_is_read_only_if_it_names_each_database_once()
     {
         var layout = default(DatabaseLayout).Swapped(0, 15).Swapped(3, 0);
