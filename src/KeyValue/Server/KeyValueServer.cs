@@ -24,6 +24,7 @@ public sealed class KeyValueServer : IDisposable
 {
     private readonly Lock _viewLock = new();
     private readonly CancellationTokenSource _stopping = new();
+    private readonly StandaloneExit _standaloneExit;
     private volatile ClusterView _view;
     private volatile bool _shutdownCalledOff;
 
@@ -60,6 +61,7 @@ public sealed class KeyValueServer : IDisposable
         Import = storage is null ? null : new KeyImport(this, storage);
         Unowned = new UnownedKeys(this);
         Primary = new PrimaryWatch(this);
+        _standaloneExit = new StandaloneExit(this);
         SlowLimitsChanged();
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
         (Store.Hidden, Store.IsStandalone) = (_view.Hidden, _view.IsStandalone);
@@ -269,6 +271,7 @@ public sealed class KeyValueServer : IDisposable
         Published.Tick(now);
         Import?.Tick(now);
         Unowned.Tick();
+        _standaloneExit.Tick();
         Migrations.Links.Tick();
         CommitLog();
         Schedule?.Tick(now / 1000);

@@ -9,7 +9,7 @@ namespace Trefoil.KeyValue.Store;
 /// </remarks>
 internal static class Tables
 {
-    public const int Databases = 16;
+    public const int Databases = Sharding.StandaloneRules.Databases;
 
     /// <summary>Function libraries and the layout, as strings. Its keys are not counted, evicted or flushed.</summary>
     public const int Catalog = HashSlot.Count;

@@ -16,13 +16,13 @@ internal static class KeyReference
     {
         if (reference.Split('-') is not [var place, { Length: 64 } digest]
             || !ulong.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var value)
-            || (new ScanCursor(value).Slot == HashSlot.Count && !keys.IsStandalone))
+            || new ScanCursor(value) is not { IsEnd: false } start)
         {
             throw new KeyProblem(RefusalCodes.BadParameter, "invalid ref: use the ref field of a listed key");
         }
 
         keys.Require("scan");
-        var (start, cursor) = (new ScanCursor(value), new ScanCursor(value));
+        var cursor = start;
         for (var step = 0;
             step < KeyListing.MaxSteps && !cursor.IsEnd && (keys.IsStandalone || cursor.Slot == start.Slot);
             step++)

@@ -58,10 +58,9 @@ internal sealed class KeyRoutes(NodeContext node)
         Exchange exchange, Func<Exchange, CallerKeys, long, int, Task<Action<Utf8JsonWriter>>> read)
     {
         var invalid = Parameters.Number(exchange, "limit", 1, MaxLimit, DefaultLimit, out var limit);
-        var (lastCursor, lastDatabase) =
-            node.Cluster.Topology.IsStandalone() ? ((1L << 53) - 1, StandaloneRules.Databases - 1) : ((1L << 46) - 1, 0);
+        var lastDatabase = node.Cluster.Topology.IsStandalone() ? StandaloneRules.Databases - 1 : 0;
         invalid = Parameters.Number(exchange, "db", 0, lastDatabase, 0, out var database) ?? invalid;
-        if ((Parameters.Number(exchange, "cursor", 0, lastCursor, 0, out var cursor) ?? invalid) is { } refusal)
+        if ((Parameters.Number(exchange, "cursor", 0, (1L << 46) - 1, 0, out var cursor) ?? invalid) is { } refusal)
         {
             await exchange.RefuseAsync(refusal);
             return;

@@ -8,7 +8,7 @@ internal readonly record struct ScanCursor(ulong Value)
 {
     public int Slot => (int)Math.Min(Value >> 32, HashSlot.Count);
 
-    public bool IsEnd => Value == ulong.MaxValue;
+    public bool IsEnd => Slot == HashSlot.Count;
 
-    public static ScanCursor At(int slot) => new(slot == HashSlot.Count ? ulong.MaxValue : (ulong)slot << 32);
+    public static ScanCursor At(int slot) => new((ulong)slot << 32);
 }

@@ -33,6 +33,9 @@ internal sealed record ConfigParameter(
     /// <summary>Why a valid value is refused in the server's current state; null if it is not.</summary>
     public Func<KeyValueServer, string, string?> Conflict { get; init; } = (_, _) => null;
 
+    /// <summary>Waits until a committed value has taken effect; the error reply if it has not.</summary>
+    public Func<KeyValueServer, string, Task<string?>>? Outcome { get; init; }
+
     /// <summary>Release 0.1.0 took any value, so a bad one that it stored must not stop a start.</summary>
     public bool WasUnchecked { get; init; }
 
@@ -43,11 +46,14 @@ internal sealed record ConfigParameter(
 
     public void Set(KeyValueServer server, string value) => Apply!(server, Type.Normalize(value));
 
-    public ValueTask<CommandResult> CommitAsync(KeyValueServer server, string value)
+    public async ValueTask<CommandResult> CommitAsync(KeyValueServer server, string value)
     {
         var stored = Stored(server.Cluster.Topology, Type.Normalize(value));
-        return server.Cluster.ProposeAsync(
+        var result = await server.Cluster.ProposeAsync(
             request => new TopologyCommand.SetSetting(request, ClusterKey!, stored), CancellationToken.None);
+        return result is CommandResult.Done && Outcome is not null && await Outcome(server, Type.Normalize(value)) is { } error
+            ? new CommandResult.Refused(error)
+            : result;
     }
 
     /// <summary>This parameter with a further effect after each change.</summary>

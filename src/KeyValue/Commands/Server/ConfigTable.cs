@@ -1,4 +1,5 @@
 using System.Net;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
@@ -47,8 +48,12 @@ internal static class ConfigTable
             topology => topology.IsManaged() ? PlacementSettings.Auto : PlacementSettings.Manual)
             with { Conflict = PlacementConflict, Stored = StoredPlacement },
         ClusterWide(PlacementSettings.ShardedKey, "With automatic placement, be a Redis Cluster with one shard per three nodes, not standalone.",
-            YesNo, "no", topology => Format(topology.SettingOf(PlacementSettings.ShardedKey) is not null))
-            with { Stored = (_, value) => value == "yes" ? "true" : "" },
+            YesNo, "no", topology => Format(topology.SettingOf(PlacementSettings.ShardedKey) is not null)) with
+        {
+            Stored = (_, value) => value == "yes" ? "true" : "",
+            Conflict = StandaloneExit.Conflict,
+            Outcome = StandaloneExit.OutcomeAsync,
+        },
         Range(PlacementSettings.ReplaceAfter),
         ClusterWide(FeatureLevel.Key, "Feature level. Level 1 lets nodes of release 0.1.0 join; `trefoil cluster upgrade` raises it.",
             Whole(FeatureLevel.First, FeatureLevel.Newest), Format(FeatureLevel.Newest),
