@@ -62,12 +62,13 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
             return false;
         }
 
-        if (IsLocal && await CallAsync(new("TREFOIL.LOCAL")) is null)
+        var reply = IsLocal ? await CallAsync(new("TREFOIL.LOCAL")) : null;
+        if (IsLocal && (reply is null || RefusesConnection(reply)))
         {
+            Failure = reply?.Text ?? Failure;
             return false;
         }
 
-        var reply = (RespReply?)null;
         if (NodePassword is not null
             && (reply = await CallAsync(Handshake(Security.User.NodeName, NodePassword, protocol)!)) is not { IsError: true })
         {
@@ -167,6 +168,11 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
 
     /// <inheritdoc/>
     public void Dispose() => _socket.Dispose();
+
+    /// <summary>These errors answer no command. The server closes the connection after them.</summary>
+    private static bool RefusesConnection(RespReply reply) => reply is { IsError: true, Text: { } text }
+        && (text.StartsWith("ERR this port requires TLS", StringComparison.Ordinal)
+            || text.StartsWith("ERR max number of clients", StringComparison.Ordinal));
 
     private static RespCommand? Handshake(string user, string password, int protocol) => (protocol, user, password) switch
     {
