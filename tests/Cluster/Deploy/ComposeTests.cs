@@ -43,12 +43,14 @@ public sealed class ComposeTests : IDisposable
         }
 
         await gateway.ExitsAsync(0, "ready", Words(services["gateway"]!["healthcheck"]!["test"])![2..]);
-        var members = (await RedisAsync("7001", "cluster", "nodes")).Split('\n').Select(line => line.Split(' ', '@')[1]).ToList();
+        string[] local = ["env", $"TREFOILCLI_AUTH={Password}", Tool.Trefoil, "kv", "--local", "--node", "127.0.0.1:7001"];
+        var table = (await Tool.RunAsync(enter[0], [.. enter[1..], .. local, "cluster", "nodes"])).Ok().Output;
+        var members = table.Trim().Split('\n').Select(line => line.Split(' ', '@')[1]).ToList();
         Assert.Equal(3, members.Count);
         Assert.Subset(published.ToHashSet(), members.Append("127.0.0.1:6379").ToHashSet());
         foreach (var port in members.Select(address => address.Split(':')[1]))
         {
-            await Eventually.Equals($"a write at {port}", "OK", () => RedisAsync(port, "-c", "set", port, "v"), DeployedServer.Deadline);
+            await Eventually.Equals($"a write at {port}", "OK", () => RedisAsync(port, "set", port, "v"), DeployedServer.Deadline);
             await Eventually.Equals("a read at the gateway", "v", () => RedisAsync("6379", "get", port), DeployedServer.Deadline);
         }
 

@@ -110,7 +110,7 @@ public sealed class HelmTests
             foreach (var host in new[] { "trefoil-1.trefoil-headless.shop.svc.cluster.local", NetworkLab.AddressOf(5) })
             {
                 await Eventually.Equals(
-                    $"{command[0]} at {host}", reply, () => pods.ClientAsync([.. client, "-c", "-h", host, .. command]),
+                    $"{command[0]} at {host}", reply, () => pods.ClientAsync([.. client, "-h", host, .. command]),
                     DeployedServer.Deadline);
             }
         }

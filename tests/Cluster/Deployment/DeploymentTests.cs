@@ -164,7 +164,7 @@ public sealed class DeploymentTests
     {
         const string Alerts = """ALERTS{alertname=~"TrefoilNodeDown|TrefoilMemberDead"}""";
         var roles = await Eventually.See(
-            "roles", "one primary", () => Task.WhenAll(deployment.Nodes.All.Select(node => deployment.RedisAsync(node.Port, "ROLE"))),
+            "roles", "one primary", () => Task.WhenAll(deployment.Nodes.All.Select(deployment.RoleAsync)),
             seen => seen.Count(role => role.StartsWith("master", StringComparison.Ordinal)) == 1, Deadline);
         var index = Array.FindIndex(roles, role => role.StartsWith("master", StringComparison.Ordinal));
         var (primary, replica) = (deployment.Nodes[index], deployment.Nodes[(index + 1) % 3]);

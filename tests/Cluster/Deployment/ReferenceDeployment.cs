@@ -69,6 +69,10 @@ internal sealed class ReferenceDeployment(PeerCerts certs) : IDisposable
     public Task<ToolResult> TrefoilAsync(params string[] arguments) => Tool.RunAsync(
         "env", [$"TREFOILCLI_AUTH={Password}", Tool.Trefoil, .. arguments, "--node", Nodes[0].Address, "--cacert", certs.CaFile]);
 
+    public async Task<string> RoleAsync(SeededNode node) => (await Tool.RunAsync(
+        "env", $"TREFOILCLI_AUTH={Password}", Tool.Trefoil, "kv", "--local", "role", "--node", node.Address,
+        "--cacert", certs.CaFile)).Output;
+
     public async Task<string> RedisAsync(int port, params string[] command)
     {
         var result = await Tool.RedisCliAsync(

@@ -29,7 +29,11 @@ internal static class RespCall
         }
     }
 
-    private static async Task<string> SendAsync(HostPort node, string[] command)
+    /// <summary>An operator's command, which the node answers itself even in a standalone cluster.</summary>
+    public static Task<string> LocalAsync(int port, params string[] command) =>
+        SendAsync(new("127.0.0.1", port), command, isLocal: true);
+
+    private static async Task<string> SendAsync(HostPort node, string[] command, bool isLocal = false)
     {
         var (connection, failure) = await RespConnection.ConnectAsync(node, Deadline, TimeProvider.System, default);
         if (connection is null)
@@ -39,6 +43,11 @@ internal static class RespCall
 
         await using (connection)
         {
+            if (isLocal)
+            {
+                await connection.SendAsync("TREFOIL.LOCAL").WaitAsync(Deadline);
+            }
+
             return Print(await connection.SendAsync(command).WaitAsync(Deadline)).TrimEnd();
         }
     }

@@ -33,7 +33,7 @@ internal static class NodeCalls
     }
 
     public static async Task<string> InfoAsync(this SeededNode node, string section, string field) =>
-        (await node.CallAsync("INFO", section)).Split("\r\n").Select(line => line.Split(':', 2))
+        (await RespCall.LocalAsync(node.Port, "INFO", section)).Split("\r\n").Select(line => line.Split(':', 2))
             .FirstOrDefault(pair => pair[0] == field)?[1] ?? "";
 
     private static async Task<string> CallAsync(int port, string[] command)

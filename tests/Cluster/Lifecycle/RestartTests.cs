@@ -56,7 +56,7 @@ public sealed class RestartTests
         await StartAsync(nodes.All);
         var shard = (await nodes.ShardsAsync(1))[0];
         var (leaving, staying) = (shard[0], shard[1]);
-        var id = await leaving.CallAsync("CLUSTER", "MYID");
+        var id = await RespCall.LocalAsync(leaving.Port, "CLUSTER", "MYID");
         await Eventually.Equals("the founder leads", id, () => staying.InfoAsync("raft", "raft_leader"), Deadline);
         Assert.Equal("OK", await leaving.CallAsync("SET", "a", "1"));
 
@@ -97,7 +97,7 @@ public sealed class RestartTests
         }
 
         await AwaitCopiesAsync(nodes);
-        Assert.Equal("OK", await node.CallAsync("SAVE"));
+        Assert.Equal("OK", await RespCall.LocalAsync(node.Port, "SAVE"));
         node.Dispose();
         Damage(node, "db/kv", "dump.rdb");
         Damage(node, "wal/assertions", "*.wal");

@@ -34,7 +34,7 @@ public sealed class MachineLossTests(ITestOutputHelper output)
 
         var spare = nodes.All.Except(shard).Single();
         Assert.Contains(spare, (await nodes.ShardsAsync(1))[0]);
-        Assert.Equal("1", await spare.RedisAsync("DBSIZE"));
+        Assert.Equal("1", await RespCall.LocalAsync(spare.Port, "DBSIZE"));
     }
 
     [Fact]

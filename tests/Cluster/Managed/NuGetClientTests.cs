@@ -9,9 +9,15 @@ namespace Trefoil.Cluster.Managed;
 public sealed class NuGetClientTests
 {
     [Fact]
-    public async Task StackExchange_Redis_reads_every_key_after_the_primary_and_its_disk_are_lost()
+    public Task StackExchange_Redis_reads_every_key_after_the_primary_and_its_disk_are_lost() => LoseAsync();
+
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public Task It_does_so_as_a_cluster_client_too() => LoseAsync("--sharded");
+
+    private static async Task LoseAsync(params string[] mode)
     {
-        using var nodes = new SeededNodes("start", 3, seeds: 3, "--assertions", "false", "--timeseries", "false");
+        using var nodes = new SeededNodes("start", 3, seeds: 3, [.. mode, "--assertions", "false", "--timeseries", "false"]);
         await StartAsync(nodes.All);
         var shard = (await nodes.ShardsAsync(1))[0];
         await using var redis = await WriteLedger.ConnectAsync(nodes.All);

@@ -32,6 +32,7 @@ public sealed class OverviewTests : IDisposable
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync($"{_nodes[0].Api}/v1/overview?since=yesterday"));
 
         var whole = await SeeAsync(_nodes[0].Api, "safe: All data has 3 copies.", seen => seen.Nodes.All(node => node.Samples.Count == 1));
+        Assert.True(whole.Cluster is { Mode: "managed", Standalone: true, Sharded: false });
         Assert.Equal(["primary", "replica", "replica"], whole.Nodes.Select(node => node.KeyRole).Order());
         Assert.Equal(_nodes.All.Select(node => node.Api).Order(), whole.Nodes.Select(node => node.Api).Order());
         await CheckFeedAsync($"http://127.0.0.1:{gateway.HttpPort}");

@@ -54,7 +54,7 @@ public sealed class StartTests
         await first.LogsAsync("1 of 3 seeds are up, and founding needs 2");
         await first.LogsAsync("time series: HTTP");
 
-        Assert.StartsWith("CLUSTERDOWN This node has not joined", await first.RedisAsync("SET", "a", "1"));
+        Assert.StartsWith("CLUSTERDOWN This node has not joined", await RespCall.LocalAsync(first.Port, "SET", "a", "1"));
         Assert.Equal("503", await first.ClaimAsync("a/b", "?ack=local"));
         Assert.Equal("503", await StatusAsync($"{first.Influx}/query", "-d", "q=CREATE DATABASE d"));
         Assert.Equal("503", await StatusAsync($"{first.Api}/readyz"));

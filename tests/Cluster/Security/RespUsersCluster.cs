@@ -8,7 +8,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 
 namespace Trefoil.Cluster.Security;
 
-/// <summary>Three nodes with a secret and a gateway. The default user is off, and <c>root</c> has every right.</summary>
+/// <summary>Three sharded nodes with a secret and a gateway. The default user is off, and <c>root</c> has every right.</summary>
 public sealed class RespUsersCluster : IAsyncLifetime
 {
     internal const string Password = "pass-4711";
@@ -16,7 +16,7 @@ public sealed class RespUsersCluster : IAsyncLifetime
     private const string Secret = "a secret of the test cluster";
 
     internal SeededNodes Nodes { get; } =
-        new("start", 3, seeds: 3, "--secret", Secret, "--assertions", "false", "--timeseries", "false");
+        new("start", 3, seeds: 3, "--sharded", "--secret", Secret, "--assertions", "false", "--timeseries", "false");
 
     internal GatewayProcess Gateway { get; private set; } = null!;
 

@@ -5,7 +5,7 @@ using Trefoil.Cluster.Managed;
 
 namespace Trefoil.Cluster.Security;
 
-/// <summary>Three nodes and a gateway with certificates from <c>trefoil cert init</c> and a password.</summary>
+/// <summary>A sharded cluster and a gateway with certificates from <c>trefoil cert init</c> and a password.</summary>
 internal sealed class TlsCluster : IDisposable
 {
     public const string Password = "pass word 4711";
@@ -13,7 +13,7 @@ internal sealed class TlsCluster : IDisposable
     private readonly List<Process> _gateways = [];
     private readonly ConcurrentQueue<string?> _gatewayLog = [];
 
-    public TlsCluster() => Nodes = new("start", 4, seeds: 3, "--requirepass", Password);
+    public TlsCluster() => Nodes = new("start", 4, seeds: 3, "--sharded", "--requirepass", Password);
 
     public string Root { get; } = Directory.CreateTempSubdirectory("trefoil-certs-").FullName;
 

@@ -11,7 +11,9 @@ internal static class NodeTalk
     public static string Say(this IFailoverCluster cluster, int node, params string[] command)
     {
         using var connection = LoadConnection.Open(cluster.At(node), cluster.MakeSocket, Patient);
-        return connection?.Call(command) is [var reply] ? reply.Text ?? string.Join(' ', reply.Items?.Select(i => i.Text) ?? []) : "";
+        return connection?.Call(["TREFOIL.LOCAL"], command) is [_, var reply]
+            ? reply.Text ?? string.Join(' ', reply.Items?.Select(i => i.Text) ?? [])
+            : "";
     }
 
     public static IReadOnlyList<ClusterNode> View(this IFailoverCluster cluster, int asked) => ClusterNode.Parse(cluster.Say(asked, "CLUSTER", "NODES"));

@@ -51,3 +51,16 @@ export async function browsesKeysOfEveryType(session) {
   await page.goto(`${session.gateway}/ui#/keys?empty=1`);
   await showsText("of the empty key");
 }
+
+export async function browsesAnotherDatabase(session) {
+  await session.eventually(() => session.redis("SET", "elsewhere", "in database 7"));
+  await session.redis("MOVE", "elsewhere", 7);
+  const page = await session.open("/ui#/keys?match=elsewhere", patient);
+  await page.getByText("No key matches").waitFor();
+
+  await page.getByLabel("Database").selectOption("7");
+  await page.getByRole("link", { name: "elsewhere", exact: true }).click();
+
+  await session.eventually(async () => assert.equal(await page.textContent("pre"), "in database 7"));
+  await shots(session, page, "keys-database");
+}

@@ -11,6 +11,7 @@ export async function showsASafeClusterAndItsLoad(session) {
     const counts = ["Alive", "Primary", "Replica", "Raft leader"].map((word) => cards.filter((card) => card.includes(word)).length);
     assert.deepEqual(counts, [3, 1, 2, 1]);
   });
+  await page.getByText(/standalone mode · primary 127\.0\.0\.1:\d+/).waitFor();
   await page.getByRole("img", { name: "16,384 of 16,384 slots served" }).waitFor();
 
   const legend = (name) => page.locator("figure", { has: page.getByRole("img", { name }) }).innerText();
