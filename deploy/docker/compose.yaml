@@ -1,7 +1,8 @@
 # Three nodes and a gateway on one machine; see docs/operating/deploying.md.
 #
-# A node redirects Redis clients to the addresses that the others announce, and these must work both on the host and in
-# the containers. So all containers share one network namespace, announce 127.0.0.1, and publish their ports unchanged.
+# The cluster is standalone, so any node serves any Redis client. Once it is sharded, a node redirects clients to the
+# addresses that the others announce, and these must work both on the host and in the containers. So all containers share
+# one network namespace, announce 127.0.0.1, and publish their ports unchanged.
 # Other containers use the gateway, at trefoil:6379 and trefoil:18181.
 name: trefoil
 

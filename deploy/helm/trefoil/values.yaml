@@ -10,6 +10,7 @@ image:
 replicas: 3
 
 # Further settings of the nodes, by their names in docs/reference/settings.md, such as `maxmemory_policy: allkeys-lru`.
+# Clients see one plain Redis server. With `sharded: true` at installation they see a Redis Cluster.
 settings: {}
 
 auth:
@@ -60,8 +61,8 @@ podSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
-# One address for Redis clients without cluster support, and for clients outside Kubernetes, which cannot follow a
-# redirect to a pod.
+# For a sharded cluster: one address for Redis clients without cluster support, and for clients outside Kubernetes, which
+# cannot follow a redirect to a pod.
 gateway:
   enabled: false
   replicas: 2
