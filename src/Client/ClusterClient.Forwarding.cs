@@ -16,7 +16,10 @@ public sealed partial class ClusterClient
     public Task<byte[]> ForwardAsync(int slot, RespCommand command, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return PersistAsync(() => TryOnceAsync(slot, Say(command, cancellation), alone: false, cancellation), command.IsRepeatable, cancellation);
+        return PersistAsync(
+            () => TryOnceAsync(slot, Say(command, cancellation), alone: false, cancellation, command.IsScript),
+            reply => command.IsScript ? ScriptRefusals.SaysNotRun(reply) : MayRetry(reply, command.IsRepeatable),
+            cancellation);
     }
 
     /// <summary>As <see cref="ForwardAsync"/> on a connection of its own, which is closed when the wait is given up: for commands that wait.</summary>
@@ -83,16 +86,22 @@ public sealed partial class ClusterClient
     private static Errand Say(RespCommand command, CancellationToken cancellation) => async (connection, asking) =>
         (await connection.ExchangeAsync(asking ? [Asking, command] : [command], cancellation))[^1]; // with nothing between them: ASKING counts for the next command
 
+    private static bool MayRetry(byte[] reply, bool repeatable) =>
+        ClientErrors.SaysNotRun(reply) || (repeatable && ClientErrors.IsLost(reply));
+
+    private Task<byte[]> PersistAsync(Func<Task<byte[]>> attempt, bool repeatable, CancellationToken cancellation) =>
+        PersistAsync(attempt, reply => MayRetry(reply, repeatable), cancellation);
+
     /// <summary>Tries until something other than "not now" is said, or the deadline has passed.</summary>
-    private async Task<byte[]> PersistAsync(Func<Task<byte[]>> attempt, bool repeatable, CancellationToken cancellation)
+    private async Task<byte[]> PersistAsync(
+        Func<Task<byte[]>> attempt, Func<byte[], bool> mayRetry, CancellationToken cancellation)
     {
         var start = time.GetTimestamp();
         var pause = options.FirstPause;
         while (true)
         {
             var reply = await attempt();
-            var isWorthIt = ClientErrors.SaysNotRun(reply) || (repeatable && ClientErrors.IsLost(reply));
-            if (!isWorthIt || time.GetElapsedTime(start) + pause > options.Deadline)
+            if (!mayRetry(reply) || time.GetElapsedTime(start) + pause > options.Deadline)
             {
                 return reply;
             }
@@ -103,7 +112,8 @@ public sealed partial class ClusterClient
         }
     }
 
-    private async Task<byte[]> TryOnceAsync(int slot, Errand errand, bool alone, CancellationToken cancellation)
+    private async Task<byte[]> TryOnceAsync(
+        int slot, Errand errand, bool alone, CancellationToken cancellation, bool isScript = false)
     {
         if (await OwnerOfAsync(slot, cancellation) is not { } node)
         {
@@ -112,7 +122,9 @@ public sealed partial class ClusterClient
 
         var reply = await VisitAsync(node, errand, asking: false, alone);
         for (var hop = 0;
-            hop < options.MostRedirects && await RedirectOfAsync(reply, node, cancellation) is { } redirect;
+            hop < options.MostRedirects && await (isScript
+                ? VerifiedRedirectOfAsync(reply, slot, node, cancellation)
+                : RedirectOfAsync(reply, node, cancellation)) is { } redirect;
             hop++)
         {
             Interlocked.Increment(ref (Guide ?? this)._redirects);

@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Client;
 
 /// <summary>For whoever asks nodes and not keys.</summary>
@@ -28,6 +30,44 @@ public sealed partial class ClusterClient
             cancellation);
         return replies;
     }
+
+    /// <summary>As <see cref="ForwardToAllAsync"/>, but a node that has run the command is not asked again.</summary>
+    internal async Task<byte[][]> ForwardOnceToAllAsync(RespCommand command, CancellationToken cancellation)
+    {
+        Dictionary<HostPort, byte[]> answered = [];
+        var refusal = await PersistAsync(
+            async () =>
+            {
+                if (!await RefreshAsync(cancellation))
+                {
+                    return ClientErrors.NoOwner(0);
+                }
+
+                var nodes = _map.Nodes.Except(answered.Keys).ToList();
+                var replies = await Task.WhenAll(nodes.Select(node => ForwardToAsync(node, command, cancellation)));
+                foreach (var (node, reply) in nodes.Zip(replies).Where(pair => !MayRetry(pair.Second, command.IsRepeatable)))
+                {
+                    answered[node] = reply;
+                }
+
+                return Array.Find(replies, reply => MayRetry(reply, command.IsRepeatable)) ?? [];
+            },
+            command.IsRepeatable,
+            cancellation);
+        return refusal.Length > 0 ? [refusal] : [.. answered.Values];
+    }
+
+    /// <summary>As <see cref="ForwardToAsync"/>, but not behind a script that holds up the shared connection.</summary>
+    internal Task<byte[]> ForwardAloneToAsync(HostPort node, RespCommand command, CancellationToken cancellation) =>
+        VisitAsync(
+            node,
+            (connection, asking) =>
+            {
+                _pool.Watch(connection);
+                return Say(command, cancellation)(connection, asking);
+            },
+            asking: false,
+            alone: true);
 
     /// <summary>Scans keys from the slot of a cursor on, and returns with the reply what the scanned node says it owned then; null if it could not be asked.</summary>
     public async Task<(byte[] Reply, SlotMap? Map)> ScanAsync(int slot, RespCommand scan, CancellationToken cancellation)

@@ -92,6 +92,26 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
         return hostless with { Target = host is null ? asked : hostless.Target with { Host = host } };
     }
 
+    /// <summary>The same for a script, which may name any address: only the cluster's nodes are believed.</summary>
+    private async ValueTask<Redirect?> VerifiedRedirectOfAsync(
+        byte[] reply, int slot, HostPort asked, CancellationToken cancellation)
+    {
+        if (Redirect.Parse(reply, asked with { Host = "" }) is not { } said || said.Slot != slot || said.Target == asked)
+        {
+            return null;
+        }
+
+        if (_map.Nodes.Contains(said.Target))
+        {
+            return said;
+        }
+
+        var nodes = await MapReader.SendToAsync(asked, new RespCommand("CLUSTER", "NODES"), cancellation);
+        return NodeList.HostOf(nodes.Text ?? "", said) is { } host
+            ? said with { Target = said.Target with { Host = host } }
+            : null;
+    }
+
     private static RespCommand ClusterSlots { get; } = new("CLUSTER", "SLOTS");
 
     /// <summary>Those first that are connected: one that is gone may take its time to say nothing.</summary>

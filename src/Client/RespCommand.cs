@@ -27,6 +27,9 @@ public sealed class RespCommand
     /// <summary>True if running it twice does no harm, as with reads: it is then sent again when its reply was lost.</summary>
     public bool IsRepeatable { get; init; }
 
+    /// <summary>It runs a script, whose errors may look like refusals: see <see cref="ScriptRefusals"/>.</summary>
+    internal bool IsScript { get; init; }
+
     internal void Write(RespWriter writer)
     {
         writer.Array(_arguments.Length);

@@ -37,19 +37,21 @@ public sealed class GatewayHost : IAsyncDisposable
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         var resp = new IPEndPoint(config.Bind, config.RespPort);
         var clients = Math.Min(config.MaxClients, Math.Max(1, Descriptors.ClientRoom()));
-        if (KeyProxy.Listen(resp, config with { MaxClients = clients }, log, time, random.Fork(), out var failure)
-            is not { } keys)
-        {
-            return (null, $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {failure}; choose another with --resp-port");
-        }
-
         var login = new ClusterClientOptions
         {
             Password = config.Password,
             NodePassword = config.Access.NodePassword,
             Dialer = config.Tls?.Dialer,
         };
-        var host = new GatewayHost(log, keys, new TopologyFollower(config.Seeds, login, time));
+        var topology = new TopologyFollower(config.Seeds, login, time);
+        var limited = config with { MaxClients = clients };
+        if (KeyProxy.Listen(resp, limited, topology, log, time, random.Fork(), out var failure) is not { } keys)
+        {
+            await topology.DisposeAsync();
+            return (null, $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {failure}; choose another with --resp-port");
+        }
+
+        var host = new GatewayHost(log, keys, topology);
         try
         {
             var http = new IPEndPoint(config.Bind, config.HttpPort);

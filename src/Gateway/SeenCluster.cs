@@ -11,6 +11,9 @@ public sealed record SeenCluster(Topology Topology, IReadOnlyCollection<NodeId> 
     /// <summary>Nothing is known yet.</summary>
     public static SeenCluster Empty { get; } = new(Topology.Empty, []);
 
+    /// <summary>One primary holds all keys, and clients are passed to it.</summary>
+    internal bool IsStandalone => Topology.IsStandalone();
+
     /// <summary>This with another topology, and with the dead as a node tells of them.</summary>
     /// <remarks>Who thinks half of the members dead, or more, is cut off itself: what was known before is better.</remarks>
     public SeenCluster With(Topology topology, IReadOnlyCollection<NodeId>? dead)

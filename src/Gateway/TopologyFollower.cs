@@ -19,7 +19,10 @@ public sealed class TopologyFollower : IAsyncDisposable
     private readonly IReadOnlyList<HostPort> _seeds;
     private readonly ClusterClient _nodes;
     private readonly CancellationTokenSource _stop = new();
+    private readonly TimeProvider _time;
+    private readonly Lock _lock = new();
     private readonly Task _following;
+    private Task _round = Task.CompletedTask; // under _lock
     private volatile SeenCluster _seen = SeenCluster.Empty;
     private volatile bool _isAnswered;
     private int _next;
@@ -36,7 +39,7 @@ public sealed class TopologyFollower : IAsyncDisposable
 
     internal TopologyFollower(IReadOnlyList<HostPort> seeds, ClusterClientOptions options, TimeProvider time)
     {
-        _seeds = seeds;
+        (_seeds, _time) = (seeds, time);
         _nodes = new ClusterClient(seeds, options with { ConnectTimeout = Patience }, time);
         _following = FollowAsync(time);
     }
@@ -46,6 +49,15 @@ public sealed class TopologyFollower : IAsyncDisposable
 
     /// <summary>A node of the cluster answered in the last round.</summary>
     internal bool IsAnswered => _isAnswered;
+
+    /// <summary>Asks now instead of at the next round. Concurrent callers share the answer.</summary>
+    internal Task RefreshAsync()
+    {
+        lock (_lock)
+        {
+            return _round = _round.IsCompleted ? RoundAsync(_time) : _round;
+        }
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -63,7 +75,7 @@ public sealed class TopologyFollower : IAsyncDisposable
         {
             do
             {
-                await RoundAsync(time);
+                await RefreshAsync();
             }
             while (await timer.WaitForNextTickAsync(_stop.Token));
         }

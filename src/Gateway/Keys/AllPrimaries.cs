@@ -21,6 +21,8 @@ internal sealed class AllPrimaries(ClusterClient cluster, ulong chance)
     {
         "scan" => ScanAsync(command, cancellation),
         "randomkey" => RandomKeyAsync(command, cancellation),
+        var name when name.Split('|')[0] is "script" or "function" =>
+            ScriptAdministration.AskAsync(cluster, name, command, cancellation),
         _ => AskAllAsync(command, Treatments.JoiningOf(spec), cancellation),
     };
 

@@ -27,18 +27,22 @@ public sealed class KeyProxy : IAsyncDisposable
     private readonly Socket _listener;
     private readonly TlsGate? _gate;
     private readonly ILogger _log;
+    private readonly TopologyFollower? _topology;
     private readonly ConcurrentDictionary<int, Session> _sessions = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly int _mostClients;
     private readonly Prng _random; // under its own lock
     private readonly Task _accepting;
     private readonly Task _tending;
+    private volatile Task _refreshing = Task.CompletedTask;
     private long _commands;
     private int _connections;
     private bool _isReady;
 
-    private KeyProxy(Socket listener, GatewayConfig config, ILogger log, TimeProvider time, Prng random)
+    private KeyProxy(
+        Socket listener, GatewayConfig config, TopologyFollower? topology, ILogger log, TimeProvider time, Prng random)
     {
+        _topology = topology;
         (_listener, _log, Time, _random, _mostClients) = (listener, log, time, random, config.MaxClients);
         BufferLimit = Math.Min(config.QueryBufferLimit, MaxBufferLimit);
         var options = new ClusterClientOptions { Deadline = Patience, IsDirect = true };
@@ -68,6 +72,9 @@ public sealed class KeyProxy : IAsyncDisposable
 
     internal NodeLogins Logins { get; }
 
+    /// <summary>Empty until a node has shown its topology. Until then the cluster is taken for sharded.</summary>
+    internal SeenCluster Seen => _topology?.Seen ?? SeenCluster.Empty;
+
     /// <summary>For time-outs.</summary>
     internal TimeProvider Time { get; }
 
@@ -89,10 +96,11 @@ public sealed class KeyProxy : IAsyncDisposable
         Prng random, out string failure) =>
         Listen(
             endpoint, new GatewayConfig { Seeds = seeds, Password = password, MaxClients = mostClients },
-            NullLogger.Instance, time, random, out failure);
+            topology: null, NullLogger.Instance, time, random, out failure);
 
     internal static KeyProxy? Listen(
-        IPEndPoint endpoint, GatewayConfig config, ILogger log, TimeProvider time, Prng random, out string failure)
+        IPEndPoint endpoint, GatewayConfig config, TopologyFollower? topology, ILogger log, TimeProvider time,
+        Prng random, out string failure)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -109,7 +117,7 @@ public sealed class KeyProxy : IAsyncDisposable
         }
 
         failure = "";
-        return new KeyProxy(socket, config, log, time, random);
+        return new KeyProxy(socket, config, topology, log, time, random);
     }
 
     /// <inheritdoc/>
@@ -127,6 +135,13 @@ public sealed class KeyProxy : IAsyncDisposable
         await Logins.DisposeAsync();
         _stop.Dispose();
     }
+
+    /// <summary>The primary or the mode may have changed: asks for the topology, and has new clients wait.</summary>
+    internal Task RefreshAsync() => _refreshing = _topology?.RefreshAsync() ?? Task.CompletedTask;
+
+    /// <summary>Ends when a new client can be told apart as one of a standalone or of a sharded cluster.</summary>
+    internal Task ModeKnownAsync() =>
+        Seen is { Topology.AssignedSlots: 0, IsStandalone: false } ? RefreshAsync() : _refreshing;
 
     internal ulong Draw()
     {
@@ -186,11 +201,18 @@ public sealed class KeyProxy : IAsyncDisposable
     private async Task TendAsync(TimeProvider time)
     {
         using var timer = new PeriodicTimer(Round, time);
+        var seen = Seen;
         try
         {
             do
             {
                 Logins.Tend();
+                var (before, now) = (seen, seen = Seen);
+                foreach (var (_, session) in _sessions)
+                {
+                    session.Follow(now, hasChanged: !ReferenceEquals(before, now));
+                }
+
                 var used = Logins.Own;
                 var isKnown = used.Map.Nodes.Count > 0 || await used.RefreshAsync(_stop.Token);
                 Volatile.Write(ref _isReady, isKnown && await used.ConnectAsync().WaitAsync(_stop.Token) == used.Map.Nodes.Count);

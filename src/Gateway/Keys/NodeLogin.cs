@@ -1,3 +1,4 @@
+using System.Text;
 using Trefoil.Client;
 using Trefoil.KeyValue.Acl;
 using Trefoil.Primitives;
@@ -26,7 +27,7 @@ internal sealed class NodeLogin : IAsyncDisposable
     private readonly ClusterClient[] _clusters;
     private readonly IReadOnlyList<HostPort> _seeds;
     private readonly TimeProvider _time;
-    private readonly TimeSpan _patience;
+    private readonly ClusterClientOptions _options;
     private readonly RespCommand? _auth;
     private Task<Verdict>? _checking; // under _lock
     private volatile Permissions? _rights = Permissions.Of(User.Default);
@@ -40,7 +41,7 @@ internal sealed class NodeLogin : IAsyncDisposable
     public NodeLogin(
         ClusterClient guide, IReadOnlyList<HostPort> seeds, ClusterClientOptions options, bool sharesGuide, TimeProvider time)
     {
-        (_guide, _seeds, _time, _patience) = (guide, seeds, time, options.ConnectTimeout);
+        (_guide, _seeds, _time, _options) = (guide, seeds, time, options);
         _auth = options.User.Length == 0 ? null : new("AUTH", options.User, options.Password());
         options = options with { Refused = () => _ = Task.Run(CheckAsync) };
         _clusters =
@@ -66,6 +67,23 @@ internal sealed class NodeLogin : IAsyncDisposable
 
     /// <summary>Connections on which the nodes reply in this version of RESP.</summary>
     public ClusterClient Cluster(int protocol) => _clusters[protocol - 2];
+
+    /// <summary>An ordinary client's connection with this credential; null and the reason if there is none.</summary>
+    public async Task<(RespSocket? Socket, string Failure)> DialAsync(
+        HostPort node, int protocol, string name, CancellationToken cancellation)
+    {
+        var (socket, timeout) = (new RespSocket(_time, _options.Dialer) { User = _options.User }, _options.ConnectTimeout);
+        var naming = new RespCommand("CLIENT"u8.ToArray(), "SETNAME"u8.ToArray(), Encoding.Latin1.GetBytes(name));
+        if (await socket.DialAsync(node, timeout, cancellation, _options.Password(), protocol)
+            && (name.Length == 0 || (await socket.SendAsync(naming, timeout, cancellation)
+                && await socket.ReceiveAsync(timeout, cancellation) is not null)))
+        {
+            return (socket, "");
+        }
+
+        socket.Dispose();
+        return (null, socket.Failure);
+    }
 
     /// <summary>Asks a node about the credential, and updates <see cref="Rights"/>. Concurrent callers share the answer.</summary>
     public Task<Verdict> CheckAsync()
@@ -125,7 +143,7 @@ internal sealed class NodeLogin : IAsyncDisposable
     /// <summary>AUTH is sent again, since a node keeps open connections when <c>requirepass</c> changes.</summary>
     private async Task<RespReply?> AskAsync(HostPort node)
     {
-        using var deadline = new CancellationTokenSource(_patience, _time);
+        using var deadline = new CancellationTokenSource(_options.ConnectTimeout, _time);
         try
         {
             return _auth is not null && await SendAsync(_auth) is { IsError: true } refusal ? refusal

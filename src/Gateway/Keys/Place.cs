@@ -41,6 +41,9 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
     /// <summary>Its reply is a piece of another one, which has the place in the order.</summary>
     public bool IsPart { get; init; }
 
+    /// <summary>It runs a script, whose own errors may look like refusals.</summary>
+    public bool IsScript { get; init; }
+
     /// <summary>What it holds is a refusal, after which it is sent again.</summary>
     public bool IsRefused { get; set; }
 
@@ -49,6 +52,11 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
     public ReadOnlySpan<byte> Reply => _reply.AsSpan(0, _length);
 
     public Action? Receive(ReadOnlySpan<byte> reply) => queue.Answer(this, reply);
+
+    /// <summary>Whether the command may be sent again after this reply.</summary>
+    public bool MayRetryAfter(ReadOnlySpan<byte> reply) => IsScript
+        ? ScriptRefusals.SaysNotRun(reply) || ScriptRefusals.IsRedirect(reply, slot)
+        : ClientErrors.IsRedirect(reply) || ClientErrors.SaysNotRun(reply) || (isRead && ClientErrors.IsLost(reply));
 
     /// <summary>Keeps the reply until its turn.</summary>
     public void Keep(ReadOnlySpan<byte> reply)

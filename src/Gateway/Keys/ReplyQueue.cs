@@ -125,7 +125,7 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
         lock (_lock)
         {
             _unanswered--;
-            if (ClientErrors.IsRedirect(reply) || ClientErrors.SaysNotRun(reply) || (request.IsRead && ClientErrors.IsLost(reply)))
+            if (request.MayRetryAfter(reply))
             {
                 request.Keep(reply);
                 request.IsRefused = true;

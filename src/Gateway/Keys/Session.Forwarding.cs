@@ -9,17 +9,20 @@ internal sealed partial class Session
 {
     private static readonly byte[] NotConnected = Encoding.ASCII.GetBytes("-UNREACHABLE not connected\r\n");
 
-    private Step Forward(int slot, bool isRead, CommandArguments words)
+    private Step Forward(int slot, bool isRead, CommandArguments words, bool isScript = false)
     {
         Request request;
         if (_parser.Line is null)
         {
             _query.Block.Hold();
-            request = new Request(_replies, slot, isRead, _query.Block.Bytes.AsMemory(_query.Start, _taken), _query.Block);
+            request = new Request(_replies, slot, isRead, _query.Block.Bytes.AsMemory(_query.Start, _taken), _query.Block)
+            {
+                IsScript = isScript,
+            };
         }
         else
         {
-            request = new Request(_replies, slot, isRead, Encode(words), null);
+            request = new Request(_replies, slot, isRead, Encode(words), null) { IsScript = isScript };
         }
 
         if (!_replies.TryAdd(request, [request]))

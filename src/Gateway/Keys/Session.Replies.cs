@@ -17,6 +17,9 @@ internal sealed partial class Session
     /// <summary>Null if the client must log in.</summary>
     private Permissions? Rights => Login == _proxy.Logins.Anonymous && _proxy.Logins.HasPassword ? null : Login.Rights;
 
+    /// <summary>A node remembers something for this client.</summary>
+    private bool HasNodeState => _subscription is not null || _shards is { Count: > 0 } || _transaction.IsWatching;
+
     private Step AnswerHere(CommandSpec spec, CommandArguments words)
     {
         switch (spec.Name)
@@ -100,7 +103,7 @@ internal sealed partial class Session
             {
                 _own.Error(login is null ? error : Guard.NoPassword);
             }
-            else if (login != Login && (_subscription is not null || _transaction.IsWatching))
+            else if (login != Login && HasNodeState)
             {
                 logins.Release(login);
                 _own.Error("ERR send RESET first: through a gateway, subscriptions and watches belong to one login"u8);
@@ -120,6 +123,11 @@ internal sealed partial class Session
 
     private void Use(NodeLogin login)
     {
+        if (login != Login)
+        {
+            Interlocked.Exchange(ref _shards, null)?.Dispose(); // It has no channels, and the old login's connections.
+        }
+
         _proxy.Logins.Release(Login);
         Login = login;
         _parser.Unauthenticated = Rights is null;
@@ -164,12 +172,19 @@ internal sealed partial class Session
 
         if (login > 0)
         {
-            return LogIn(Encoding.UTF8.GetString(words[login]), words[login + 1], Greet);
+            var hello = IsForPrimary ? Encode(words) : null;
+            return LogIn(
+                Encoding.UTF8.GetString(words[login]), words[login + 1], hello is null ? Greet : () => _hello = hello);
         }
 
         if (Rights is null)
         {
             return Error("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
+        }
+
+        if (IsForPrimary)
+        {
+            return Step.Pass;
         }
 
         Greet();
@@ -189,6 +204,7 @@ internal sealed partial class Session
         if (Login.Cluster(protocol) != _routes.Cluster)
         {
             _own.Protocol = protocol;
+            _shards?.Protocol = protocol;
             _routes = new Routes(Login.Cluster(protocol));
             _routes.Renew();
         }
@@ -221,6 +237,7 @@ internal sealed partial class Session
 
         _subscription?.Dispose();
         _subscription = null;
+        Interlocked.Exchange(ref _shards, null)?.Dispose();
         _transaction.Dispose();
         _name = "";
         Use(_proxy.Logins.Anonymous);

@@ -62,7 +62,7 @@ internal sealed partial class Session
             return Forward(HomeSlot, isRead: false, words); // No node has it, and a node says so best.
         }
 
-        if (treatment is Treatment.ByKey or Treatment.ByEachKey or Treatment.Waiting)
+        if (treatment is Treatment.ByKey or Treatment.ByEachKey or Treatment.Waiting or Treatment.Script)
         {
             if (TryFindSlot(spec, words, out var slot) && (_keys.Count == 0 || _transaction.Covers(slot)))
             {

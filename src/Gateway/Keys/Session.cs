@@ -12,6 +12,7 @@ namespace Trefoil.Gateway.Keys;
 /// <remarks>
 /// Its own flow reads and posts commands; replies are written by whoever reads the nodes' connections. What cannot go on such a shared connection
 /// (<see cref="Treatment.Waiting"/>, WATCH, SUBSCRIBE), or asks several nodes, runs alone: after everything before it is answered, before anything after it.
+/// In front of a standalone cluster it only checks the login, and then hands the connection to a <see cref="Tunnel"/>.
 /// </remarks>
 internal sealed partial class Session : IDisposable
 {
@@ -30,6 +31,10 @@ internal sealed partial class Session : IDisposable
     private readonly Transaction _transaction = new();
     private Routes _routes;
     private Subscription? _subscription;
+    private ShardSubscriptions? _shards;
+    private volatile Tunnel? _tunnel;
+    private byte[]? _hello; // a HELLO whose credentials were checked, for the primary to answer
+    private bool _isStandalone; // when the commands at hand arrived
     private Task<int>? _receiving;
     private Func<CancellationToken, Task<byte[]>>? _alone;
     private bool _mayBlock; // what runs alone is BLPOP or its like
@@ -60,6 +65,9 @@ internal sealed partial class Session : IDisposable
         /// <summary>The same, to run <see cref="_alone"/>.</summary>
         Alone,
 
+        /// <summary>This command and all later bytes go to the primary of a standalone cluster.</summary>
+        Pass,
+
         /// <summary>The command has not arrived in full.</summary>
         Hungry,
 
@@ -76,12 +84,16 @@ internal sealed partial class Session : IDisposable
     /// <summary>Where keyless commands go: the same node for all of one client.</summary>
     private int HomeSlot => Id % HashSlot.Count;
 
+    /// <summary>What a client began before the mode was known is finished where it began.</summary>
+    private bool IsForPrimary => _isStandalone && !_transaction.IsOpen && !HasNodeState;
+
     public async Task RunAsync(CancellationToken stop)
     {
         const int MostRounds = 64;
         var rounds = 0;
         _address = (_socket.RemoteEndPoint as IPEndPoint)?.Address;
         await _proxy.Logins.FirstCheck.WaitAsync(stop);
+        await _proxy.ModeKnownAsync().WaitAsync(stop);
         while (!_replies.IsClosed)
         {
             var step = Work();
@@ -105,6 +117,12 @@ internal sealed partial class Session : IDisposable
             else
             {
                 await SettleAsync();
+                if (step == Step.Pass && !_replies.IsClosed)
+                {
+                    await PassAsync(stop);
+                    return;
+                }
+
                 if (_replies.IsClosed || step == Step.Close || (step == Step.Alone && !await RunAloneAsync(stop)))
                 {
                     return;
@@ -117,13 +135,31 @@ internal sealed partial class Session : IDisposable
     public bool HasOverflowed => _query.Length > _proxy.BufferLimit || _replies.HasOverflowed;
 
     /// <summary>Hangs up.</summary>
-    public void Close() => _replies.Close();
+    public void Close()
+    {
+        _replies.Close();
+        _tunnel?.Dispose();
+    }
+
+    /// <summary>Once a second, on another thread: leaves nodes that have failed without closing their connections.</summary>
+    public void Follow(SeenCluster seen, bool hasChanged)
+    {
+        if (_tunnel?.IsStale(seen) == true)
+        {
+            Close();
+        }
+        else if (hasChanged)
+        {
+            Volatile.Read(ref _shards)?.Probe();
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _replies.Dispose();
         _subscription?.Dispose();
+        _shards?.Dispose();
         _transaction.Dispose();
         _query.Dispose();
         _own.Dispose();
@@ -134,6 +170,12 @@ internal sealed partial class Session : IDisposable
     /// <summary>Runs what has arrived, until something has to be waited for.</summary>
     private Step Work()
     {
+        if (_hello is not null)
+        {
+            return Step.Pass;
+        }
+
+        _isStandalone = _proxy.Seen.IsStandalone;
         _parser.Unauthenticated = Rights is null;
         if (_replies.IsIdle)
         {
@@ -159,7 +201,7 @@ internal sealed partial class Session : IDisposable
             }
 
             var step = Look();
-            if (step is Step.Settle or Step.Alone)
+            if (step is Step.Settle or Step.Alone or Step.Pass)
             {
                 return step;
             }
@@ -193,6 +235,11 @@ internal sealed partial class Session : IDisposable
 
         var words = Words;
         var spec = _proxy.Treatments.Find(words);
+        if (IsForPrimary && Rights is not null && spec?.Name is not ("auth" or "hello"))
+        {
+            return Step.Pass;
+        }
+
         if (Rights is not { IsUnrestricted: true } && spec?.Name is not ("auth" or "hello" or "quit" or "reset")
             && Refusal(spec, words) is { } refusal)
         {
@@ -201,12 +248,10 @@ internal sealed partial class Session : IDisposable
 
         var treatment = spec is null ? Treatment.Anywhere : _proxy.Treatments[spec];
         _mayBlock = treatment == Treatment.Waiting;
-        if (_subscription is { IsExclusive: true } && spec?.Name is not ("quit" or "reset" or "hello"))
+        if (IsListeningOnly && treatment is not (Treatment.Subscription or Treatment.ShardSubscription)
+            && spec?.Name is not ("quit" or "reset" or "hello"))
         {
-            // In RESP2 a listener can do little else. Any other command would be told where its key is before it is told that.
-            return spec is null || treatment == Treatment.Subscription || spec.Name == "ping"
-                ? Alone(Copy(words), (command, cancellation) => _subscription.SayAsync(command, _proxy.Time, cancellation))
-                : Error($"ERR Can't execute '{spec.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+            return WhileListening(spec, words);
         }
 
         if (_transaction.IsOpen && treatment != Treatment.Transaction && spec?.Name is not ("quit" or "reset"))
@@ -215,7 +260,7 @@ internal sealed partial class Session : IDisposable
         }
 
         var connects = _mayBlock || (treatment == Treatment.Subscription && _subscription is null)
-            || (spec?.Name == "watch" && !_transaction.IsWatching);
+            || spec?.Name == "ssubscribe" || (spec?.Name == "watch" && !_transaction.IsWatching);
         if (connects && !Descriptors.MayConnect())
         {
             return Error($"ERR the gateway is out of file descriptors, and '{spec!.Name}' needs a connection of its "
@@ -225,11 +270,15 @@ internal sealed partial class Session : IDisposable
         return treatment switch
         {
             Treatment.Here => AnswerHere(spec!, words),
-            Treatment.ByKey or Treatment.ByEachKey or Treatment.Waiting => ByKey(spec!, treatment, words),
+            Treatment.ByKey or Treatment.ByEachKey or Treatment.Waiting or Treatment.Script =>
+                ByKey(spec!, treatment, words),
             Treatment.Anywhere => Forward(HomeSlot, spec is { Name: not "publish" }, words),
             Treatment.Everywhere => Alone(Copy(words), (command, cancellation) => new AllPrimaries(_routes.Cluster, _proxy.Draw()).AskAsync(spec!, command, cancellation)),
+            Treatment.EveryNode => Alone(Copy(words), (command, cancellation) =>
+                SubscriberCounts.AskAsync(_routes.Cluster, _proxy.Seen, spec!.Name, command, cancellation)),
             Treatment.Transaction => Transact(spec!, words),
             Treatment.Subscription => Listen(words),
+            Treatment.ShardSubscription => ListenToShards(spec!, words),
             _ => Error($"ERR '{spec!.Name.Replace('|', ' ')}' is not available through a gateway: connect to a node"),
         };
     }
@@ -243,6 +292,7 @@ internal sealed partial class Session : IDisposable
 
         return treatment == Treatment.Waiting
             ? Alone(Copy(words), (command, cancellation) => _routes.Cluster.ForwardAloneAsync(slot, command, cancellation))
+            : treatment == Treatment.Script ? Forward(slot, isRead: false, words, isScript: true)
             : Forward(slot, spec.Has(CommandFlags.ReadOnly), words);
     }
 
@@ -323,6 +373,40 @@ internal sealed partial class Session : IDisposable
         return true;
     }
 
+    /// <summary>Connects the client to the primary until either ends the connection.</summary>
+    private async Task PassAsync(CancellationToken stop)
+    {
+        var (tunnel, failure) = await Tunnel.OpenAsync(_proxy, Login, _own.Protocol, _name, stop);
+        if (tunnel is null)
+        {
+            // No later command may run: this one may have been a SELECT.
+            Error(failure);
+            _replies.Flush();
+            await SettleAsync();
+            return;
+        }
+
+        _tunnel = tunnel;
+        Use(_proxy.Logins.Anonymous); // From here on the primary knows who the client is, and revokes its login.
+        var first = _hello;
+        await tunnel.RunAsync(_socket, async () =>
+        {
+            if (Interlocked.Exchange(ref first, null) is { } hello)
+            {
+                return hello;
+            }
+
+            if (_query.Length == 0 && !_inputEnded)
+            {
+                await ReceiveAsync();
+            }
+
+            var bytes = _query.Block.Bytes.AsMemory(_query.Start, _query.Length);
+            _query.Take(bytes.Length);
+            return bytes;
+        });
+    }
+
     private Task<int> Receiving() =>
         _receiving ??= _socket.ReceiveAsync(_query.Room(_parser.Needed)).AsTask();
 
@@ -382,6 +466,6 @@ internal sealed partial class Session : IDisposable
             words[i] = request.Text.Slice(parser.Ranges[i].Start, parser.Ranges[i].Length);
         }
 
-        return new RespCommand(words) { IsRepeatable = request.IsRead };
+        return new RespCommand(words) { IsRepeatable = request.IsRead, IsScript = request.IsScript };
     }
 }

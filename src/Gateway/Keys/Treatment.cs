@@ -20,17 +20,26 @@ internal enum Treatment
     /// <summary>As <see cref="ByKey"/>, on a connection of its own: it may wait.</summary>
     Waiting,
 
+    /// <summary>As <see cref="ByKey"/>, or as <see cref="Anywhere"/> without keys. Never repeated if it may have run.</summary>
+    Script,
+
     /// <summary>Any node will do, always the same one for one client.</summary>
     Anywhere,
 
     /// <summary>To all primaries, one answer.</summary>
     Everywhere,
 
+    /// <summary>To all nodes, since replicas have subscribers too; one answer.</summary>
+    EveryNode,
+
     /// <summary>MULTI and its relatives.</summary>
     Transaction,
 
     /// <summary>On the connection that listens for this client.</summary>
     Subscription,
+
+    /// <summary>On this client's connections to the owners of the channels' slots.</summary>
+    ShardSubscription,
 }
 
 /// <summary>Each command's treatment, from the table of commands: its keys, flags and tips.</summary>
@@ -40,13 +49,16 @@ internal sealed class Treatments
         ["ping", "echo", "hello", "auth", "select", "quit", "reset", "readonly", "readwrite", "info", "client|id", "client|getname", "client|setname",
          "client|setinfo", "client|info", "client|list", "client|no-evict", "client|no-touch", "acl|whoami"];
 
-    private static readonly string[] ForAnyNode = ["time", "publish", "lolwut", "object|help"];
+    private static readonly string[] ForAnyNode =
+        ["time", "publish", "lolwut", "object|help", "pubsub|help", "script|help", "function|help", "function|dump"];
+
+    private static readonly string[] Scripts = ["eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro"];
     private static readonly string[] ForAllNodes = ["keys", "scan", "dbsize", "randomkey", "flushall", "flushdb"];
     private static readonly string[] Transactions = ["multi", "exec", "discard", "watch", "unwatch"];
     private static readonly string[] Subscriptions = ["subscribe", "unsubscribe", "psubscribe", "punsubscribe"];
 
     /// <summary>They work on one node's keys, for its operators or for other nodes.</summary>
-    private static readonly string[] ForOperators = ["migrate", "restore-asking", "ssubscribe", "sunsubscribe"];
+    private static readonly string[] ForOperators = ["migrate", "restore-asking", "script|debug"];
 
     private readonly CommandTable _table = CommandTable.Served();
     private readonly Dictionary<CommandSpec, Treatment> _treatments;
@@ -80,9 +92,14 @@ internal sealed class Treatments
         Own.Contains(spec.Name) ? Treatment.Here
         : Transactions.Contains(spec.Name) ? Treatment.Transaction
         : Subscriptions.Contains(spec.Name) ? Treatment.Subscription
+        : spec.Name is "ssubscribe" or "sunsubscribe" ? Treatment.ShardSubscription
+        : Scripts.Contains(spec.Name) ? Treatment.Script
         : ForAllNodes.Contains(spec.Name) ? Treatment.Everywhere
         : ForAnyNode.Contains(spec.Name) || spec.Name.Split('|')[0] == "command" ? Treatment.Anywhere
-        : spec.KeySpecs.Count == 0 || ForOperators.Contains(spec.Name) ? Treatment.Refused
+        : ForOperators.Contains(spec.Name) ? Treatment.Refused
+        : spec.Name.Split('|')[0] is "script" or "function" ? Treatment.Everywhere
+        : spec.Name.Split('|')[0] == "pubsub" ? Treatment.EveryNode
+        : spec.KeySpecs.Count == 0 ? Treatment.Refused
         : spec.Has(CommandFlags.Blocking) ? Treatment.Waiting
         : IsDivisible(spec) ? Treatment.ByEachKey
         : Treatment.ByKey;

@@ -192,7 +192,7 @@ public sealed class ConnectionTests(ConnectionTests.Servers servers) : IClassFix
         {
             Assert.Null(await Node.StartNodeAsync(
                 "ulimit -n 512; export DOTNET_GCHeapHardLimit=0x20000000",
-                ["--gateway", "--appendfsync", "always", .. Options]));
+                ["--sharded", "--gateway", "--appendfsync", "always", .. Options]));
             await Node.LogsAsync("ready:");
             Assert.Null(await Gateway.StartGatewayAsync("ulimit -n 512", Node, Options));
             await Gateway.LogsAsync("Redis clients at");

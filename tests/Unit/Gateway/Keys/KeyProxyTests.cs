@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -59,6 +60,65 @@ public sealed class KeyProxyTests
         hangUps = 1;
         Assert.StartsWith("-CONNECTIONLOST ", await AskAsync(proxy, $"INCR {OfHigh}\r\n", lines: 1), StringComparison.Ordinal);
         Assert.Single(behind.High.Heard, "INCR a");
+    }
+
+    [Theory]
+    [InlineData("EVAL", "", "-CONNECTIONLOST ")]
+    [InlineData("EVAL_RO", "", "-CONNECTIONLOST ")]
+    [InlineData("EVAL", "-TRYAGAIN later\r\n", "-TRYAGAIN later")]
+    [InlineData("EVAL", "-LOADING the cache\r\n", "-LOADING the cache")]
+    [InlineData("EVAL", "-MOVED 7 elsewhere:1\r\n", "-MOVED 7 ")]
+    public async Task A_script_that_may_have_run_is_sent_once(string verb, string answer, string reply)
+    {
+        await using var behind = new TwoNodes(low: _ => "+OK\r\n", high: _ => answer);
+        await using var proxy = Proxy(behind);
+
+        Assert.StartsWith(reply, await AskAsync(proxy, $"{verb} code 1 {OfHigh}\r\n", lines: 1), StringComparison.Ordinal);
+        Assert.Single(behind.High.Heard, $"{verb} code 1 a");
+    }
+
+    [Fact]
+    public async Task A_refused_script_is_sent_again_but_only_to_nodes_of_the_cluster()
+    {
+        await using var stranger = new ScriptedNode(_ => "+stranger\r\n");
+        var answers = new ConcurrentQueue<string>();
+        await using var behind = new TwoNodes(
+            low: _ => "+low\r\n", high: _ => answers.TryDequeue(out var next) ? next : $"-MOVED 15495 {stranger.Address}\r\n");
+        await using var proxy = Proxy(behind);
+
+        Assert.StartsWith("-MOVED 15495 ", await AskAsync(proxy, "EVAL code 1 a\r\n", lines: 1), StringComparison.Ordinal);
+        Assert.Empty(stranger.Heard);
+
+        answers.Enqueue("-TRYAGAIN Hash slot 15495 is changing its owner\r\n");
+        answers.Enqueue("-CLUSTERDOWN The cluster is down\r\n");
+        answers.Enqueue($"-MOVED 15495 {behind.Low.Address}\r\n");
+        Assert.Equal("+low\r\n", await AskAsync(proxy, "EVAL code 1 a\r\n", lines: 1));
+    }
+
+    [Theory]
+    [InlineData("SCRIPT EXISTS x y z", "*3\r\n:1\r\n:1\r\n:0\r\n", "*3\r\n:0\r\n:1\r\n:1\r\n", "*3\r\n:0\r\n:1\r\n:0\r\n")]
+    [InlineData("SCRIPT LOAD x", "$1\r\ns\r\n", "-BUSY now\r\n", "-BUSY now\r\n")]
+    [InlineData("SCRIPT KILL", "-NOTBUSY no\r\n", "+OK\r\n", "+OK\r\n")]
+    [InlineData("SCRIPT KILL", "-NOTBUSY no\r\n", "-UNKILLABLE it wrote\r\n", "-UNKILLABLE it wrote\r\n")]
+    public async Task What_the_primaries_say_about_scripts_becomes_one_answer(
+        string command, string low, string high, string reply)
+    {
+        await using var behind = new TwoNodes(_ => low, _ => high);
+        await using var proxy = Proxy(behind);
+
+        Assert.Equal(reply, await AskAsync(proxy, command + "\r\n", lines: reply.Count(letter => letter == '\n')));
+    }
+
+    [Fact]
+    public async Task A_primary_that_has_done_a_command_is_not_asked_again_when_another_must_be()
+    {
+        var refusals = 2;
+        await using var behind = new TwoNodes(_ => "+OK\r\n", _ => refusals-- > 0 ? "-TRYAGAIN not now\r\n" : "+OK\r\n");
+        await using var proxy = Proxy(behind);
+
+        Assert.Equal("+OK\r\n", await AskAsync(proxy, "SCRIPT FLUSH\r\n", lines: 1));
+        Assert.Single(behind.Low.Heard, "SCRIPT FLUSH");
+        Assert.Equal(3, behind.High.Heard.Count(command => command == "SCRIPT FLUSH"));
     }
 
     [Fact]
@@ -194,7 +254,7 @@ public sealed class KeyProxyTests
     private static KeyProxy Proxy(TwoNodes behind, string password = "", TimeProvider? time = null)
     {
         var proxy = KeyProxy.Listen(
-            new IPEndPoint(IPAddress.Loopback, Loopback.FreePort()), [behind.Low.Address], () => password, 100, time ?? TimeProvider.System, new Prng(1), out var failure);
+            new IPEndPoint(IPAddress.Loopback, Loopback.FreePort()), [behind.Low.Address], () => password, 200, time ?? TimeProvider.System, new Prng(1), out var failure);
         Assert.Equal("", failure);
         return proxy!;
     }

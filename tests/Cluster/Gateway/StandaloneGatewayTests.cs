@@ -1,0 +1,71 @@
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
+using Xunit;
+using static Trefoil.Cluster.Managed.SeededNodes;
+
+namespace Trefoil.Cluster.Gateway;
+
+/// <summary>A gateway in front of a standalone cluster passes each connection to the primary.</summary>
+public sealed class StandaloneGatewayTests
+{
+    private const string Password = "pass-4711";
+
+    [Fact]
+    public async Task A_client_that_has_logged_in_talks_to_the_primary()
+    {
+        using var nodes = new SeededNodes(
+            "start", 1, seeds: 0, ["--assertions", "false", "--timeseries", "false", "--requirepass", Password, "--lease-ms", "15000"]);
+        var starting = GatewayProcess.StartAsync([nodes[0].Port], "--password", Password);
+        await StartAsync(nodes.All);
+        using var gateway = await starting;
+        await using var client = await Listener.ConnectAsync(gateway.Port);
+        await using var other = await Listener.ConnectAsync(gateway.Port);
+
+        Assert.StartsWith("NOAUTH", await client.CallAsync("SELECT 1"));
+        Assert.StartsWith("WRONGPASS", await client.CallAsync("AUTH wrong"));
+        Assert.Equal("OK", await client.CallAsync($"AUTH {Password}"));
+        await Eventually.Equals("the primary", "master", async () => (await client.CallAsync("ROLE")).Split(' ')[0], Deadline);
+        var hello = await other.CallAsync($"HELLO 3 AUTH default {Password} SETNAME other");
+        Assert.Contains($"proto 3 id {await other.CallAsync("CLIENT ID")} mode standalone", hello);
+        Assert.Contains("name=other ", await client.CallAsync("CLIENT LIST"));
+        Assert.Equal(">ssubscribe a 1", await other.CallAsync("SSUBSCRIBE a"));
+        Assert.Equal("1", await client.CallAsync("SPUBLISH a hi"));
+        Assert.Equal(">smessage a hi", await other.NextAsync());
+        var large = new string('v', 3_000_000);
+        Assert.Equal(large, await client.CallAsync(["ECHO", large]));
+        Assert.Equal("OK", await other.CallAsync("QUIT"));
+        Assert.StartsWith("CONNECTIONLOST", await other.NextAsync());
+
+        await UsesDatabasesAndAnyKeysAsync(client);
+    }
+
+    [Theory]
+    [InlineData("-KILL")]
+    [InlineData("-STOP")]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task Clients_of_a_failed_primary_are_disconnected_and_then_reach_the_next(string signal)
+    {
+        await using var cluster = await StandaloneCluster.StartAsync();
+        using var gateway = await GatewayProcess.StartAsync(cluster.Nodes.All.Select(node => node.Port));
+        await using var before = await Listener.ConnectAsync(gateway.Port);
+        Assert.Equal("1", await before.CallAsync("INCR a"));
+
+        await (await cluster.PrimaryAsync()).SignalAsync(signal);
+
+        Assert.StartsWith("CONNECTIONLOST", await before.NextAsync());
+        await using var after = await Listener.ConnectAsync(gateway.Port);
+        Assert.Equal("2", await after.CallAsync("INCR a"));
+    }
+
+    /// <summary>Leaves "a" and "b" in database 0.</summary>
+    private static async Task UsesDatabasesAndAnyKeysAsync(Listener client)
+    {
+        Assert.Equal("OK", await client.CallAsync("SELECT 1"));
+        Assert.Equal("1", await client.CallAsync("MSETNX a 1 b 2"));
+        Assert.Equal("OK", await client.CallAsync("MULTI"));
+        Assert.Equal("QUEUED", await client.CallAsync("MOVE a 0"));
+        Assert.Equal("QUEUED", await client.CallAsync(["EVAL", "return redis.call('move', 'b', 0)", "0"]));
+        Assert.Equal("1 1", await client.CallAsync("EXEC"));
+        Assert.Equal("nil nil", await client.CallAsync("MGET a b"));
+    }
+}
