@@ -17,6 +17,7 @@ usage: ./build.sh COMMAND
   check                 formatting, linters, the build with every analyzer as an error, architecture and tidy tests
   test [PROJECT]...     the tests that need only the SDK (PROJECT: Unit, Cluster); ends with 'N passed, N failed, N skipped'
   interop [PROJECT]...  the tests that need outside programs, public test data or network namespaces; ends the same way
+  all [PROJECT]...      'test' and 'interop' in one run, which is shorter than both
   tools                 installs now what 'check' and 'interop' would install
   format                puts the formatting right
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
@@ -166,13 +167,16 @@ passed=0 failed=0 skipped=0 failures=() tier=test
 # Runs one test project and adds its results, which it reads from the runner's XML. A project that leaves none crashed
 # or was killed, and one without a test tests nothing: both count as a failure.
 run_tests() {
-    local name=$1 results=artifacts/tests/$tier-$1.xml code=0 summary filter=-trait-
-    if [[ $tier == interop ]]; then filter=-trait; fi
+    local name=$1 results=artifacts/tests/$tier-$1.xml code=0 summary filter=(-trait- Soak=only)
+    case $tier in
+        test) filter+=(-trait- Tier=interop) ;;
+        interop) filter+=(-trait Tier=interop) ;;
+    esac
     rm -f "$results"
     say "tests/$name ..."
     timeout --kill-after=30s "$test_limit" \
         "artifacts/bin/$name/debug/Trefoil.$name" -noLogo -noColor -longRunning 300 \
-        -trait- Soak=only "$filter" Tier=interop -xml "$results" || code=$?
+        "${filter[@]}" -xml "$results" || code=$?
     summary=$(grep -m1 -o '<assembly [^>]*>' "$results" 2>/dev/null) || summary=
     if [[ -z $summary || $(count total "$summary") == 0 ]]; then
         say "tests/$name ended with exit code $code and left no results."
@@ -214,7 +218,7 @@ run_test_projects() {
         fi
     done
     need_sdk
-    if [[ $tier == interop && " ${projects[*]} " == *" Cluster "* ]]; then
+    if [[ $tier != test && " ${projects[*]} " == *" Cluster "* ]]; then
         need_packages "${interop_packages[@]}"
         need_deploy_tools
     fi
@@ -380,7 +384,7 @@ command=${1:-help}
 if (($# > 0)); then shift; fi
 case $command in
     check) check ;;
-    test | interop) tier=$command && run_test_projects "$@" ;;
+    test | interop | all) tier=$command && run_test_projects "$@" ;;
     tools) mapfile -t linters < <(build/lint.sh packages) && need_packages "${linters[@]}" "${interop_packages[@]}" && need_deploy_tools ;;
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && simulate "$@" ;;

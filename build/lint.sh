@@ -56,5 +56,11 @@ CONFIG
             --module preserve --jsx preserve --typeRoots "$tools/node_modules/@types" "${typescript_source[@]}" || status=1
     fi
 fi
-if [[ -f ui/tsconfig.json ]]; then build/ui.sh && npm run --silent --prefix ui check || status=1; fi
+if [[ -f ui/tsconfig.json ]]; then
+    # A needless new bundle would make the launcher build again.
+    if [[ -n $(find ui -name node_modules -prune -o -newer artifacts/ui.built -print -quit 2>&1) ]]; then
+        build/ui.sh || status=1
+    fi
+    npm run --silent --prefix ui check || status=1
+fi
 exit "$status"

@@ -37,6 +37,7 @@ public sealed class BuildScriptTests : IDisposable
     [Theory]
     [InlineData("test", "-trait- Tier=interop")]
     [InlineData("interop", "-trait Tier=interop")]
+    [InlineData("all", "-trait- Soak=only -xml")]
     public async Task Each_tier_selects_its_own_tests(string tier, string filter)
     {
         Script("artifacts/bin/Unit/debug/Trefoil.Unit", "echo \"$*\"");
