@@ -7,6 +7,10 @@ internal static class Eventually
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>A long wait looks less often: each look takes CPU from the nodes of all running tests.</summary>
+    private static readonly TimeSpan SlowStep = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(1);
+
     /// <summary>Looks until <paramref name="isWanted"/> holds for what <paramref name="look"/> sees, and returns it.</summary>
     public static async Task<T> See<T>(string phase, string expected, Func<Task<T>> look, Func<T, bool> isWanted, TimeSpan deadline)
     {
@@ -23,6 +27,11 @@ internal static class Eventually
             if (clock.Elapsed > deadline)
             {
                 throw new TimeoutException($"{phase}: expected {expected} within {deadline.TotalSeconds:0.#} s, last seen: {seen}");
+            }
+
+            if (clock.Elapsed > SlowAfter && timer.Period != SlowStep)
+            {
+                timer.Period = SlowStep;
             }
 
             await timer.WaitForNextTickAsync();

@@ -7,6 +7,7 @@ namespace Trefoil.Cluster.Harness;
 internal sealed class LocalCluster : IAsyncDisposable
 {
     private const int LogLinesOnFailure = 60;
+    private static readonly TimeSpan KillDeadline = TimeSpan.FromSeconds(60);
     private readonly int _nodes;
 
     private LocalCluster(string directory, int nodes, int basePort)
@@ -121,6 +122,19 @@ internal sealed class LocalCluster : IAsyncDisposable
         await RemoveAsync();
     }
 
+    private static void Kill(int pid)
+    {
+        try
+        {
+            using var process = System.Diagnostics.Process.GetProcessById(pid);
+            process.Kill();
+        }
+        catch (ArgumentException)
+        {
+            // It was stopping already, and has ended.
+        }
+    }
+
     private async Task AttachLogsAsync()
     {
         foreach (var node in Indexes.Where(n => File.Exists(Path.Combine(NodeDirectory(n), "log"))))
@@ -132,15 +146,26 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     private async Task RemoveAsync()
     {
-        await LocalAsync("down");
+        // An orderly stop would hand over every role first. By recorded pid, and only if it still is our server.
+        var running = Indexes.Where(n => File.Exists(Path.Combine(NodeDirectory(n), "pid")) && IsRunning(n)).ToList();
+        running.ForEach(node => Kill(Pid(node)));
+        await Eventually.See(
+            "after SIGKILL", "no node", () => Task.FromResult(running.Count(IsRunning)), left => left == 0, KillDeadline);
         KeptLogs.Keep(Directory);
+        await Eventually.Equals($"the removal of {Directory}", "", () => Task.FromResult(TryDelete()), KillDeadline);
+    }
 
-        // Should `down` itself be what is broken: by recorded pid, and only if it still is our server.
-        foreach (var node in Indexes.Where(n => File.Exists(Path.Combine(NodeDirectory(n), "pid")) && IsRunning(n)))
+    /// <summary>What went wrong, or nothing. A thread of a killed node may still be creating a file.</summary>
+    private string TryDelete()
+    {
+        try
         {
-            System.Diagnostics.Process.GetProcessById(Pid(node)).Kill();
+            System.IO.Directory.Delete(Directory, recursive: true);
+            return "";
         }
-
-        System.IO.Directory.Delete(Directory, recursive: true);
+        catch (IOException error)
+        {
+            return error.Message;
+        }
     }
 }

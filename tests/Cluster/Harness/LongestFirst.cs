@@ -8,13 +8,15 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] Long =
     [
-        typeof(Backup.S3DisasterTests), typeof(Backup.DisasterTests),
-        typeof(Dashboard.BrowserTests), typeof(Backup.ObjectStoreTests),
-        typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests), typeof(Managed.MachineLossTests),
-        typeof(Failover.Network.PartitionTests),
-        typeof(Scenarios.CrashTests), typeof(TimeSeries.GatheredQuestionTests), typeof(TimeSeries.MovedShardsTests),
-        typeof(Failover.ManualFailoverTests), typeof(Migration.MigrationCrashTests), typeof(Managed.NuGetClientTests),
-        typeof(Managed.ManageTests), typeof(Managed.StartTests), typeof(Scenarios.StockClientsWhileSlotsMoveTests),
+        typeof(Backup.S3DisasterTests), typeof(Backup.DisasterTests), typeof(Dashboard.BrowserTests),
+        typeof(Backup.ObjectStoreTests), typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests),
+        typeof(Lifecycle.RemovalTests), typeof(Lifecycle.RestartTests), typeof(Docs.ExampleTests),
+        typeof(Security.TlsClientTests), typeof(Managed.MachineLossTests), typeof(Observability.ClusterMetricsTests),
+        typeof(Managed.ManageTests), typeof(Security.RouteWalkTests), typeof(TimeSeries.ReplicationTests),
+        typeof(Scenarios.LocalCommandTests), typeof(Managed.StartTests), typeof(Limits.MemoryTests),
+        typeof(Migration.MigrationCrashTests), typeof(Assertions.DamageTests), typeof(Deploy.HelmTests),
+        typeof(Security.RollingSwitchTests), typeof(TimeSeries.MovedShardsTests), typeof(Scenarios.RecoverTests),
+        typeof(Failover.ManualFailoverTests), typeof(Failover.Network.PartitionTests),
     ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
