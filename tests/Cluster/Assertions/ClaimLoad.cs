@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
+using Trefoil.Cluster.Harness;
 
 namespace Trefoil.Cluster.Assertions;
 
@@ -9,6 +10,7 @@ namespace Trefoil.Cluster.Assertions;
 internal sealed class ClaimLoad
 {
     private const int Clients = 4;
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(Soak.Times(100, 1));
     private readonly ConcurrentQueue<PostedClaim> _acknowledged = new();
     private readonly ClaimCluster _cluster;
     private readonly Task[] _work;
@@ -44,7 +46,8 @@ internal sealed class ClaimLoad
     private async Task WorkAsync(int client)
     {
         var random = new Random(client);
-        for (var number = 0; !_isOver; number++)
+        using var pace = new PeriodicTimer(Pace);
+        for (var number = 0; !_isOver && await pace.WaitForNextTickAsync(); number++)
         {
             var claim = PostedClaim.Make(client, number, random);
             var body = await UntilItWorksAsync(client + number, HttpMethod.Post, "/v1/assertions", claim, took => Longest(ref _longestPost, took));

@@ -115,6 +115,21 @@ public sealed class ObjectStoreTests : IDisposable
         await FailsEveryCallAsync(impatient, "does not answer in time", isTransient: true);
         server.EndOutage();
         Assert.Equal(new byte[1], await store.ReadAsync("lost", Token));
+        await RestoresThroughAsync(server);
+    }
+
+    /// <summary>The verbs take an s3:// address. <see cref="S3DisasterTests"/> is the long form.</summary>
+    private static async Task RestoresThroughAsync(S3Server server)
+    {
+        using var repository = new TestRepository(server);
+        await using var source = await Site.StartAsync(1);
+        await using var target = await Site.StartAsync(1);
+        var data = await FixedData.WriteAsync(source, bulkKeys: 100);
+        server.Relay.Mode = RelayMode.LoseOneAnswer;
+        await repository.JsonAsync("create", source);
+        Assert.Equal(RelayMode.Open, server.Relay.Mode);
+        await repository.JsonAsync("restore", target);
+        await data.CompareAsync(target);
     }
 
     private static async Task KeepsTheContractAsync(IObjectStore store, int many)

@@ -11,6 +11,7 @@ public sealed class S3DisasterTests
     private const int Leftovers = 1001;
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public Task A_lost_cluster_is_restored_into_one_node() => RunAsync(nodes: 1, bulkKeys: 400);
 
     [Fact]

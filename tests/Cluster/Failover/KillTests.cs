@@ -29,6 +29,7 @@ public sealed class KillTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_node_that_missed_writes_is_not_promoted_when_the_survivor_that_has_them_is_killed()
     {
         await using var cluster = await TrefoilCluster.UpAsync("quorum");

@@ -12,7 +12,6 @@ public sealed class ManualFailoverTests
 {
     [Theory]
     [InlineData("asynchronous")]
-    [InlineData("quorum")]
     [Trait(Soak.Trait, "yes")]
     public async Task A_failover_that_was_asked_for_loses_nothing(string mode)
     {
@@ -24,6 +23,11 @@ public sealed class ManualFailoverTests
         Print($"{cluster.Name}, CLUSTER FAILOVER: {FaultFigures.Summary(figures)}");
         await NothingIsLostAsync(load);
     }
+
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public Task A_failover_that_was_asked_for_loses_nothing_in_quorum_mode() =>
+        A_failover_that_was_asked_for_loses_nothing("quorum");
 
     [Fact]
     public async Task What_makes_no_sense_is_refused_in_the_words_of_redis_and_changes_nothing()

@@ -14,6 +14,7 @@ public sealed class HttpClientTests
     private int _posts;
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task A_node_that_is_killed_costs_no_request_that_may_be_made_twice()
     {
         await using var cluster = await LocalCluster.WithAllModelsAsync(3, "--set", "assertions=true", "--set", "gateway=true");
@@ -53,7 +54,8 @@ public sealed class HttpClientTests
     private async Task<List<string>> UseAsync(HttpClient http, int number, CancellationToken stop)
     {
         var failures = new List<string>();
-        for (var i = 0; !stop.IsCancellationRequested; i++)
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(Soak.Times(50, 1)));
+        for (var i = 0; !stop.IsCancellationRequested && await pace.WaitForNextTickAsync(CancellationToken.None); i++)
         {
             var claim = $$"""{"subject":"gateway/{{number}}/{{i}}","predicate":"is","object":{"Integer":{{i}}},"confidence":0.9}""";
             using var posted = await http.PostAsync(new Uri("/v1/assertions", UriKind.Relative), new StringContent(claim, Encoding.UTF8, "application/json"), CancellationToken.None);

@@ -13,9 +13,11 @@ public sealed class InfluxClientTests
     private const int Clients = 4;
     private const int LargeBatch = 5000; // lines: more than a gateway holds of other requests
     private const int ShortBatch = 10;
+    private static readonly int Rounds = Soak.Times(80, 400);
     private int _requests;
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task A_node_that_is_killed_costs_no_query_and_no_point_that_has_a_time()
     {
         await using var cluster = await LocalCluster.WithAllModelsAsync(3, "--set", "timeseries=true", "--set", "gateway=true");
@@ -35,7 +37,7 @@ public sealed class InfluxClientTests
         await Eventually.See("requests flow", "20", () => Task.FromResult(Volatile.Read(ref _requests)), count => count >= 20, TimeSpan.FromSeconds(20));
         await cluster.KillAsync(3);
         var before = Volatile.Read(ref _requests);
-        await Eventually.See("they flow on", "200 more", () => Task.FromResult(Volatile.Read(ref _requests)), count => count >= before + 200, TimeSpan.FromSeconds(60));
+        await Eventually.See("they flow on", $"{Rounds} more", () => Task.FromResult(Volatile.Read(ref _requests)), count => count >= before + Rounds, TimeSpan.FromSeconds(60));
         await stop.CancelAsync();
         var written = await Task.WhenAll(clients);
         Assert.All(written, client => Assert.Empty(client.Failures));

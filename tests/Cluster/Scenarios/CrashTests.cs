@@ -11,6 +11,7 @@ public sealed class CrashTests
     private static readonly TimeSpan ReplacementDeadline = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_killed_node_comes_back_with_its_identity_and_its_place()
     {
         await using var cluster = await LocalCluster.UpAsync(3);

@@ -15,7 +15,6 @@ public sealed class DurabilityTests
     [Theory]
     [InlineData("always")]
     [InlineData("everysec")]
-    [InlineData("no")]
     [Trait(Soak.Trait, "yes")]
     public async Task Nothing_acknowledged_is_missing_after_kill_9_under_load(string policy)
     {
@@ -45,6 +44,11 @@ public sealed class DurabilityTests
             Assert.True(written.Sum() > 0, "nobody wrote anything");
         }
     }
+
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public Task Nothing_acknowledged_is_missing_after_kill_9_without_fsync() =>
+        Nothing_acknowledged_is_missing_after_kill_9_under_load("no");
 
     [Fact]
     [Interop]

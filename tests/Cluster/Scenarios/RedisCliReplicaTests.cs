@@ -85,6 +85,7 @@ public sealed class RedisCliReplicaTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_replica_asked_to_takes_over_and_gives_back_without_losing_a_key()
     {
         await using var cluster = await LocalCluster.UpAsync(6, "--replicas", "1");

@@ -11,11 +11,12 @@ namespace Trefoil.Cluster.Scenarios;
 [Interop]
 public sealed class StockClientsWhileSlotsMoveTests
 {
-    private const int Slots = 250;
+    private static readonly int Slots = Soak.Times(120, 500);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     /// <summary>The system's python is the one that Debian's python3-redis belongs to.</summary>
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task Ioredis_node_redis_and_redis_py_do_not_notice_that_slots_move()
     {
         var scripts = await Tool.NpmScripts.Value;

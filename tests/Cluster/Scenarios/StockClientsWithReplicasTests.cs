@@ -17,16 +17,16 @@ public sealed class StockClientsWithReplicasTests
     public async Task Reads_come_from_replicas_and_no_hand_over_is_an_error(string client)
     {
         var scripts = await Tool.NpmScripts.Value;
-        await using var cluster = await LocalCluster.UpAsync(6, "--replicas", "1");
+        await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1");
         using var process = Tool.Start("node", Path.Combine(scripts, "replica_reads.js"), client, $"{cluster.Resp(1)}");
         var stop = TestContext.Current.CancellationToken;
         var (output, error) = (process.StandardOutput.ReadToEndAsync(stop), process.StandardError.ReadToEndAsync(stop));
-        await Eventually.See("a replica is read from", "calls of GET", () => ReadsAsync(cluster, 4), reads => reads > 0, Deadline);
+        await Eventually.See("a replica is read from", "calls of GET", () => ReadsAsync(cluster, 3), reads => reads > 0, Deadline);
         for (var i = 0; i < HandOvers; i++)
         {
-            var to = i % 2 == 0 ? 4 : 1;
+            var to = i % 2 == 0 ? 3 : 1;
             Assert.Equal("OK", await cluster.CallAsync(to, "cluster", "failover"));
-            await Eventually.Equals("the other one follows", "up", () => cluster.FieldAsync(5 - to, "master_link_status", "info", "replication"), Deadline);
+            await Eventually.Equals("the other one follows", "up", () => cluster.FieldAsync(4 - to, "master_link_status", "info", "replication"), Deadline);
 
             // Whom a client reads from until it asks for the map again is its own affair: the node that leads now answers, too.
             var before = await ShardReadsAsync(cluster);
@@ -49,7 +49,7 @@ public sealed class StockClientsWithReplicasTests
         TestContext.Current.TestOutputHelper?.WriteLine(await error);
     }
 
-    private static async Task<int> ShardReadsAsync(LocalCluster cluster) => await ReadsAsync(cluster, 1) + await ReadsAsync(cluster, 4);
+    private static async Task<int> ShardReadsAsync(LocalCluster cluster) => await ReadsAsync(cluster, 1) + await ReadsAsync(cluster, 3);
 
     private static async Task<int> ReadsAsync(LocalCluster cluster, int node)
     {

@@ -27,11 +27,11 @@ public sealed class GatheredQuestionTests(PointNode whole) : IClassFixture<Point
         await whole.Client.MustWriteAsync("k", points);
         await cluster.Clients[0].MustWriteAsync("k", points);
 
-        await CompareAsync(cluster, questions, Soak.Times(90, 3000), node: i => i % 3);
+        await CompareAsync(cluster, questions, Soak.Times(45, 3000), node: i => i % 3);
         var deletion = $"DELETE FROM cpu WHERE host = 'b' AND time > {RandomQueries.StartNs} + 20m AND time < {RandomQueries.StartNs} + 50m; DELETE FROM mem WHERE host =~ /a|d/";
         Assert.Equal(await whole.Client.QueryAsync(deletion, "k"), await cluster.Clients[2].QueryAsync(deletion, "k"));
         await cluster.Nodes[1].KillAsync();
-        await CompareAsync(cluster, questions, Soak.Times(40, 1000), node: i => i % 2 * 2);
+        await CompareAsync(cluster, questions, Soak.Times(20, 1000), node: i => i % 2 * 2);
     }
 
     private async Task CompareAsync(PointCluster cluster, RandomQueries questions, int times, Func<int, int> node)

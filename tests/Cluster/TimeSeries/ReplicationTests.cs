@@ -9,6 +9,7 @@ public sealed class ReplicationTests
     private static readonly TimeSpan Minute = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task One_of_three_is_killed_under_load_writes_go_on_and_no_acknowledged_point_is_lost()
     {
         using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3, "Quorum");

@@ -1,16 +1,18 @@
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Consensus;
 
 public sealed class RaftStormTests
 {
-    private const int Seeds = 500;
+    private static readonly int Seeds = Soak.Times(200, 2000);
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Figure_3_holds_in_any_weather_and_the_group_recovers_when_it_clears()
     {
         var (elections, crashes, changes, reads, snapshots) = (0, 0, 0, 0, 0UL);
-        for (ulong seed = 1; seed <= Seeds; seed++)
+        for (ulong seed = 1; seed <= (ulong)Seeds; seed++)
         {
             var storm = new RaftStorm(seed);
             try
@@ -34,6 +36,6 @@ public sealed class RaftStormTests
         Assert.True(crashes > Seeds, $"{crashes} crashes");
         Assert.True(changes > Seeds, $"{changes} changes");
         Assert.True(reads > Seeds, $"{reads} reads");
-        Assert.True(snapshots > Seeds / 4, $"{snapshots} snapshots");
+        Assert.True(snapshots > (ulong)Seeds / 4, $"{snapshots} snapshots");
     }
 }

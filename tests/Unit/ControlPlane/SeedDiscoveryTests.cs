@@ -2,6 +2,7 @@ using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
 using Trefoil.Primitives;
 using Trefoil.Storage;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.ControlPlane;
@@ -9,9 +10,10 @@ namespace Trefoil.Unit.ControlPlane;
 public sealed class SeedDiscoveryTests
 {
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Lost_and_stale_answers_and_restarts_never_elect_two_founders()
     {
-        for (ulong seed = 0; seed < 2000; seed++)
+        for (ulong seed = 0; seed < (ulong)Soak.Times(400, 4000); seed++)
         {
             var random = new Prng(seed);
             var (count, reach) = (2 + random.Below(6), 0.3 + (0.4 * random.Fraction()));

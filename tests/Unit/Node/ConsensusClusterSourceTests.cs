@@ -2,6 +2,7 @@ using Trefoil.KeyValue.Store;
 using Trefoil.Node.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Node;
@@ -11,9 +12,10 @@ public sealed class ConsensusClusterSourceTests
 {
     /// <summary>Without a fence about one wait in three thousand that begin at that very moment was never woken: SETSLOT then failed after five seconds.</summary>
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task Who_begins_to_wait_for_a_change_as_it_is_shown_does_not_miss_it()
     {
-        const int rounds = 50_000;
+        var rounds = Soak.Times(10_000, 200_000);
         var machine = new TopologyMachine();
         var source = new ConsensusClusterSource(
             new NodeId(1, 1), machine.Topology, new NodeEndpoints("127.0.0.1"), new Keyspace(), TimeProvider.System);

@@ -6,6 +6,9 @@ internal static class Soak
     /// <summary>Trait of the tests that <c>./build.sh soak</c> runs in full.</summary>
     public const string Trait = "Soak";
 
+    /// <summary>Value of the trait for tests that only <c>./build.sh soak</c> runs.</summary>
+    public const string Only = "only";
+
     /// <summary>True under <c>./build.sh soak</c>.</summary>
     public static bool IsOn => Environment.GetEnvironmentVariable("TREFOIL_SOAK") == "1";
 

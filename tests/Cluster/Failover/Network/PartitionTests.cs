@@ -61,6 +61,7 @@ public sealed class PartitionTests
         BreakAsync("isolated leader", (cluster, _) => cluster.Lab.IsolateAsync(cluster.Leader()), staysPrimary: null);
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public Task A_node_that_is_leader_and_primary_cut_off_from_everyone_is_replaced_as_both() =>
         BreakAsync("isolated leader and primary", (cluster, primary) => cluster.Lab.IsolateAsync(primary), onLeader: true);
 

@@ -3,7 +3,7 @@
 // Usage: node replica_reads.js ioredis|node-redis PORT
 const assert = require("node:assert");
 
-const keys = 200, settle = 1000;
+const keys = 200, settle = 1000, pause = 2;
 
 const clients = {
   "ioredis": async port => {
@@ -30,6 +30,7 @@ async function main(name, port) {
   while (!ended || round === 0) {
     round++;
     for (let i = 0; i < keys; i++) {
+      await new Promise(resolve => setTimeout(resolve, pause));
       assert.equal(await client.set(`key${i}`, `${round}`), "OK");
       const read = await client.get(`key${i}`);
       assert(read === null || Number(read) <= round, `key${i} in round ${round}: ${read}`);

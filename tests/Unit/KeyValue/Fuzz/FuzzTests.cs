@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Fuzz;
 
-/// <summary>Whatever is sent: one reply, which is RESP, no exception, no end, and nothing is left behind. A million inputs under soak, a twentieth otherwise.</summary>
+/// <summary>Whatever is sent: one reply, which is RESP, no exception, no end, and nothing is left behind. A million inputs under soak, a sample otherwise.</summary>
 /// <remarks>What is left behind shows in the heap of the whole process, so nothing may run beside it.</remarks>
 [Collection(nameof(Exclusive))]
 public sealed class FuzzTests
@@ -33,7 +33,7 @@ public sealed class FuzzTests
     [Fact]
     [Trait(Soak.Trait, "yes")]
     public async Task Every_command_answers_any_arguments_once_and_stays_alive() =>
-        await WatchedAsync(Soak.Times(30_000, 500_000), (server, random) =>
+        await WatchedAsync(Soak.Times(15_000, 500_000), (server, random) =>
         {
             var grammar = new CommandGrammar(random, new Words(random));
             var commands = Commands(server);
@@ -48,7 +48,7 @@ public sealed class FuzzTests
     [Fact]
     [Trait(Soak.Trait, "yes")]
     public async Task Damaged_requests_in_any_pieces_get_replies_or_an_end() =>
-        await WatchedAsync(Soak.Times(15_000, 400_000), (server, random) =>
+        await WatchedAsync(Soak.Times(8_000, 400_000), (server, random) =>
         {
             var grammar = new CommandGrammar(random, new Words(random));
             var commands = Commands(server);

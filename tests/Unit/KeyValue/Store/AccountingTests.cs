@@ -2,6 +2,7 @@ using System.Text;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Store;
@@ -12,30 +13,19 @@ public sealed class AccountingTests
     /// <summary>How much of what, spread over how many slots.</summary>
     [Theory]
     [InlineData("integer", 200_000, 8, 16384)]
-    [InlineData("string", 200_000, 3, 16384)]
     [InlineData("string", 200_000, 64, 16384)]
-    [InlineData("string", 200_000, 64, 1)]
-    [InlineData("string", 30_000, 1000, 16384)]
     [InlineData("string", 300, 100_000, 16384)]
-    [InlineData("string", 16_384, 1000, 16384)]
     [InlineData("appended", 30_000, 1000, 16384)]
-    [InlineData("expiring", 300_000, 16, 16384)]
     [InlineData("expiring", 200_000, 16, 5)]
     [InlineData("hash", 30_000, 8, 16384)]
-    [InlineData("hash", 4000, 300, 16384)]
     [InlineData("hash", 400, 2000, 16384)]
-    [InlineData("hash", 1, 300_000, 1)]
     [InlineData("list", 60_000, 5, 16384)]
     [InlineData("list", 500, 3000, 16384)]
-    [InlineData("list", 1, 600_000, 1)]
     [InlineData("integers", 60_000, 10, 16384)]
-    [InlineData("integers", 5000, 500, 16384)]
     [InlineData("set", 60_000, 5, 16384)]
-    [InlineData("set", 1000, 1000, 16384)]
     [InlineData("set", 1, 400_000, 1)]
     [InlineData("sorted", 60_000, 5, 16384)]
     [InlineData("sorted", 1000, 1000, 16384)]
-    [InlineData("sorted", 1, 300_000, 1)]
     public async Task Accounted_bytes_are_within_15_percent_of_what_the_heap_grows_by(
         string kind, int keys, int size, int slots)
     {
@@ -45,6 +35,22 @@ public sealed class AccountingTests
             Fits(accounted, grown),
             $"{kind} {keys} × {size}: {accounted / keys} bytes per key accounted, {grown / keys} on the heap ({100.0 * accounted / grown:F0} %)");
     }
+
+    [Theory]
+    [Trait(Soak.Trait, Soak.Only)]
+    [InlineData("string", 200_000, 3, 16384)]
+    [InlineData("string", 200_000, 64, 1)]
+    [InlineData("string", 16_384, 1000, 16384)]
+    [InlineData("expiring", 300_000, 16, 16384)]
+    [InlineData("hash", 4000, 300, 16384)]
+    [InlineData("hash", 1, 300_000, 1)]
+    [InlineData("list", 1, 600_000, 1)]
+    [InlineData("integers", 5000, 500, 16384)]
+    [InlineData("set", 1000, 1000, 16384)]
+    [InlineData("sorted", 1, 300_000, 1)]
+    [InlineData("string", 30_000, 1000, 16384)]
+    public Task Accounted_bytes_fit_at_other_sizes_too(string kind, int keys, int size, int slots) =>
+        Accounted_bytes_are_within_15_percent_of_what_the_heap_grows_by(kind, keys, size, slots);
 
     private static void Build(Keyspace space, string kind, int keys, int size, int slots)
     {
