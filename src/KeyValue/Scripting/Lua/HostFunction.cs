@@ -18,6 +18,9 @@ internal sealed unsafe class HostFunction : IDisposable
         _self = new GCHandle<HostFunction>(this);
     }
 
+    /// <summary>Set for the error handler, whose own failure would call it again.</summary>
+    public bool IsHandler { get; set; }
+
     /// <summary>The index of a value that was given to <see cref="Push"/>, counted from 1.</summary>
     public static int Upvalue(int number) => Registry - 1 - number;
 
@@ -43,9 +46,18 @@ internal sealed unsafe class HostFunction : IDisposable
         int results;
         try
         {
-            results = state.IsKilled ? stack.Fail("killed"u8) : target._function(stack);
-            if (heap->Used > heap->Limit && mayRefuse)
+            if (target.IsHandler)
             {
+                results = target._function(stack);
+            }
+            else if (state.IsKilled)
+            {
+                results = stack.Fail("killed"u8);
+            }
+            else
+            {
+                state.Step();
+                results = target._function(stack);
                 state.Reserve(0);
             }
         }
@@ -73,13 +85,13 @@ internal sealed unsafe class HostFunction : IDisposable
         }
 
         stack.Top = 0;
-        if (exception is LuaException error)
+        if ((exception is OutOfMemoryException ? LuaException.OutOfMemory() : exception) is LuaException error)
         {
             stack.PushString(error.HasPosition ? LuaFrames.Where(stack, 1) + error.Message : error.Message);
             return;
         }
 
-        stack.State.Abort(stack, exception);
+        stack.State.Abort(exception);
         stack.PushString("killed"u8);
     }
 

@@ -34,16 +34,16 @@ internal static unsafe class LuaFrames
             ? (Text(frame.Name), Text(frame.NameKind) == "method")
             : ("?", false);
 
-    /// <summary>A chunk's name as messages show it.</summary>
-    public static string ShortName(string source)
+    /// <summary>A chunk's name as messages show it. Syntax errors have room for 80 bytes.</summary>
+    public static string ShortName(string source, int room = 60)
     {
         if (source.StartsWith('@') || source.StartsWith('='))
         {
-            return source[1..Math.Min(source.Length, 60)];
+            return source[1..Math.Min(source.Length, room)];
         }
 
         var end = source.AsSpan().IndexOfAny('\n', '\r');
-        var length = Math.Min(end < 0 ? source.Length : end, 43);
+        var length = Math.Min(end < 0 ? source.Length : end, room - 17);
         return $"[string \"{source[..length]}{(length < source.Length ? "..." : "")}\"]";
     }
 

@@ -9,6 +9,7 @@ internal unsafe struct LuaHeap
     private const int Step = 16;
     private const int Classes = 16;
     private const int MaxSpareBytes = 256 * 1024;
+    private const int LargeGrowth = 64 * 1024;
 
     public long Used;
     public long Limit;
@@ -16,6 +17,7 @@ internal unsafe struct LuaHeap
     /// <summary>A refusal is a <c>longjmp</c>, so this is set only while no managed frame is in its way.</summary>
     public bool MayRefuse;
 
+    public bool IsKilled;
     public GCHandle<LuaState> Owner;
 
     private long _spareBytes;
@@ -26,7 +28,7 @@ internal unsafe struct LuaHeap
     {
         var heap = (LuaHeap*)data;
         oldSize = block is null ? 0 : oldSize;
-        if (newSize > oldSize && heap->MayRefuse && (long)(newSize - oldSize) > heap->Limit - heap->Used)
+        if (newSize > oldSize && heap->MayRefuse && heap->Refuses((long)(newSize - oldSize)))
         {
             return null;
         }
@@ -90,6 +92,13 @@ internal unsafe struct LuaHeap
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Free(void* block) => NativeMemory.Free(block);
+
+    /// <summary>
+    /// Two things can keep a script from the hook for minutes: a full collection at each refusal, and a cycle of
+    /// <c>__call</c>, which grows the stack within one instruction. So the allocator also asks whether to kill it.
+    /// </summary>
+    private readonly bool Refuses(long bytes) =>
+        (bytes > Limit - Used || bytes >= LargeGrowth || IsKilled) && (Owner.Target.Poll() || bytes > Limit - Used);
 
     private void* Take(nuint bytes)
     {

@@ -49,13 +49,13 @@ internal static unsafe partial class LuaNative
     public static partial nint lua_topointer(nint state, int index);
 
     [LibraryImport(Name), SuppressGCTransition]
-    public static partial int lua_rawequal(nint state, int first, int second);
-
-    [LibraryImport(Name), SuppressGCTransition]
     public static partial void lua_pushnil(nint state);
 
     [LibraryImport(Name), SuppressGCTransition]
     public static partial void lua_pushnumber(nint state, double value);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial void lua_pushinteger(nint state, long value);
 
     [LibraryImport(Name), SuppressGCTransition]
     public static partial void lua_pushboolean(nint state, int value);

@@ -40,6 +40,10 @@ internal static class LuaNumbers
     public static long ToInteger(double value) =>
         Math.Abs(value) < 9223372036854775808.0 ? (long)value : long.MinValue;
 
+    /// <summary>As C casts to an unsigned 64-bit integer on x64.</summary>
+    public static ulong ToUnsigned(double value) =>
+        value >= 18446744073709551616.0 ? 0 : value >= 0 ? (ulong)value : (ulong)ToInteger(value);
+
     public static bool TryParse(ReadOnlySpan<byte> text, out double value)
     {
         long whole = 0;
@@ -55,10 +59,35 @@ internal static class LuaNumbers
             return digits > 0;
         }
 
-        var zero = text.IndexOf((byte)0);
-        text = (zero < 0 ? text : text[..zero]).Trim(Spaces);
+        text = BeforeZero(text).Trim(Spaces);
         return text.Length > 0 && ParsePrefix(text, out value) == text.Length;
     }
+
+    /// <summary>As <c>strtoul</c>: a negative number wraps around, and one that is too large is the maximum.</summary>
+    public static bool TryParseUnsigned(ReadOnlySpan<byte> text, int radix, out ulong value)
+    {
+        text = BeforeZero(text).Trim(Spaces);
+        var isNegative = text is [(byte)'-', ..];
+        text = text is [(byte)'-' or (byte)'+', ..] ? text[1..] : text;
+        text = radix == 16 && StartsWith(text, "0x"u8) ? text[2..] : text;
+        UInt128 total = value = 0;
+        foreach (var symbol in text)
+        {
+            if (Digit(symbol) >= radix)
+            {
+                return false;
+            }
+
+            total = total > ulong.MaxValue ? total : (total * (uint)radix) + (uint)Digit(symbol);
+        }
+
+        value = total > ulong.MaxValue ? ulong.MaxValue : isNegative ? 0 - (ulong)total : (ulong)total;
+        return !text.IsEmpty;
+    }
+
+    /// <summary>What C sees of a string.</summary>
+    public static ReadOnlySpan<byte> BeforeZero(ReadOnlySpan<byte> text) =>
+        text.IndexOf((byte)0) is >= 0 and var zero ? text[..zero] : text;
 
     /// <summary>Reads the longest number at the start of the text, and returns its length, or 0.</summary>
     public static int ParsePrefix(ReadOnlySpan<byte> text, out double value)
@@ -85,7 +114,7 @@ internal static class LuaNumbers
     }
 
     /// <summary>The value of a digit in bases up to 36, and 36 for other bytes.</summary>
-    public static int Digit(byte symbol) =>
+    private static int Digit(byte symbol) =>
         char.IsAsciiDigit((char)symbol) ? symbol - '0' : char.IsAsciiLetter((char)symbol) ? (symbol | 32) - 'a' + 10 : 36;
 
     private static bool StartsWith(ReadOnlySpan<byte> text, ReadOnlySpan<byte> word) =>

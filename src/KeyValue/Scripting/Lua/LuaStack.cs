@@ -61,8 +61,15 @@ internal readonly unsafe struct LuaStack(LuaState state, nint handle)
     public bool TryNumber(int index, out double value)
     {
         var type = TypeOf(index);
-        value = type == LuaType.Number ? ToNumber(index) : 0;
-        return type == LuaType.Number || (type == LuaType.String && LuaNumbers.TryParse(StringAt(index), out value));
+        if (type != LuaType.String)
+        {
+            value = type == LuaType.Number ? ToNumber(index) : 0;
+            return type == LuaType.Number;
+        }
+
+        var text = StringAt(index);
+        State.Charge(text.Length / 8);
+        return LuaNumbers.TryParse(text, out value);
     }
 
     /// <summary>
@@ -176,7 +183,8 @@ internal readonly unsafe struct LuaStack(LuaState state, nint handle)
     /// <summary>The chunk name and line of the innermost script function that is running.</summary>
     public (string Source, int Line) Position() => LuaFrames.Innermost(this);
 
-    private ReadOnlySpan<byte> StringAt(int index)
+    /// <summary>As <see cref="ToBytes"/>, for a value that is known not to be a number.</summary>
+    internal ReadOnlySpan<byte> StringAt(int index)
     {
         nuint length;
         var bytes = lua_tolstring(Handle, index, &length);

@@ -3,6 +3,8 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
 using System.Text;
+using Trefoil.KeyValue.Scripting.Lua.Libraries;
+using Trefoil.KeyValue.Scripting.Lua.Syntax;
 using static Trefoil.KeyValue.Scripting.Lua.LuaNative;
 
 namespace Trefoil.KeyValue.Scripting.Lua;
@@ -13,16 +15,18 @@ internal sealed unsafe class LuaState : IDisposable
     public const long DefaultMemoryLimit = 256L << 20;
 
     /// <summary>Lua's strings must fit a span.</summary>
-    private const long MaxMemoryLimit = int.MaxValue;
+    private const long MaxMemoryLimit = 2000L << 20;
     private const int HookInterval = 1000;
     private const int FullCollection = 2;
     private const long IdleGarbage = 1 << 20;
 
     private readonly List<HostFunction> _functions = [];
+    private readonly Stack<LuaBuffer> _buffers = new();
     private readonly int _prelude;
     private readonly int _handler;
     private readonly nint _raisingHook;
     private ExceptionDispatchInfo? _fault;
+    private bool _isRunning;
     private long _steps;
     private long _usedAfterCollection;
 
@@ -39,8 +43,11 @@ internal sealed unsafe class LuaState : IDisposable
         ErrorBox = stack.Keep();
         stack.GetField(1, "globals"u8);
         Globals = stack.Keep();
+        stack.SetFunction("concat"u8, Operators.Concat);
+        stack.SetFunction("translate"u8, LuaMessages.Translate);
         _prelude = stack.Keep();
         stack.PushFunction(NoteError);
+        _functions[^1].IsHandler = true;
         _handler = stack.Keep();
         Revive();
         LuaLibraries.Open(stack);
@@ -55,7 +62,7 @@ internal sealed unsafe class LuaState : IDisposable
 
     public long MemoryUsed => Heap->Used;
 
-    /// <summary>The most that the whole state may hold while a script runs. Values over 2 GiB mean 2 GiB.</summary>
+    /// <summary>The most that the whole state may hold while a script runs. It is capped at 2000 MiB.</summary>
     public long MemoryLimit
     {
         get => Heap->Limit;
@@ -68,11 +75,18 @@ internal sealed unsafe class LuaState : IDisposable
     /// <summary>The chunk name and line at which the last <see cref="Call"/> failed; line 0 if unknown.</summary>
     public (string Source, int Line) ErrorPosition { get; private set; } = ("", 0);
 
-    public bool IsKilled { get; private set; }
+    public bool IsKilled
+    {
+        get => Heap->IsKilled;
+        private set => Heap->IsKilled = value;
+    }
 
     internal LuaHeap* Heap { get; private set; }
 
     internal int ErrorBox { get; }
+
+    /// <summary>Whether a script has stopped or tuned the collector, which <see cref="Clear"/> undoes.</summary>
+    internal bool IsCollectorChanged { get; set; }
 
     /// <summary>Loads the native library at the first call. If that fails, the problem is a sentence for the client.</summary>
     public static bool TryCreate([NotNullWhen(true)] out LuaState? state, [NotNullWhen(false)] out string? problem) =>
@@ -105,15 +119,24 @@ internal sealed unsafe class LuaState : IDisposable
         stack.PushKept(_handler);
         stack.Insert(handler);
         ErrorPosition = ("", 0);
+        _isRunning = true;
         var succeeded = TryCall(stack, arguments, results, handler);
+        _isRunning = false;
         stack.Remove(handler);
-        return succeeded && !IsKilled ? LuaStatus.Ok : Failure(handler, succeeded);
+        return succeeded && !IsKilled ? LuaStatus.Ok : Failure(handler);
     }
 
     /// <summary>Empties <see cref="Stack"/>, and collects garbage if there is much. Call it after each script.</summary>
     public void Clear()
     {
         Stack.Pop(Stack.Top);
+        if (IsCollectorChanged)
+        {
+            IsCollectorChanged = false;
+            CallPrelude(Stack, "resetcollector"u8, 0);
+            Stack.Pop();
+        }
+
         if (Heap->Used > _usedAfterCollection + Math.Max(IdleGarbage, _usedAfterCollection / 2))
         {
             Collect();
@@ -122,7 +145,14 @@ internal sealed unsafe class LuaState : IDisposable
 
     public void Collect()
     {
-        _ = lua_gc(Stack.Handle, FullCollection);
+        // One collection frees only half of the call frames that a deep recursion left.
+        do
+        {
+            _usedAfterCollection = Heap->Used;
+            _ = lua_gc(Stack.Handle, FullCollection);
+        }
+        while (Heap->Used > IdleGarbage / 8 && Heap->Used < _usedAfterCollection * 3 / 4);
+
         _usedAfterCollection = Heap->Used;
     }
 
@@ -148,11 +178,7 @@ internal sealed unsafe class LuaState : IDisposable
     {
         if ((_steps += steps) >= HookInterval)
         {
-            _steps = 0;
-            if (ShouldStop(Stack))
-            {
-                throw new LuaException("killed");
-            }
+            CheckLimits(0);
         }
     }
 
@@ -161,12 +187,7 @@ internal sealed unsafe class LuaState : IDisposable
     {
         if (bytes > Heap->Limit - Heap->Used)
         {
-            _ = lua_gc(Stack.Handle, FullCollection);
-            Step(HookInterval);
-            if (bytes > Heap->Limit - Heap->Used)
-            {
-                throw LuaException.OutOfMemory();
-            }
+            CheckLimits(bytes);
         }
     }
 
@@ -179,6 +200,11 @@ internal sealed unsafe class LuaState : IDisposable
 
         lua_close(Stack.Handle);
         _functions.ForEach(function => function.Dispose());
+        while (_buffers.TryPop(out var buffer))
+        {
+            buffer.Free();
+        }
+
         Heap->FreeSpareBlocks();
         Heap->Owner.Dispose();
         NativeMemory.Free(Heap);
@@ -191,19 +217,47 @@ internal sealed unsafe class LuaState : IDisposable
         return _functions[^1];
     }
 
+    /// <summary>Counts work, and leaves the check to the next <see cref="Step"/>.</summary>
+    internal void Charge(long steps) => _steps += steps;
+
+    internal LuaBuffer RentBuffer() => _buffers.TryPop(out var buffer) ? buffer : new LuaBuffer(this, _buffers);
+
     internal bool TryCompile(LuaStack stack, ReadOnlySpan<byte> source, string name)
     {
-        if (!TryLoad(stack, source, name))
+        using var rewritten = RentBuffer();
+        try
         {
+            Reserve(2L * source.Length);
+            Rewriter.Rewrite(source, LuaFrames.ShortName(name, 80), rewritten);
+        }
+        catch (LuaException error)
+        {
+            stack.PushString(error.Message);
             return false;
         }
 
-        return true;
+        PushPrelude(stack, "link"u8);
+        Heap->MayRefuse = true;
+        var isLoaded = TryLoad(stack, rewritten.Bytes, name.StartsWith('@') ? name : "=" + LuaFrames.ShortName(name));
+        Heap->MayRefuse = false;
+        if (!isLoaded)
+        {
+            stack.Remove(-2);
+        }
+
+        return isLoaded && TryCall(stack, 1, 1);
     }
 
     /// <summary>The only way into script code: an error stops at this call, short of any managed frame.</summary>
     internal bool TryCall(LuaStack stack, int arguments, int results, int handler = 0)
     {
+        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        {
+            stack.Pop(arguments + 1);
+            stack.PushString("C stack overflow"u8);
+            return false;
+        }
+
         Heap->MayRefuse = true;
         var status = lua_pcallk(stack.Handle, arguments, results, handler, 0, 0);
         Heap->MayRefuse = false;
@@ -222,20 +276,31 @@ internal sealed unsafe class LuaState : IDisposable
     {
         PushPrelude(stack, name);
         stack.Insert(-1 - arguments);
-        var interrupt = Interrupt;
-        Interrupt = null;
-        var status = lua_pcallk(stack.Handle, arguments, 1, 0, 0, 0);
-        Interrupt = interrupt;
-        if (status != 0)
+        if (lua_pcallk(stack.Handle, arguments, 1, 0, 0, 0) != 0)
         {
             throw LuaException.OnStack();
         }
     }
 
-    internal void Abort(LuaStack stack, Exception exception)
+    internal void Abort(Exception exception)
     {
         _fault ??= ExceptionDispatchInfo.Capture(exception);
-        Kill(stack);
+        IsKilled = true;
+    }
+
+    /// <summary>Asks <see cref="Interrupt"/> and returns whether the script is killed. It does not touch Lua.</summary>
+    internal bool Poll()
+    {
+        try
+        {
+            IsKilled = IsKilled || (_isRunning && Interrupt?.Invoke() == true);
+        }
+        catch (Exception exception)
+        {
+            Abort(exception);
+        }
+
+        return IsKilled;
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
@@ -244,10 +309,13 @@ internal sealed unsafe class LuaState : IDisposable
         LuaHeap* heap;
         _ = lua_getallocf(thread, (void**)&heap);
         var state = heap->Owner.Target;
-        var mayRefuse = heap->MayRefuse;
-        heap->MayRefuse = false;
-        _ = state.ShouldStop(new LuaStack(state, thread));
-        heap->MayRefuse = mayRefuse;
+        if (state.Poll())
+        {
+            var mayRefuse = heap->MayRefuse;
+            heap->MayRefuse = false;
+            state.Kill(new LuaStack(state, thread));
+            heap->MayRefuse = mayRefuse;
+        }
     }
 
     private static bool TryLoad(LuaStack stack, ReadOnlySpan<byte> source, string name)
@@ -258,21 +326,24 @@ internal sealed unsafe class LuaState : IDisposable
         }
     }
 
-    private bool ShouldStop(LuaStack stack)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void CheckLimits(long bytes)
     {
-        try
+        _steps = 0;
+        if (Poll())
         {
-            if (IsKilled || Interrupt?.Invoke() == true)
-            {
-                Kill(stack);
-            }
-        }
-        catch (Exception exception)
-        {
-            Abort(stack, exception);
+            throw new LuaException("killed");
         }
 
-        return IsKilled;
+        if (bytes > Heap->Limit - Heap->Used && bytes < Heap->Limit)
+        {
+            _ = lua_gc(Stack.Handle, FullCollection);
+        }
+
+        if (bytes > Heap->Limit - Heap->Used)
+        {
+            throw LuaException.OutOfMemory();
+        }
     }
 
     /// <summary>
@@ -281,12 +352,6 @@ internal sealed unsafe class LuaState : IDisposable
     /// </summary>
     private void Kill(LuaStack stack)
     {
-        if (!IsKilled)
-        {
-            ErrorPosition = stack.Position();
-            IsKilled = true;
-        }
-
         if (stack.Handle != Stack.Handle && stack.TryGrow(4))
         {
             stack.GetField(Registry, "_HOOKKEY"u8);
@@ -306,9 +371,9 @@ internal sealed unsafe class LuaState : IDisposable
         lua_sethook(Stack.Handle, (nint)(delegate* unmanaged[Cdecl]<nint, nint, void>)&OnCount, CountHook, HookInterval);
     }
 
-    private LuaStatus Failure(int first, bool succeeded)
+    private LuaStatus Failure(int first)
     {
-        if (succeeded || IsKilled)
+        if (IsKilled)
         {
             Revive();
             lua_settop(Stack.Handle, first - 1);
@@ -326,7 +391,7 @@ internal sealed unsafe class LuaState : IDisposable
     private int NoteError(LuaStack stack)
     {
         ErrorPosition = stack.Position();
-        return 1;
+        return LuaMessages.Translate(stack);
     }
 
     /// <summary>Leaves the prelude's table on the stack.</summary>

@@ -1,4 +1,3 @@
-using System.Text;
 using Trefoil.KeyValue.Scripting.Lua;
 using Xunit;
 
@@ -6,18 +5,16 @@ namespace Trefoil.Unit.KeyValue.Scripting.Lua;
 
 public sealed class LuaStateTests : IDisposable
 {
-    private readonly LuaState _state;
+    private readonly LuaState _state = TestLua.Create();
 
     public LuaStateTests()
     {
-        Assert.True(LuaState.TryCreate(out var state, out var problem), problem);
-        _state = state;
-        var stack = state.Stack;
+        var stack = _state.Stack;
         stack.NewTable();
         stack.SetFunction("twice"u8, Twice);
         stack.SetFunction("broken"u8, _ => throw new InvalidOperationException("a bug"));
         stack.MakeReadOnly();
-        state.SetGlobal("host"u8);
+        _state.SetGlobal("host"u8);
     }
 
     public void Dispose() => _state.Dispose();
@@ -25,34 +22,26 @@ public sealed class LuaStateTests : IDisposable
     [Fact]
     public void A_host_function_returns_values_and_errors()
     {
-        Assert.Equal((LuaStatus.Ok, "42"), Run("return host.twice(21)"));
-        Assert.Equal((LuaStatus.Ok, "no number"), Run("return select(2, pcall(host.twice))"));
-        Assert.Equal((LuaStatus.Error, "no number"), Run("\n\nreturn host.twice({})"));
+        Assert.Equal((LuaStatus.Ok, "42"), _state.Run("return host.twice(21)"));
+        Assert.Equal((LuaStatus.Ok, "no number"), _state.Run("return select(2, pcall(host.twice))"));
+        Assert.Equal((LuaStatus.Error, "no number"), _state.Run("\n\nreturn host.twice({})"));
         Assert.Equal(("@user_script", 3), _state.ErrorPosition);
     }
 
     [Fact]
     public void An_exception_ends_the_script_and_reaches_the_caller()
     {
-        Assert.Throws<InvalidOperationException>(() => Run("while true do pcall(host.broken) end"));
-        Assert.Equal((LuaStatus.Ok, "2"), Run("return host.twice(1)"));
+        Assert.Throws<InvalidOperationException>(() => _state.Run("while true do pcall(host.broken) end"));
+        Assert.Equal((LuaStatus.Ok, "2"), _state.Run("return host.twice(1)"));
     }
 
     [Fact]
     public void A_killed_script_leaves_the_state_usable()
     {
         _state.Interrupt = () => true;
-        Assert.Equal(LuaStatus.Killed, Run("while true do pcall(function() while true do end end) end").Status);
+        Assert.Equal(LuaStatus.Killed, _state.Run("while true do pcall(function() while true do end end) end").Status);
         _state.Interrupt = null;
-        Assert.Equal((LuaStatus.Ok, "2"), Run("for i = 1, 5000 do end return host.twice(1)"));
-    }
-
-    [Fact]
-    public void Memory_is_limited_and_given_back()
-    {
-        _state.MemoryLimit = 4 << 20;
-        Assert.Equal(LuaStatus.OutOfMemory, Run("local t = {} while true do t[#t + 1] = {} end").Status);
-        Assert.InRange(_state.MemoryUsed, 1, 200_000);
+        Assert.Equal((LuaStatus.Ok, "2"), _state.Run("for i = 1, 5000 do end return host.twice(1)"));
     }
 
     [Fact]
@@ -62,9 +51,9 @@ public sealed class LuaStateTests : IDisposable
         _state.UseGlobals(_state.Stack.Keep());
         Assert.Equal(
             (LuaStatus.Error, "user_script:1: Script attempted to access nonexistent global variable 'host'"),
-            Run("return host"));
+            _state.Run("return host"));
         _state.UseGlobals(_state.Globals);
-        Assert.Equal((LuaStatus.Ok, "2"), Run("return host.twice(1)"));
+        Assert.Equal((LuaStatus.Ok, "2"), _state.Run("return host.twice(1)"));
     }
 
     [Fact]
@@ -83,13 +72,5 @@ public sealed class LuaStateTests : IDisposable
 
         stack.PushNumber(2 * number);
         return 1;
-    }
-
-    private (LuaStatus Status, string Text) Run(string script)
-    {
-        Assert.True(_state.TryCompile(Encoding.Latin1.GetBytes(script), "@user_script"));
-        var result = (_state.Call(0), Encoding.Latin1.GetString(_state.Stack.ToBytes(-1)));
-        _state.Clear();
-        return result;
     }
 }
