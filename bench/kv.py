@@ -11,6 +11,7 @@ from pathlib import Path
 
 import kv_cluster
 import kv_memory
+import kv_scripts
 import kv_throughput
 from kv_programs import Programs
 from kv_report import Row, show
@@ -18,6 +19,7 @@ from sizing import LAUNCHED
 
 SECTIONS = {
     "throughput": ("one node", kv_throughput.throughput),
+    "scripts": ("EVALSHA on one node", kv_scripts.scripts),
     "large": ("10 million keys", kv_memory.large),
     "hashes": ("a million small hashes", kv_memory.hashes),
     "huge": ("one hash of a million fields", kv_memory.huge),

@@ -7,7 +7,7 @@ import socket
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from servers import Server, connect, cpu_seconds, encode, settle
@@ -29,13 +29,15 @@ def children_cpu() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def benchmark(server: Server, test: str, pipeline: int, size: int, requests: int, keys: int) -> Figures:
+def benchmark(server: Server, test: str, pipeline: int, size: int, requests: int, keys: int,
+              words: Sequence[str] = ()) -> Figures:
     """One run of redis-benchmark, which fails at the first error reply. Its latencies are capped at 3 s."""
     command = ["redis-benchmark", "-p", str(server.port), *server.login, "--csv", "-c", str(CLIENTS),
                "-n", str(requests), "-P", str(pipeline), "-r", str(keys), "-d", str(size)]
     command += ["--tls", "--cacert", f"{server.certs}/ca.crt"] if server.certs else []
     # Its own MSET draws ten keys of ten slots, which no cluster takes: the same with a tag.
-    command += ["mset"] + ["key:{mset}:__rand_int__", "x" * size] * 10 if test == "MSET" else ["-t", test.lower()]
+    words = ["mset"] + ["key:{mset}:__rand_int__", "x" * size] * 10 if test == "MSET" else words
+    command += words or ["-t", test.lower()]
     server_cpu, own_cpu = cpu_seconds(server.pids), children_cpu()
     output = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE + requests / 20_000)
     own_cpu = children_cpu() - own_cpu
