@@ -16,6 +16,9 @@ internal sealed class Busy(KeyValueServer server)
     private const string Unkillable = "UNKILLABLE Sorry the script already executed write commands against the dataset. "
         + "You can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.";
 
+    /// <summary>How long a script that has written may delay a stop, if the threshold is higher or off.</summary>
+    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
+
     private readonly Lock _lock = new();
     private readonly ConcurrentQueue<Action> _later = new();
     private volatile RunningScript[] _long = [];
@@ -99,6 +102,15 @@ internal sealed class Busy(KeyValueServer server)
         }
     }
 
+    /// <summary>Ends the process while a script still holds its tables, so that no log or snapshot gets its writes.</summary>
+    public void Halt()
+    {
+        server.Warn("the node stops in the middle of a script. The script's writes are discarded");
+        server.CommitLog();
+        server.Store.Log?.WaitUntilDurable();
+        server.Halt();
+    }
+
     /// <summary>Runs clean-up that takes a slot's lock: now, or with the first tick after the script.</summary>
     public void OrLater(Action cleanUp)
     {
@@ -128,10 +140,15 @@ internal sealed class Busy(KeyValueServer server)
             Update(running => [.. running, script]);
         }
 
-        var threshold = server.Settings.BusyReplyThresholdMs;
+        var (threshold, elapsed) = (server.Settings.BusyReplyThresholdMs, server.Time.GetElapsedTime(script.Since));
+        if (_isStopping && !script.TryKill() && server.Storage is not null && (IsOn || elapsed > StopPatience))
+        {
+            Halt();
+        }
+
         if (script.Command is null)
         {
-            if (threshold == 0 || server.Time.GetElapsedTime(script.Since).TotalMilliseconds < threshold)
+            if (threshold == 0 || elapsed.TotalMilliseconds < threshold)
             {
                 return;
             }
@@ -140,11 +157,6 @@ internal sealed class Busy(KeyValueServer server)
             Update(running => running);
             server.Warn($"a script of client {script.Caller.Client.Address} has run for more than {threshold} ms, and other "
                 + $"clients get BUSY. {(script.IsFunction ? "FUNCTION" : "SCRIPT")} KILL ends it, unless it has written");
-        }
-
-        if (_isStopping)
-        {
-            script.TryKill();
         }
 
         ServeClients();

@@ -53,10 +53,7 @@ internal static class ShutdownCommand
         }
         else if (server.Busy.IsOn && !server.Busy.TryStop())
         {
-            server.Warn("SHUTDOWN NOSAVE ends the process in the middle of a script. The script's writes are discarded");
-            server.CommitLog();
-            server.Store.Log?.WaitUntilDurable();
-            server.Halt();
+            server.Busy.Halt();
         }
         else
         {
