@@ -7,6 +7,7 @@ using Trefoil.Sharding;
 using Trefoil.Storage;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.Server;
+using Trefoil.Unit.KeyValue.Transport;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Scripting;
@@ -146,6 +147,44 @@ public sealed class ScriptRuleTests
         var before = node.Log.LastLsn;
         Starts(error, node.Session, $"for i = 1, 1e9 do {write} end");
         Assert.Equal(before + 1, node.Log.LastLsn);
+    }
+
+    [Fact]
+    public void Every_command_that_a_script_may_call_answers_at_once()
+    {
+        using var node = Primary(Standalone());
+        var commands = node.Server.Table.All.Where(spec => spec is { IsScriptable: true, Handler: not null }).ToList();
+        Assert.InRange(commands.Count, 150, 400);
+        foreach (var spec in commands)
+        {
+            var name = spec.Name.Split('|');
+            var reply = node.Session.Call([
+                "EVAL", "redis.pcall(unpack(ARGV)) return 1", "0", .. name,
+                .. Enumerable.Repeat("1", Math.Max(0, Math.Abs(spec.Arity) - name.Length))]);
+            Assert.True(reply == ":1\r\n" && node.Server.Scripts.Run.Inner.Deferred is null, $"{spec.Name}: {reply}");
+        }
+    }
+
+    [Theory]
+    [InlineData(RespTransport.Epoll)]
+    [InlineData(RespTransport.Kestrel)]
+    public async Task Scripts_commands_and_flushes_on_several_threads_lose_no_update(RespTransport transport)
+    {
+        const string Add = "for _, key in ipairs(ARGV) do redis.call('set', key, (redis.call('get', key) or 0) + 1) end return 1";
+        await using var service = await LoopbackServer.StartAsync(transport, Standalone(), threads: 4);
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(async number =>
+        {
+            using var client = await service.ConnectAsync();
+            string[] keys = number % 2 == 0 ? ["a", "b"] : ["b", "a"];
+            for (var i = 0; i < 100; i++)
+            {
+                Assert.Equal(":1", await client.CallAsync(["EVAL", Add, "1", keys[0], .. keys]));
+                await client.CallAsync("INCR", keys[1]);
+                Assert.Equal("+OK", await client.CallAsync("SCRIPT", i % 25 == 0 ? "FLUSH" : "DEBUG", i % 25 == 0 ? "SYNC" : "NO"));
+            }
+        }));
+        using var reader = await service.ConnectAsync();
+        Assert.Equal(("$900", "$900"), (await reader.CallAsync("GET", "a"), await reader.CallAsync("GET", "b")));
     }
 
     private static ScriptedCluster Standalone()
