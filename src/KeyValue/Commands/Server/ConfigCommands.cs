@@ -59,6 +59,11 @@ internal static class ConfigCommands
             }
 
             var value = Encoding.UTF8.GetString(context[i + 1]);
+            if (parameter.Name == "appendonly" && value.Equals(parameter.Get(context.Server), StringComparison.OrdinalIgnoreCase))
+            {
+                continue; // Redis can change it at run time, so tools set it to make sure.
+            }
+
             var problem = parameter.IsImmutable ? "can't set immutable config"
                 : changes.Exists(change => change.Parameter == parameter) ? "duplicate parameter"
                 : parameter.Check(context.Server, value);

@@ -89,7 +89,7 @@ internal static class DebugCommands
             context.Reply.Array(context.Count - 2);
             for (var i = 2; i < context.Count; i++)
             {
-                context.Reply.Simple(Locked(context, context[i], entry => entry.Exists ? KeyDigest.OfValue(entry).ToString() : new KeyDigest().ToString()));
+                context.Reply.Simple(Locked(context, context[i], context.NowMs, entry => entry.Exists ? KeyDigest.OfValue(entry).ToString() : new KeyDigest().ToString()));
             }
         }
         else if (context.Is(1, "DIGEST"u8) && context.Count == 2)
@@ -122,10 +122,11 @@ internal static class DebugCommands
         context.Reply.Ok();
     }
 
+    /// <summary>As in Redis, it also shows a key that has expired and is still stored.</summary>
     private static void Object(CommandContext context)
     {
         var clock = context.Store.Clock;
-        var text = Locked(context, context[2], entry =>
+        var text = Locked(context, context[2], long.MinValue, entry =>
         {
             if (!entry.Exists)
             {
@@ -151,12 +152,12 @@ internal static class DebugCommands
     }
 
     /// <summary>Looks a key up under its slot's lock: DEBUG says nowhere that it has keys, so nobody holds it. No access is noted.</summary>
-    private static T Locked<T>(CommandContext context, ReadOnlySpan<byte> key, Func<KeyEntry, T> read)
+    private static T Locked<T>(CommandContext context, ReadOnlySpan<byte> key, long nowMs, Func<KeyEntry, T> read)
     {
         var table = context.Store.Table(context.Store.SlotOf(context.Client.Database, key));
         lock (table)
         {
-            return read(table.Look(key, context.NowMs));
+            return read(table.Look(key, nowMs));
         }
     }
 }

@@ -127,6 +127,8 @@ public sealed class EvalTests : IDisposable
             redis.call('debug', 'sleep', 0.003)
             return {redis.call('pttl', 'k'), redis.call('time')[2] == began[2]}
             """));
+        Assert.StartsWith("+Value at:", Call("DEBUG", "OBJECT", "k"), StringComparison.Ordinal);
+        Assert.Equal(":0|", Eval("return redis.call('exists', 'k')"));
     }
 
     [Fact]

@@ -79,6 +79,14 @@ public sealed class SettingEffectTests
     }
 
     [Fact]
+    public void Appendonly_can_be_set_only_to_what_it_is()
+    {
+        using var session = new RespSession();
+        Assert.Equal("+OK\r\n", session.Call("CONFIG SET appendonly no"));
+        Assert.EndsWith("can't set immutable config\r\n", session.Call("CONFIG SET appendonly yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Exactly_the_documented_settings_log_that_they_have_no_effect()
     {
         using var session = new RespSession();
