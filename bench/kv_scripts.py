@@ -23,7 +23,8 @@ local capacity, rate = tonumber(ARGV[1]), tonumber(ARGV[2])
 local time = redis.call('time')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local bucket = redis.call('hmget', KEYS[1], 'tokens', 'at')
-local tokens = math.min(capacity, (tonumber(bucket[1]) or capacity) + (now - (tonumber(bucket[2]) or now)) * rate / 1000)
+local elapsed = now - (tonumber(bucket[2]) or now)
+local tokens = math.min(capacity, (tonumber(bucket[1]) or capacity) + elapsed * rate / 1000)
 local allowed = tokens >= 1
 if allowed then tokens = tokens - 1 end
 redis.call('hset', KEYS[1], 'tokens', tokens, 'at', now)
