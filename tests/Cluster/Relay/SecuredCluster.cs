@@ -1,0 +1,77 @@
+using System.Net;
+using System.Text.Json;
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
+using Trefoil.Cluster.Security;
+using Xunit;
+
+namespace Trefoil.Cluster.Relay;
+
+/// <summary>A standalone cluster of three nodes with TLS and a password.</summary>
+public sealed class SecuredCluster : IAsyncLifetime
+{
+    internal const string Login = "AUTH open-sesame";
+
+    private HttpClient _http = null!;
+
+    internal SeededNodes Nodes { get; } =
+        new("start", 3, seeds: 3, "--requirepass", "open-sesame", "--assertions", "false", "--timeseries", "false");
+
+    internal PeerCerts Certs { get; private set; } = null!;
+
+    /// <summary>The answer to a client that connected when only its own node was up.</summary>
+    internal string EarlyReply { get; private set; } = "";
+
+    public async ValueTask InitializeAsync()
+    {
+        Certs = await PeerCerts.CreateAsync();
+        _http = new(Certs.Handler());
+        Nodes.All.ForEach(node => node.Flags = ["--certs-dir", Certs.Node]);
+        Nodes[0].Start();
+        await Nodes[0].LogsAsync("waiting for a cluster");
+        using var early = await ConnectAsync(Nodes[0], login: null);
+        var answer = early.CallAsync(Login);
+        await SeededNodes.StartAsync(Nodes.All.Skip(1));
+        EarlyReply = await answer;
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Nodes.Dispose();
+        _http?.Dispose();
+        Certs?.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    internal async Task<PlainClient> ConnectAsync(SeededNode node, string? login = Login)
+    {
+        var client = new PlainClient();
+        await client.ConnectAsync(node.Port, this);
+        Assert.Equal("OK", login is null ? "OK" : await client.CallAsync(login));
+        return client;
+    }
+
+    /// <summary>Waits until all three nodes name the same primary and it has two replicas; it is the first.</summary>
+    internal async Task<SeededNode[]> SettledAsync()
+    {
+        var answers = await Eventually.See(
+            "/primary", "one address, and 200 only from that node", () => Task.WhenAll(Nodes.All.Select(AskAsync)),
+            all => all.All(each => each.Primary is not null && each.Primary == all[0].Primary
+                && each.Status == (each.Node.Address == each.Primary ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable)),
+            SeededNodes.Deadline);
+        SeededNode[] nodes = [.. Nodes.All.OrderBy(node => node.Address != answers[0].Primary)];
+        using var client = await ConnectAsync(nodes[0]);
+        await Eventually.See(
+            "replication", "two replicas in the set", () => client.CallAsync("INFO replication"),
+            info => info.Contains("replica_set_size:3", StringComparison.Ordinal) && info.Split("state=online").Length == 3,
+            SeededNodes.Deadline);
+        return nodes;
+    }
+
+    private async Task<(SeededNode Node, HttpStatusCode Status, string? Primary)> AskAsync(SeededNode node)
+    {
+        using var response = await _http.GetAsync(new Uri(node.Api.Replace("http:", "https:", StringComparison.Ordinal) + "/primary"));
+        var body = JsonElement.Parse(await response.Content.ReadAsStringAsync());
+        return (node, response.StatusCode, body.TryGetProperty("primary", out var primary) ? primary.GetString() : null);
+    }
+}
