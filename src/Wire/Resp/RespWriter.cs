@@ -238,7 +238,12 @@ public sealed class RespWriter : IDisposable
         _end += size;
     }
 
-    private void Number(byte type, long value) => _end += RespFormat.Header(Reserve(RespFormat.MaxHeader), type, value);
+    private void Number(byte type, long value)
+    {
+        // Not in one expression: that would read _end before Reserve moves it.
+        var size = RespFormat.Header(Reserve(RespFormat.MaxHeader), type, value);
+        _end += size;
+    }
 
     private void Line(byte type, ReadOnlySpan<byte> text)
     {
@@ -286,7 +291,7 @@ public sealed class RespWriter : IDisposable
             throw new ReplyTooLongException($"a reply of more than {MaxBytes} bytes");
         }
 
-        var size = (int)Math.Min(Math.Max(Math.Max((long)_buffer.Length * 2, InitialBytes), needed), System.Array.MaxLength);
+        var size = (int)Math.Min(Math.Max(Math.Max(2L * length, InitialBytes), needed), System.Array.MaxLength);
         var larger = ArrayPool<byte>.Shared.Rent(size);
         _buffer.AsSpan(_start, length).CopyTo(larger);
         Release();

@@ -61,6 +61,21 @@ public sealed class RespWriterTests
     ];
 
     [Fact]
+    public void A_writer_that_is_never_drained_fully_keeps_its_bytes_and_its_size()
+    {
+        using var writer = new RespWriter();
+        writer.Integer(100_000);
+        for (var value = 100_001; value < 120_000; value++)
+        {
+            writer.Integer(value);
+            Assert.Equal($":{value - 1}\r\n:{value}\r\n", Encoding.Latin1.GetString(writer.Written));
+            writer.Drain(writer.Length / 2);
+        }
+
+        Assert.Equal(RespWriter.InitialBytes, writer.Capacity);
+    }
+
+    [Fact]
     public void Every_reply_has_its_form_in_both_protocols()
     {
         var text = new StringBuilder();
