@@ -76,8 +76,7 @@ internal sealed class PrimaryWatch(KeyValueServer server)
         var seen = (server.View, server.Gate.Term, _isCutOff);
         if (seen != _seen)
         {
-            _changedAt = seen.View.IsStandalone || _seen.View is { IsStandalone: true } ? now : _changedAt;
-            _seen = seen;
+            (_seen, _changedAt) = (seen, now);
         }
 
         if (_changedAt != 0)
