@@ -95,7 +95,7 @@ public sealed class ClusterMetricsTests
     {
         var node = nodes[0];
         await WriteAsync(node);
-        await RespCall.RunAsync(node.Port, "NO-SUCH-COMMAND");
+        await RespCall.LocalAsync(node.Port, "NO-SUCH-COMMAND");
         await NodeCalls.GetAsync($"{node.Api}/v1/query?subject=s1");
         await NodeCalls.GetAsync($"{node.Influx}/query?q=SHOW+DATABASES");
         await ShowsAsync(node, "keys 1", "query_duration_seconds_count{model=assertions} 1");
