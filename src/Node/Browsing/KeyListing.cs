@@ -80,12 +80,14 @@ internal sealed class KeyListing(CallerKeys keys, Topology topology, TimeProvide
     private async Task StepAsync(byte[] pattern, int room)
     {
         var (names, next) = await keys.ScanAsync(_next, pattern, Step);
-        if (names.Count > room && keys.IsStandalone)
+        for (var count = Step; keys.IsStandalone && names.Count > room && count > room;)
         {
-            // There is no cursor for the middle of a reply, so the step is repeated with a count that fits.
-            (names, next) = await keys.ScanAsync(_next, pattern, Math.Max(room, Step * room / names.Count));
+            // There is no cursor for the middle of a reply, so the step is repeated with a smaller count.
+            count = Math.Max(room, Math.Min(count / 2, count * room / names.Count));
+            (names, next) = await keys.ScanAsync(_next, pattern, count);
         }
-        else if (names.Count > room && HashSlot.Of(names[room - 1].Span) is var last
+
+        if (!keys.IsStandalone && names.Count > room && HashSlot.Of(names[room - 1].Span) is var last
             && names.RemoveAll(name => HashSlot.Of(name.Span) > last) > 0)
         {
             next = ScanCursor.At(last + 1);

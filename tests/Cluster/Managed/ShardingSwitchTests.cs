@@ -79,7 +79,7 @@ public sealed class ShardingSwitchTests
         for (var cursor = "0"; cursor is not null;)
         {
             var page = await BrowseAsync($"?db=3&limit=50&cursor={cursor}");
-            Assert.InRange(page.GetProperty("keys").GetArrayLength(), 0, 200);
+            Assert.InRange(page.GetProperty("keys").GetArrayLength(), 0, 100);
             listed.AddRange(page.GetProperty("keys").EnumerateArray().Select(key => key.GetProperty("key").GetString()!));
             cursor = page.TryGetProperty("next", out var next) ? next.GetString() : null;
         }
