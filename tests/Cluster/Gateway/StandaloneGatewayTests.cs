@@ -11,7 +11,7 @@ public sealed class StandaloneGatewayTests
     private const string Password = "pass-4711";
 
     [Fact]
-    public async Task A_client_that_has_logged_in_talks_to_the_primary()
+    public async Task A_client_that_has_logged_in_talks_to_the_primary_until_the_cluster_is_sharded()
     {
         using var nodes = new SeededNodes(
             "start", 1, seeds: 0, ["--assertions", "false", "--timeseries", "false", "--requirepass", Password, "--lease-ms", "15000"]);
@@ -37,6 +37,19 @@ public sealed class StandaloneGatewayTests
         Assert.StartsWith("CONNECTIONLOST", await other.NextAsync());
 
         await UsesDatabasesAndAnyKeysAsync(client);
+        (await Tool.RunAsync(
+            "env", $"TREFOILCLI_AUTH={Password}", Tool.Trefoil, "cluster", "manage", "--sharded", "--node", nodes[0].Address)).Ok();
+
+        Assert.StartsWith("CONNECTIONLOST", await client.NextAsync());
+        await Eventually.See("the switch", "the gateway's own answers", async () =>
+        {
+            await using var next = await Listener.ConnectAsync(gateway.Port);
+            await next.CallAsync($"AUTH {Password}");
+            return await next.CallAsync("INFO");
+        }, info => info.Contains("trefoil_role:gateway", StringComparison.Ordinal), Deadline);
+        await using var routed = await Listener.ConnectAsync(gateway.Port);
+        Assert.Equal("OK", await routed.CallAsync($"AUTH {Password}"));
+        Assert.Equal("1 2", await routed.CallAsync("MGET a b"));
     }
 
     [Theory]
