@@ -7,6 +7,7 @@ using Trefoil.Simulator.Planting;
 using Trefoil.Simulator.Points;
 using Trefoil.Simulator.Ranges;
 using Trefoil.Simulator.Slots;
+using Trefoil.Simulator.Standalone;
 
 namespace Trefoil.Simulator;
 
@@ -46,6 +47,7 @@ public sealed class Simulation
         Oracles = new Oracles(this);
         Faults = new FaultInjector(this, random.Fork());
         Workload = new Workload(this, random.Fork());
+        Atomicity = options.Scenario?.Lifecycle == ClusterLifecycle.Standalone ? new AtomicityOracle(this) : null;
         Traffic = new ClientTraffic(this, random.Fork());
         Steps = new CrashSteps(this);
         Nodes = [.. Enumerable.Range(0, count).Select(index => new SimulatedNode(this, index, random.Fork()))];
@@ -77,6 +79,9 @@ public sealed class Simulation
     internal VirtualStreams Streams { get; }
 
     internal Oracles Oracles { get; }
+
+    /// <summary>Null unless clients use the cluster as a standalone one.</summary>
+    internal AtomicityOracle? Atomicity { get; }
 
     internal FaultInjector Faults { get; }
 

@@ -170,9 +170,16 @@ public sealed class SimulationCounts
         public const string DisksWiped = "operations: disks wiped";
         public const string NodesDrained = "operations: nodes drained";
         public const string NodesRemoved = "operations: nodes removed";
+        public const string KeySnapshotsInstalled = "shards: snapshots taken from a primary";
+        public const string SpanningRecordsJudged = "standalone: replicas judged after a record";
+        public const string StoresJudged = "standalone: whole stores judged";
+        public const string PrimariesJudged = "standalone: primaries judged by what was acknowledged";
         public const string Converged = "clusters converged after healing";
         public const string Excused = "clusters without a majority left (excused from converging)";
         public const string Stranded = "nodes offered to a cluster that cannot answer (excused from converging)";
+
+        /// <summary>The count of a standalone cluster's acknowledged writes that began with this command.</summary>
+        public static string Spanned(string command) => $"standalone: writes acknowledged, {command}";
 
         /// <summary>The count of values of points that were acknowledged at this level.</summary>
         public static string AcknowledgedPoints(Consistency level) => level switch

@@ -34,7 +34,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// A command whose effects are longer than this, in bytes, takes several records: a crash in the middle of writing them may then keep a
     /// part of what it did.
     /// </summary>
-    public int SplitBytes { get; init; } = 256 << 20;
+    public int SplitBytes { get; set; } = 256 << 20;
 
     /// <summary>When records are synced; may change at any time.</summary>
     public SyncPolicy Policy { get; set; } = SyncPolicy.EverySecond;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Simulator.Standalone;
 
 namespace Trefoil.Simulator.Clients;
 
@@ -36,7 +37,9 @@ internal sealed class ClientTraffic
         _clients = [.. Enumerable.Range(0, Clients).Select(index => new ClusterClient(world, index, random.Fork()))];
         Operators = new Operators(world, new ClusterClient(world, Clients, random.Fork()), random.Fork());
         Registers = new RegisterWorkload(this);
-        Workloads = world.Churns ? [new ChurnWorkload(this)] : [Registers, new PairWorkload(this), new CollectionWorkload(this), new ExpiryWorkload(this)];
+        Workloads = world.Churns ? [new ChurnWorkload(this)]
+            : world.Atomicity is { } oracle ? [new SpanningWorkload(world, oracle)]
+            : [Registers, new PairWorkload(this), new CollectionWorkload(this), new ExpiryWorkload(this)];
     }
 
     /// <summary>All that clients do. Other leaves add theirs here.</summary>
@@ -109,7 +112,7 @@ internal sealed class ClientTraffic
             "quorum" => ReplicationMode.Quorum,
             _ => ReplicationMode.Asynchronous,
         };
-        Flushes = _random.Chance(0.2);
+        Flushes = _random.Chance(0.2) && _world.Atomicity is null;
         Operators.Start();
         _world.Queue.At(TimeSpan.FromSeconds(1), Watch);
         _world.Queue.At(TimeSpan.FromSeconds(2), Alternate);

@@ -25,6 +25,11 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
 
     public void Start()
     {
+        if (world.Atomicity is not null)
+        {
+            ChangePrimary();
+        }
+
         if (world.Lifecycle is not null)
         {
             return;
@@ -77,6 +82,26 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         {
             // As if somebody had taken its primary for dead: what that has under way meets the fence.
             world.Workload.Propose(node, "BeginElection", id => new TopologyCommand.BeginElection(id, shard.Id, shard.Epoch, NodeId.None, IsForced: false));
+        }
+    }
+
+    /// <summary>Again and again, a standalone cluster's primary is killed or asked to hand over.</summary>
+    private void ChangePrimary()
+    {
+        if (world.Now >= world.Options.FaultPhase)
+        {
+            return;
+        }
+
+        world.Queue.At(world.Now + random.Between(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(20)), ChangePrimary);
+        var node = world.Nodes[random.Below(world.Nodes.Count)];
+        if (node.Up && !node.Keys.Answers && random.Chance(0.4))
+        {
+            Tell(node, "CLUSTER", "FAILOVER");
+        }
+        else if (world.Nodes.FirstOrDefault(each => each.Keys.Answers && each.Migrations.Executes(0)) is { } primary)
+        {
+            KillPrimary(primary);
         }
     }
 

@@ -83,6 +83,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         }
 
         _storage = storage;
+        world.Sabotage.Opened(storage.Log);
         world.Counts.Add(SimulationCounts.Progress.Replayed, storage.Recovery.Records);
         world.Note("keys", node.Index, -1, storage.Log.LastLsn, $"{storage.Recovery.Keys} keys, log to {storage.Log.LastLsn}, {storage.Recovery.TornBytes} bytes torn");
         world.Oracles.Shards.Started(node, storage.Log.LastLsn);
@@ -98,6 +99,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         _replica.OnAppended(Grew);
         _server.Migrations.Links.Connector = (host, port) => new VirtualTargetLink(world, node, host, port);
         node.Connections.Started(_server);
+        world.Atomicity?.CheckAll(node, isServing: false);
         Repeat(SyncEvery, () => Sync(isDue: true));
         Repeat(world.Plan.SnapshotEvery, Save);
     }

@@ -18,6 +18,9 @@ internal sealed class ClusterLifecycle
     /// <summary>Of four nodes, one after another returns at a new address, loses its disk, or is removed.</summary>
     public const string Operations = "operations";
 
+    /// <summary>A standalone cluster is founded, and then its primaries are killed or replaced.</summary>
+    public const string Standalone = "standalone";
+
     private const int OperatedNodes = 4;
     private static readonly TimeSpan StepLimit = TimeSpan.FromMinutes(10);
 
@@ -25,6 +28,7 @@ internal sealed class ClusterLifecycle
     private readonly Prng _random;
     private readonly bool _isScaling;
     private readonly bool _isOperated;
+    private readonly bool _isStandalone;
     private readonly bool _isManaged;
     private readonly bool _isSharded;
     private readonly int _listed;
@@ -34,8 +38,9 @@ internal sealed class ClusterLifecycle
     {
         var (seed, nodes) = (world.Options.Seed, world.Nodes.Count);
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
-        _isOperated = kind == Operations;
-        (_isManaged, _isSharded) = (_isScaling || _isOperated || seed % 3 != 0, seed % 2 == 0);
+        (_isOperated, _isStandalone) = (kind == Operations, kind == Standalone);
+        _isManaged = _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
+        _isSharded = !_isStandalone && seed % 2 == 0;
         _listed = _isScaling ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
     }
 
@@ -52,7 +57,7 @@ internal sealed class ClusterLifecycle
         Bootstrap = !_isManaged || SeedsOf(node).Count == 0,
         IsManaged = _isManaged,
         IsSharded = _isSharded,
-        FoundingLevel = _isOperated ? FeatureLevel.Newest : FeatureLevel.First,
+        FoundingLevel = _isOperated || _isStandalone ? FeatureLevel.Newest : FeatureLevel.First,
     };
 
     public void Elected(SimulatedNode node)
@@ -71,7 +76,7 @@ internal sealed class ClusterLifecycle
             return;
         }
 
-        var spread = _world.Options.FaultPhase * (_random.Chance(0.5) ? 0.02 : 0.5);
+        var spread = _world.Options.FaultPhase * (_isStandalone || _random.Chance(0.5) ? 0.02 : 0.5);
         foreach (var node in _world.Nodes)
         {
             _world.Queue.At(_random.Between(TimeSpan.Zero, spread), node.Start);

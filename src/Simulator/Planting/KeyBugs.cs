@@ -38,6 +38,12 @@ internal static class KeyBugs
         }
     }
 
+    /// <summary>Every command counts as too long for one record, so each of its parts is logged alone.</summary>
+    internal sealed class PartsLoggedApart : Sabotage
+    {
+        public override void Opened(KeyValue.Persistence.KeyLog log) => log.SplitBytes = 1;
+    }
+
     /// <summary>A lease is never looked at again once it was given.</summary>
     internal sealed class LeaseNotAsked : Sabotage
     {

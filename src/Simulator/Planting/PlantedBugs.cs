@@ -65,6 +65,12 @@ public static class PlantedBugs
             Plant = _ => new PointBugs.OrphansDropped(),
             Scenario = "operations",
         },
+        new("parts-logged-apart", "the parts of a command over several slots are logged as separate records",
+            "log of the keys, in scenario `standalone`", "`AtomicityOracle`: no node holds a part of a command", 10, 1)
+        {
+            Plant = _ => new KeyBugs.PartsLoggedApart(),
+            Scenario = "standalone",
+        },
         new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 42) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 

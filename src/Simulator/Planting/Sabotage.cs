@@ -1,5 +1,6 @@
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Persistence;
 using Trefoil.Membership;
 using Trefoil.Migration;
 using Trefoil.Replication;
@@ -22,6 +23,11 @@ internal class Sabotage
 
     /// <summary>What its key-value engine writes to.</summary>
     public virtual IDisk KeyDisk(SimulatedNode node, IDisk disk) => disk;
+
+    /// <summary>Its key-value engine has recovered, and will append to this log.</summary>
+    public virtual void Opened(KeyLog log)
+    {
+    }
 
     /// <summary>What its store of assertions writes to.</summary>
     public virtual IDisk ClaimDisk(SimulatedNode node, IDisk disk) => disk;

@@ -25,6 +25,8 @@ public sealed class ScenarioReader
     private static readonly string[] Modes = ["asynchronous", "quorum", "synchronous"];
     private static readonly string[] Acks = ["received", "durable"];
     private static readonly string[] Unnamed = ["drawn", "none"];
+    private static readonly string[] Lifecycles =
+        [ClusterLifecycle.Founding, ClusterLifecycle.Scaling, ClusterLifecycle.Operations, ClusterLifecycle.Standalone];
 
     private const long MostSeconds = 10_000 * 3600L;
 
@@ -70,7 +72,7 @@ public sealed class ScenarioReader
             Ranges = root.Boolean("ranges", _errors),
             TimeSeries = root.Boolean("timeseries", _errors),
             Points = root.Boolean("points", _errors),
-            Lifecycle = Word(root, "lifecycle", [ClusterLifecycle.Founding, ClusterLifecycle.Scaling, ClusterLifecycle.Operations]),
+            Lifecycle = Word(root, "lifecycle", Lifecycles),
             Mode = Word(root, "mode", Modes),
             Ack = Word(root, "ack", Acks),
             IsCalm = Word(root, "unnamed_faults", Unnamed) == "none",

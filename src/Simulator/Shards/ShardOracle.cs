@@ -162,6 +162,13 @@ internal sealed class ShardOracle(Simulation world)
         }
 
         world.Counts.Add(SimulationCounts.Progress.RecordsJudged);
+        world.Atomicity?.CheckRecord(node);
+    }
+
+    private void Installs(SimulatedNode node)
+    {
+        Unsaid(node);
+        world.Counts.Add(SimulationCounts.Progress.KeySnapshotsInstalled);
     }
 
     private static ulong EpochAt(EpochHistory history, ulong lsn)
@@ -194,7 +201,7 @@ internal sealed class ShardOracle(Simulation world)
 
         public override void Install(ulong transfer)
         {
-            oracle.Unsaid(node);
+            oracle.Installs(node);
             base.Install(transfer);
         }
     }
