@@ -34,6 +34,12 @@ public sealed class PlantedBugTests
             var result = Run(scenario, seed, bug);
             if (result.Oracle is { } oracle && oracles.Contains(oracle))
             {
+                if (seed != bug.Seed)
+                {
+                    // The search can take a minute. -diagnostics shows this.
+                    TestContext.Current.SendDiagnosticMessage($"{name}: give it seed {seed} in PlantedBugs");
+                }
+
                 // A test run leaves the control to the tests that run many seeds without a bug.
                 if (Soak.IsOn)
                 {
