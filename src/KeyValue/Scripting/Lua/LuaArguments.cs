@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Trefoil.KeyValue.Scripting.Lua;
 
-/// <summary>For host functions: Lua 5.1's argument checks, results and nested calls. All throw <see cref="LuaException"/>.</summary>
+/// <summary>
+/// For host functions: Lua 5.1's argument checks, results and nested calls. All throw <see cref="LuaException"/>.
+/// </summary>
 internal static class LuaArguments
 {
     /// <summary>Lua 5.1's limit on the values that a C function holds.</summary>
@@ -76,7 +78,9 @@ internal static class LuaArguments
     {
         var bytes = stack.CheckBytes(index);
         var name = Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, 100)]);
-        return options.IndexOf(name) is >= 0 and var found ? found : throw stack.BadArgument(index, $"invalid option '{name}'");
+        return options.IndexOf(name) is >= 0 and var found
+            ? found
+            : throw stack.BadArgument(index, $"invalid option '{name}'");
     }
 
     /// <summary>Whether a recursive function may go one level deeper, on both Lua's stack and the thread's.</summary>
@@ -145,7 +149,9 @@ internal static class LuaArguments
         return found != 0;
     }
 
-    /// <summary>If the table is a read-only view, replaces it by its contents, which must not reach the script.</summary>
+    /// <summary>
+    /// If the table is a read-only view, replaces it by its contents, which must not reach the script.
+    /// </summary>
     public static bool SeeThrough(this LuaStack stack, int index)
     {
         if (!stack.HasMetatable(index))

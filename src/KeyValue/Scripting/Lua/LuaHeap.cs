@@ -3,7 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace Trefoil.KeyValue.Scripting.Lua;
 
-/// <summary>The allocator of one state, in native memory. It counts bytes and keeps some small blocks for reuse.</summary>
+/// <summary>
+/// The allocator of one state, in native memory. It counts bytes and keeps some small blocks for reuse.
+/// </summary>
 internal unsafe struct LuaHeap
 {
     private const int Step = 16;

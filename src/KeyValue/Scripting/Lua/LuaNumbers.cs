@@ -36,7 +36,9 @@ internal static class LuaNumbers
         return length;
     }
 
-    /// <summary>As C casts to a 64-bit integer on x64: fractions are cut, and what does not fit is the minimum.</summary>
+    /// <summary>
+    /// As C casts to a 64-bit integer on x64: fractions are cut, and what does not fit is the minimum.
+    /// </summary>
     public static long ToInteger(double value) =>
         Math.Abs(value) < 9223372036854775808.0 ? (long)value : long.MinValue;
 

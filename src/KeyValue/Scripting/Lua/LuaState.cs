@@ -88,7 +88,9 @@ internal sealed unsafe class LuaState : IDisposable
     /// <summary>Whether a script has stopped or tuned the collector, which <see cref="Clear"/> undoes.</summary>
     internal bool IsCollectorChanged { get; set; }
 
-    /// <summary>Loads the native library at the first call. If that fails, the problem is a sentence for the client.</summary>
+    /// <summary>
+    /// Loads the native library at the first call. If that fails, the problem is a sentence for the client.
+    /// </summary>
     public static bool TryCreate([NotNullWhen(true)] out LuaState? state, [NotNullWhen(false)] out string? problem) =>
         TryCreate(Name, out state, out problem);
 
@@ -107,10 +109,14 @@ internal sealed unsafe class LuaState : IDisposable
         return false;
     }
 
-    /// <summary>Pushes the chunk as a function, or else the error message. The name is such as <c>@user_script</c>.</summary>
+    /// <summary>
+    /// Pushes the chunk as a function, or else the error message. The name is such as <c>@user_script</c>.
+    /// </summary>
     public bool TryCompile(ReadOnlySpan<byte> source, string name) => TryCompile(Stack, source, name);
 
-    /// <summary>Calls the function that lies below its arguments on <see cref="Stack"/>, and replaces them all.</summary>
+    /// <summary>
+    /// Calls the function that lies below its arguments on <see cref="Stack"/>, and replaces them all.
+    /// </summary>
     /// <remarks>An exception of a host function or of <see cref="Interrupt"/> ends the script and is thrown here.</remarks>
     public LuaStatus Call(int arguments, int results = 1)
     {
@@ -126,7 +132,9 @@ internal sealed unsafe class LuaState : IDisposable
         return succeeded && !IsKilled ? LuaStatus.Ok : Failure(handler);
     }
 
-    /// <summary>Empties <see cref="Stack"/>, and collects garbage if there is much. Call it after each script.</summary>
+    /// <summary>
+    /// Empties <see cref="Stack"/>, and collects garbage if there is much. Call it after each script.
+    /// </summary>
     public void Clear()
     {
         Stack.Pop(Stack.Top);
@@ -173,7 +181,9 @@ internal sealed unsafe class LuaState : IDisposable
         Stack.Pop();
     }
 
-    /// <summary>Counts a host function's work, in units of about one instruction, and throws if the script is killed.</summary>
+    /// <summary>
+    /// Counts a host function's work, in units of about one instruction, and throws if the script is killed.
+    /// </summary>
     public void Step(long steps = 1)
     {
         if ((_steps += steps) >= HookInterval)

@@ -101,7 +101,9 @@ internal static class BaseLibrary
         return Failed(stack);
     }
 
-    /// <summary>The handler runs after unwinding: before that it could be inside the hook, where nothing can kill it.</summary>
+    /// <summary>
+    /// The handler runs after unwinding: before that it could be inside the hook, where nothing can kill it.
+    /// </summary>
     private static int HandledCall(LuaStack stack)
     {
         stack.CheckAny(2);

@@ -216,7 +216,8 @@ internal ref struct JsonDecoder(LuaStack stack, ReadOnlySpan<byte> text)
     private bool TryReadUnicode(LuaBuffer buffer)
     {
         if (!TryReadUnit(_at, out var first)
-            || !(Rune.TryCreate(first, out var rune) || (TryReadUnit(_at + 6, out var second) && Rune.TryCreate(first, second, out rune))))
+            || !(Rune.TryCreate(first, out var rune)
+                || (TryReadUnit(_at + 6, out var second) && Rune.TryCreate(first, second, out rune))))
         {
             return false;
         }

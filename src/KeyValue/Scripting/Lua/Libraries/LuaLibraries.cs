@@ -1,6 +1,8 @@
 namespace Trefoil.KeyValue.Scripting.Lua.Libraries;
 
-/// <summary>With the prelude's <c>seal</c>, the list of everything that a script can reach besides what the host adds.</summary>
+/// <summary>
+/// With the prelude's <c>seal</c>, the list of everything that a script can reach besides what the host adds.
+/// </summary>
 internal static class LuaLibraries
 {
     public static void Open(LuaStack stack)
@@ -34,7 +36,9 @@ internal static class LuaLibraries
         stack.SetFunction("wrap"u8, static s => NewCoroutine(s, "wrap"u8));
     }
 
-    /// <summary>Each coroutine counts its instructions from zero, so a tree of short ones would never reach the hook.</summary>
+    /// <summary>
+    /// Each coroutine counts its instructions from zero, so a tree of short ones would never reach the hook.
+    /// </summary>
     private static int NewCoroutine(LuaStack stack, ReadOnlySpan<byte> native)
     {
         stack.Check(stack.TypeOf(1) == LuaType.Function, 1, "Lua function expected");

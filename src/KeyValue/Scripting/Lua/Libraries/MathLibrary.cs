@@ -1,6 +1,8 @@
 namespace Trefoil.KeyValue.Scripting.Lua.Libraries;
 
-/// <summary>The functions of <c>math</c> that Lua 5.4 lacks or has changed. Random numbers are those of <c>lrand48</c>.</summary>
+/// <summary>
+/// The functions of <c>math</c> that Lua 5.4 lacks or has changed. Random numbers are those of <c>lrand48</c>.
+/// </summary>
 internal sealed class MathLibrary
 {
     private ulong _random = 0x1234_ABCD_330E;

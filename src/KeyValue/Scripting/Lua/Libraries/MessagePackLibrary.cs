@@ -81,7 +81,9 @@ internal static class MessagePackLibrary
 
     private static void WriteLength(LuaBuffer buffer, int length, int shortCode, int shortLimit, int code16)
     {
-        var (code, size) = length < shortLimit ? (shortCode | length, 0) : length <= ushort.MaxValue ? (code16, 2) : (code16 + 1, 4);
+        var (code, size) = length < shortLimit ? (shortCode | length, 0)
+            : length <= ushort.MaxValue ? (code16, 2)
+            : (code16 + 1, 4);
         Write(buffer, code, length, size);
     }
 

@@ -16,7 +16,9 @@ internal static class Operators
         Add(stack, "__unm", static (a, _) => -a);
     }
 
-    /// <summary>A chain of <c>..</c>. The last argument has one line for each operand, with its name for errors.</summary>
+    /// <summary>
+    /// A chain of <c>..</c>. The last argument has one line for each operand, with its name for errors.
+    /// </summary>
     public static int Concat(LuaStack stack)
     {
         const int Short = 256;

@@ -2,7 +2,9 @@ using System.Runtime.CompilerServices;
 
 namespace Trefoil.KeyValue.Scripting.Lua.Libraries;
 
-/// <summary>Matches a Lua 5.1 pattern by backtracking. It counts its steps, so a script that is stuck in it can be killed.</summary>
+/// <summary>
+/// Matches a Lua 5.1 pattern by backtracking. It counts its steps, so a script that is stuck in it can be killed.
+/// </summary>
 internal ref struct PatternMatcher(LuaStack stack, ReadOnlySpan<byte> text, ReadOnlySpan<byte> pattern)
 {
     public const int NoMatch = -1;
@@ -205,7 +207,9 @@ internal ref struct PatternMatcher(LuaStack stack, ReadOnlySpan<byte> text, Read
 
         if (Pattern(item + 1) == 'f')
         {
-            var end = Pattern(item + 2) == '[' ? ItemEnd(item + 2) : throw new LuaException("missing '[' after '%f' in pattern");
+            var end = Pattern(item + 2) == '['
+                ? ItemEnd(item + 2)
+                : throw new LuaException("missing '[' after '%f' in pattern");
             var isFrontier = !IsInSet(at == 0 ? '\0' : (char)_text[at - 1], item + 2, end)
                 && IsInSet(at == _text.Length ? '\0' : (char)_text[at], item + 2, end);
             return (isFrontier ? at : NoMatch, end);

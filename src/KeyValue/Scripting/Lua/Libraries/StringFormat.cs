@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Trefoil.KeyValue.Scripting.Lua.Libraries;
 
-/// <summary><c>string.format</c>. Numbers other than a plain <c>%d</c> go to the native function, and so to C's.</summary>
+/// <summary>
+/// <c>string.format</c>. Numbers other than a plain <c>%d</c> go to the native function, and so to C's.
+/// </summary>
 internal static class StringFormat
 {
     private static ReadOnlySpan<byte> Flags => "-+ #0"u8;
@@ -54,7 +56,14 @@ internal static class StringFormat
         var conversion = at < format.Length ? (char)format[at] : '\0';
         return char.IsAsciiDigit(conversion)
             ? throw new LuaException("invalid format (width or precision too long)")
-            : new Item { Flags = format[..flags], Sizes = format[flags..at], Width = width, Precision = precision, Conversion = conversion };
+            : new Item
+            {
+                Flags = format[..flags],
+                Sizes = format[flags..at],
+                Width = width,
+                Precision = precision,
+                Conversion = conversion,
+            };
     }
 
     private static int TwoDigits(ReadOnlySpan<byte> format, ref int at)

@@ -17,7 +17,9 @@ internal static class StringLibrary
         StringSearch.Open(stack);
     }
 
-    /// <summary>Counts a negative position from the end. The result is from 1, or 0 if it is before the start.</summary>
+    /// <summary>
+    /// Counts a negative position from the end. The result is from 1, or 0 if it is before the start.
+    /// </summary>
     public static long Position(long position, int length) => Math.Max(position < 0 ? position + length + 1 : position, 0);
 
     private static ReadOnlySpan<byte> Slice(ReadOnlySpan<byte> text, long first, long last)

@@ -93,7 +93,8 @@ internal static class StringSearch
         var text = stack.CheckBytes(1);
         var pattern = stack.CheckBytes(2);
         var most = (int)stack.OptionalInteger(4, text.Length + 1);
-        stack.Check(stack.IsText(3) || stack.TypeOf(3) is LuaType.Function or LuaType.Table, 3, "string/function/table expected");
+        var isText = stack.IsText(3);
+        stack.Check(isText || stack.TypeOf(3) is LuaType.Function or LuaType.Table, 3, "string/function/table expected");
         var isAnchored = pattern is [(byte)'^', ..];
         var matcher = new PatternMatcher(stack, text, isAnchored ? pattern[1..] : pattern);
         using var buffer = stack.State.RentBuffer();
@@ -104,7 +105,10 @@ internal static class StringSearch
             if (end != PatternMatcher.NoMatch)
             {
                 buffer.Append(text[copied..at]);
-                copied = (stack.IsText(3) ? Expand(stack, matcher, text, at, end, buffer) : Ask(stack, matcher, at, end, buffer)) ? end : at;
+                var isReplaced = isText
+                    ? Expand(stack, matcher, text, at, end, buffer)
+                    : Ask(stack, matcher, at, end, buffer);
+                copied = isReplaced ? end : at;
                 count++;
             }
 
@@ -141,7 +145,9 @@ internal static class StringSearch
         return true;
     }
 
-    /// <summary>Appends what the function or table gives for the match, and returns false if the match is to stay.</summary>
+    /// <summary>
+    /// Appends what the function or table gives for the match, and returns false if the match is to stay.
+    /// </summary>
     private static bool Ask(LuaStack stack, in PatternMatcher matcher, int start, int end, LuaBuffer buffer)
     {
         if (stack.TypeOf(3) == LuaType.Function)

@@ -233,7 +233,9 @@ internal sealed class Lexer(string source, string chunk)
         if (!char.IsAsciiDigit(Peek()))
         {
             var letter = source[_at++];
-            return "abfnrtv".IndexOf(letter, StringComparison.Ordinal) is >= 0 and var known ? "\a\b\f\n\r\t\v"[known] : letter;
+            return "abfnrtv".IndexOf(letter, StringComparison.Ordinal) is >= 0 and var known
+                ? "\a\b\f\n\r\t\v"[known]
+                : letter;
         }
 
         var code = 0;

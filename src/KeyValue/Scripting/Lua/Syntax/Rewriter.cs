@@ -22,7 +22,9 @@ internal sealed class Rewriter
     private readonly TokenCopier _tokens;
     private readonly Scopes _scopes = new();
 
-    /// <summary>Lua 5.1 ignores <c>__len</c> on tables. Only a chunk that names it pays for a call at each <c>#</c>.</summary>
+    /// <summary>
+    /// Lua 5.1 ignores <c>__len</c> on tables. Only a chunk that names it pays for a call at each <c>#</c>.
+    /// </summary>
     private readonly bool _namesLen;
     private int _depth;
 
@@ -508,7 +510,9 @@ internal sealed class Rewriter
         }
     }
 
-    /// <summary>Returns the key as errors name it. A constant index stays an integer, which is looked up faster.</summary>
+    /// <summary>
+    /// Returns the key as errors name it. A constant index stays an integer, which is looked up faster.
+    /// </summary>
     private string Index()
     {
         _tokens.Expect("[");

@@ -23,7 +23,9 @@ internal sealed class Scopes
         _functions.RemoveAt(_functions.Count - 1);
     }
 
-    /// <summary>Returns <c>local</c>, <c>upvalue</c> or <c>global</c>, and notes a use of an implicit <c>arg</c>.</summary>
+    /// <summary>
+    /// Returns <c>local</c>, <c>upvalue</c> or <c>global</c>, and notes a use of an implicit <c>arg</c>.
+    /// </summary>
     public string Resolve(string name)
     {
         var index = _locals.LastIndexOf(name);
