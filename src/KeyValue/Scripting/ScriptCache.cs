@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Values;
@@ -53,7 +54,9 @@ internal sealed class ScriptCache
     /// <summary>The script in an argument, compiled if it is new; null with the error written.</summary>
     public CachedScript? Add(CommandContext context, int index, bool isPermanent)
     {
-        if (!_bySource.TryGetValue(context[index], out var script) && (script = Compile(context, context[index])) is not null)
+        if (!_bySource.TryGetValue(context[index], out var script)
+            && (Engine ??= ScriptEngine.TryCreate(context, isForFunctions: false)) is { } engine
+            && (script = Compile(context, engine, context[index])) is not null)
         {
             _bySha.Dictionary[script.Sha] = _bySource.Dictionary[script.Source] = script;
             SourceBytes += script.Source.Length;
@@ -95,7 +98,9 @@ internal sealed class ScriptCache
     private static Dictionary<byte[], CachedScript>.AlternateLookup<ReadOnlySpan<byte>> NewIndex() =>
         new Dictionary<byte[], CachedScript>(ByteComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
 
-    private CachedScript? Compile(CommandContext context, ReadOnlySpan<byte> source)
+    /// <summary>The runtime binds the native library on entry to this method, so the engine must exist before.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private CachedScript? Compile(CommandContext context, ScriptEngine engine, ReadOnlySpan<byte> source)
     {
         if ((Shebang.Read(source, out var flags, out var start) ?? MakeRoom(context, source.Length)) is { } problem)
         {
@@ -103,11 +108,7 @@ internal sealed class ScriptCache
             return null;
         }
 
-        if ((Engine ??= ScriptEngine.TryCreate(context, isForFunctions: false)) is not { State: var state } engine)
-        {
-            return null;
-        }
-
+        var state = engine.State;
         CachedScript? script = null;
         state.MemoryLimit = context.Server.Scripts.MemoryLimit;
         if (state.TryCompile(source[start..], "@user_script"))
