@@ -31,7 +31,7 @@ internal sealed class Busy(KeyValueServer server)
     /// <summary>A script has passed the threshold.</summary>
     public bool IsOn => _overdue is not null;
 
-    /// <summary>The first script that has passed the threshold; with several event loops there may be more.</summary>
+    /// <summary>The script that has passed the threshold.</summary>
     public RunningScript? Overdue => _overdue;
 
     /// <summary>Set by a transport whose threads would otherwise be stuck: runs one round of them, without waiting.</summary>
@@ -98,7 +98,7 @@ internal sealed class Busy(KeyValueServer server)
         lock (_lock)
         {
             _isStopping = true;
-            return _long.Count(script => !script.TryKill()) == 0;
+            return Array.TrueForAll(_long, script => script.TryKill());
         }
     }
 
