@@ -40,6 +40,11 @@ public interface IMigratingSlots
     /// <returns>Null: there is more. Else the LSN that <see cref="CopySlot"/> returns.</returns>
     internal ulong? CopySlice(MigrationId id, int slot, ByteWriter target) => CopySlot(slot, target);
 
+    /// <summary>Source, right after the freeze: appends, as framed records, what belongs to no slot but is needed to serve them.</summary>
+    internal void CopyShared(ByteWriter target)
+    {
+    }
+
     /// <summary>
     /// Source: appends the framed records from <paramref name="nextLsn"/> on that concern these slots and are newer than
     /// <paramref name="copiedTo"/> says of theirs; a FLUSHALL becomes "this slot is empty" for each of them. Gives nothing above <see cref="LastLsn"/>.

@@ -169,6 +169,7 @@ public sealed partial class MigrationNode
             if (_slots.Freeze(export.Record.Ranges) is { } lsn)
             {
                 (attempt.FrozenAt, attempt.FrozenLsn, export.ProgressAt) = (_now, lsn, _now);
+                _slots.CopyShared(attempt.Stream.Fresh);
                 Note(MigrationEvent.Frozen, export.Record, $"at {lsn}, {attempt.Stream.Unacked} bytes to go", effects);
                 Produce(export, attempt);
             }

@@ -7,6 +7,7 @@ using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Migration;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Scripting;
+using Trefoil.KeyValue.Scripting.Functions;
 
 namespace Trefoil.KeyValue.Commands;
 
@@ -38,6 +39,7 @@ internal static class AllCommands
         .. BitCommands.Bindings,
         .. ObjectCommands.Bindings,
         .. WaitCommands.Bindings,
+        .. FunctionCommands.Bindings,
         .. ScriptCommands.Bindings,
     ];
 }

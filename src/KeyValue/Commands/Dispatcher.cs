@@ -473,12 +473,6 @@ internal sealed class Dispatcher
         if (child is null)
         {
             var name = Encoding.Latin1.GetString(Clip(context[1]));
-            if (_table.FindUnserved(Encoding.Latin1.GetBytes($"{spec.Name}|{name}")) is { } unserved && Unserved.Reason(unserved) is { } reason)
-            {
-                context.Reply.Error(Encoding.Latin1.GetBytes($"ERR unknown subcommand '{name}' of {spec.Name.ToUpperInvariant()}: {reason}"));
-                return null;
-            }
-
             context.Reply.Error(Encoding.Latin1.GetBytes($"ERR unknown subcommand '{name}'. Try {spec.Name.ToUpperInvariant()} HELP."));
         }
 

@@ -11,7 +11,6 @@ internal static class Unserved
     public static string? Reason(CommandSpec spec) => spec.Group switch
     {
         "stream" => "Trefoil has no streams. Keep entries in a list (RPUSH, BLPOP) or a sorted set (ZADD, ZRANGE)",
-        "scripting" => "Trefoil runs no functions. Use EVAL",
         "geo" => "Trefoil has no geospatial commands. Keep geohashes as scores of a sorted set (ZADD, ZRANGE BYSCORE)",
         "hyperloglog" => "Trefoil has no HyperLogLog. Count the members of a set (SADD, SCARD) or bits (SETBIT, BITCOUNT)",
         _ => null,

@@ -14,7 +14,7 @@ internal sealed class ScriptEngine : IDisposable
     private readonly ReplyFromLua _reply;
     private readonly bool _isForFunctions;
 
-    private ScriptEngine(LuaState state, ScriptHost host, bool isForFunctions)
+    public ScriptEngine(LuaState state, ScriptHost host, bool isForFunctions)
     {
         (State, _host, _isForFunctions) = (state, host, isForFunctions);
         _reply = new ReplyFromLua(host.Run);

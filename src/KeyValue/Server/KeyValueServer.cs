@@ -11,6 +11,7 @@ using Trefoil.KeyValue.PubSub;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Scripting;
+using Trefoil.KeyValue.Scripting.Functions;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -55,6 +56,7 @@ public sealed class KeyValueServer : IDisposable
         Store.Clock.Advance(StartedMs);
         Pause = new ClientPause(time);
         Busy = new Busy(this);
+        Functions = new FunctionLibraries(this);
         Scripts = new ScriptHost(this);
         Publishes = new PublishLinks(this);
         Published = new PublishedSettings(this);
@@ -221,6 +223,8 @@ public sealed class KeyValueServer : IDisposable
 
     internal ScriptHost Scripts { get; }
 
+    internal FunctionLibraries Functions { get; }
+
     /// <summary>MONITOR.</summary>
     internal Monitors Monitors { get; } = new();
 
@@ -304,6 +308,7 @@ public sealed class KeyValueServer : IDisposable
         _stopping.Cancel();
         _stopping.Dispose();
         Pause.Dispose();
+        Functions.Dispose();
         Publishes.Dispose();
         Migrations.Dispose();
         Scripts.Dispose();

@@ -83,6 +83,14 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
 
     ulong? IMigratingSlots.CopySlice(MigrationId id, int slot, ByteWriter target) => CopySlice(id, slot, target);
 
+    void IMigratingSlots.CopyShared(ByteWriter target)
+    {
+        if (_server.Functions.MayWrite)
+        {
+            LibraryCopy.Write(_keys, _copy, target);
+        }
+    }
+
     internal ulong? CopySlice(MigrationId id, int slot, ByteWriter target)
     {
         if (!_exports.TryGetValue(id, out var export))

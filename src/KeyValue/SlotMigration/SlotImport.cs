@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Slices;
+using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -33,7 +34,7 @@ internal sealed class SlotImport(KeyValueServer server)
             return SlotCopy.ExcuseIn(record) ?? Unknown(record);
         }
 
-        if (record.Length > HugeBytes && effect.Next() && effect.Kind == EffectKind.SetString)
+        if (record.Length > HugeBytes && effect.Slot != Tables.Catalog && effect.Next() && effect.Kind == EffectKind.SetString)
         {
             var expireAtMs = effect.Number();
             var text = effect.Bytes();
@@ -56,7 +57,7 @@ internal sealed class SlotImport(KeyValueServer server)
             {
                 if (server.Gate.IsOpen && !server.Store.IsFollowing)
                 {
-                    return table.Import(record) ? null : Unknown(record);
+                    return LibraryCopy.IsKnown(table, record) || table.Import(record) ? null : Unknown(record);
                 }
             }
         }

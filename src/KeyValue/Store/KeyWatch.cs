@@ -9,6 +9,9 @@ internal sealed class KeyWatch(int slot, byte[] key)
 
     public ReadOnlySpan<byte> Key => key;
 
+    /// <summary>A change of any key of the table breaks it.</summary>
+    public bool CoversTable { get; init; }
+
     /// <summary>The key was changed, removed, or made. Set under the slot's lock.</summary>
     public bool IsBroken
     {

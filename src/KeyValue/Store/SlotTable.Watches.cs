@@ -19,7 +19,7 @@ public sealed partial class SlotTable
     {
         foreach (var watch in _watches!)
         {
-            watch.IsBroken |= key.SequenceEqual(watch.Key);
+            watch.IsBroken |= watch.CoversTable || key.SequenceEqual(watch.Key);
         }
     }
 
@@ -28,7 +28,7 @@ public sealed partial class SlotTable
     {
         foreach (var watch in _watches!)
         {
-            watch.IsBroken |= _index.Find(Values.KeyHash.Of(watch.Key), watch.Key).Found;
+            watch.IsBroken |= watch.CoversTable || _index.Find(Values.KeyHash.Of(watch.Key), watch.Key).Found;
         }
     }
 }

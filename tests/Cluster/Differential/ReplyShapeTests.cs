@@ -40,7 +40,6 @@ public sealed class ReplyShapeTests
     private static readonly Dictionary<string, string> Differences = new()
     {
         ["MEMORY STATS"] = "Redis shows the hash tables of its databases; here keys lie in tables of slots, whose bytes are theirs",
-        ["FUNCTION STATS"] = "Redis has an engine, Lua, without libraries; here there is none",
     };
 
     [Theory]

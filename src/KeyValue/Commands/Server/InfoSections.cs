@@ -86,8 +86,13 @@ internal static class InfoSections
         text.Add("used_memory_vm_eval", interpreter);
         text.Add("used_memory_scripts_eval", scripts.SourceBytes);
         text.Add("number_of_cached_scripts", scripts.Count);
-        text.AddSize("used_memory_vm_total", interpreter);
-        text.AddSize("used_memory_scripts", scripts.SourceBytes);
+        var libraries = server.Functions.Totals();
+        text.Add("number_of_functions", libraries.Functions);
+        text.Add("number_of_libraries", libraries.Libraries);
+        text.Add("used_memory_vm_functions", libraries.InterpreterBytes);
+        text.AddSize("used_memory_vm_total", interpreter + libraries.InterpreterBytes);
+        text.Add("used_memory_functions", libraries.SourceBytes);
+        text.AddSize("used_memory_scripts", scripts.SourceBytes + libraries.SourceBytes);
         text.AddSize("maxmemory", server.Settings.MaxMemory);
         text.Add("maxmemory_policy", EvictionPolicies.NameOf(server.Settings.MaxMemoryPolicy));
         text.Add("mem_fragmentation_ratio", (Environment.WorkingSet / (double)Math.Max(1, used)).ToString("F2", CultureInfo.InvariantCulture));

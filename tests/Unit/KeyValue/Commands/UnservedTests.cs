@@ -6,10 +6,10 @@ using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Commands;
 
-/// <summary>Streams, functions, geo and HyperLogLog: one clear error each, which names the command and what to do instead.</summary>
+/// <summary>Streams, geo and HyperLogLog: one clear error each, which names the command and what to do instead.</summary>
 public sealed class UnservedTests
 {
-    private static readonly string[] LeftOut = ["stream", "scripting", "geo", "hyperloglog"];
+    private static readonly string[] LeftOut = ["stream", "geo", "hyperloglog"];
 
     [Fact]
     public void Every_command_of_a_group_that_is_left_out_is_refused_with_a_reason()
@@ -39,7 +39,6 @@ public sealed class UnservedTests
         Assert.Equal(
             "-ERR unknown command 'XADD': Trefoil has no streams. Keep entries in a list (RPUSH, BLPOP) or a sorted set (ZADD, ZRANGE)\r\n",
             session.Call("XADD s * f v"));
-        Assert.StartsWith("-ERR unknown subcommand 'LOAD' of FUNCTION: Trefoil runs no functions", session.Call("FUNCTION LOAD code"), StringComparison.Ordinal);
         Assert.Equal("-ERR unknown subcommand 'NOPE'. Try FUNCTION HELP.\r\n", session.Call("FUNCTION NOPE"));
     }
 

@@ -11,8 +11,9 @@ namespace Trefoil.Unit.KeyValue.Commands;
 /// <summary>Every command that changes keys records what it changed: the log, applied to an empty store, gives the same keys, values and expiries.</summary>
 public sealed class WriteReplayTests
 {
-    /// <summary>Every key gone at once has a record of its own, MIGRATE needs somewhere to go, and there are no functions: tested elsewhere.</summary>
-    private static readonly string[] TestedElsewhere = ["flushall", "flushdb", "function|flush", "function|restore", "migrate", "swapdb"];
+    /// <summary>Tested elsewhere: a flush has a record of its own, MIGRATE needs a target, and libraries are not keys.</summary>
+    private static readonly string[] TestedElsewhere =
+        ["flushall", "flushdb", "function|load", "function|delete", "function|flush", "function|restore", "migrate", "swapdb"];
 
     [Fact]
     public void Every_command_that_writes_is_tried()

@@ -1,5 +1,3 @@
-using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 using Trefoil.Security;
 using Trefoil.Unit.Testing;
@@ -11,12 +9,12 @@ namespace Trefoil.Unit.KeyValue.Transport;
 public sealed class BusyTests : IDisposable
 {
     private const string Refusal = "-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
+    private const string Spin = "EVAL 'while true do end' 1 k\r\n";
+    private const string SpinAlone = "EVAL 'while true do end' 0\r\n";
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-busy-").FullName;
     private readonly List<LoopbackClient> _clients = [];
-    private volatile bool _hasBegun;
-    private volatile bool _mayEnd;
 
     public static TheoryData<RespTransport, int, bool, bool> Servers => new()
     {
@@ -39,7 +37,7 @@ public sealed class BusyTests : IDisposable
         await using var service = await StartAsync(transport, threads, tls);
         var old = await ConnectAsync(service, 5);
 
-        await BeginAsync(service, old[1], runsAlone ? "DBSIZE\r\nECHO after\r\n" : "GETDEL k\r\nECHO after\r\n");
+        await BeginAsync(service, old[1], $"{(runsAlone ? SpinAlone : Spin)}ECHO after\r\n");
 
         foreach (var client in old.Where(client => client != old[1]).Concat(await ConnectAsync(service, 4)))
         {
@@ -48,11 +46,11 @@ public sealed class BusyTests : IDisposable
         }
 
         Assert.Equal(Refusal, await old[0].CallAsync("SHUTDOWN"));
-        Assert.Equal("+OK", await old[0].CallAsync("UNWATCH"));
-        Assert.Equal("-ERR killed", await old[1].ReplyAsync());
+        Assert.Equal("+OK", await old[0].CallAsync("SCRIPT", "KILL"));
+        Assert.StartsWith("-ERR Script killed by user", await old[1].ReplyAsync(), StringComparison.Ordinal);
         Assert.Equal("$after", await old[1].ReplyAsync());
         Assert.Equal(":0", await old[2].CallAsync("EXISTS", "k"));
-        Assert.StartsWith("-NOTBUSY", await old[0].CallAsync("UNWATCH"), StringComparison.Ordinal);
+        Assert.StartsWith("-NOTBUSY", await old[0].CallAsync("SCRIPT", "KILL"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -62,15 +60,15 @@ public sealed class BusyTests : IDisposable
         service.Server.Settings.BusyReplyThresholdMs = 0;
         var clients = await ConnectAsync(service, 4);
         var id = long.Parse((await clients[0].CallAsync("CLIENT", "ID"))[1..], null);
-        await clients[1].SendAsync("GETDEL k\r\n");
-        await Eventually.True("the script runs", () => _hasBegun, Deadline);
+        await clients[1].SendAsync(Spin);
+        await Eventually.True("the script runs", () => service.Server.Busy.Any, Deadline);
         await clients[0].SendAsync("INCR k\r\n");
         await Eventually.True("INCR waits", () => service.Server.Clients.Find(id)!.LastCommand!.Name == "incr", Deadline);
 
         service.Server.Settings.BusyReplyThresholdMs = 1;
 
         Assert.Equal(Refusal, await clients[2].CallAsync("PING"));
-        Assert.Equal("+OK", await (await ConnectAsync(service, 1))[0].CallAsync("UNWATCH"));
+        Assert.Equal("+OK", await (await ConnectAsync(service, 1))[0].CallAsync("SCRIPT", "KILL"));
         Assert.Equal(":1", await clients[0].ReplyAsync());
     }
 
@@ -79,13 +77,13 @@ public sealed class BusyTests : IDisposable
     {
         await using var service = await StartAsync(RespTransport.Epoll, 1, tls: false);
         var clients = await ConnectAsync(service, 3);
-        await BeginAsync(service, clients[0], "GETDEL k\r\n");
+        await BeginAsync(service, clients[0], Spin);
 
         Assert.Equal("+OK", await clients[1].CallAsync("MULTI"));
         Assert.Equal(Refusal, await clients[1].CallAsync("INCR", "k"));
         Assert.Equal($"-EXECABORT Transaction discarded because of: {Refusal[1..]}", await clients[1].CallAsync("EXEC"));
         Assert.Equal("+OK", await clients[2].CallAsync("WATCH", "k"));
-        _mayEnd = true;
+        await clients[1].CallAsync("SCRIPT", "KILL");
         await clients[0].ReplyAsync();
 
         await clients[2].SendAsync("MULTI\r\nINCR k\r\nEXEC\r\nEXISTS k\r\n");
@@ -102,14 +100,15 @@ public sealed class BusyTests : IDisposable
         await clients[2].SendAsync("BLPOP {k}b 0\r\n");
         await Eventually.True("both wait", () => service.Server.Clients.All.Count(client => client.Waiting) == 2, Deadline);
 
-        await BeginAsync(service, clients[0], "RPUSH {k}a x\r\nGETDEL k\r\nRPUSH {k}b y\r\nLLEN {k}b\r\n");
+        await BeginAsync(service, clients[0], "RPUSH {k}a x\r\n" + Spin + "RPUSH {k}b y\r\nLLEN {k}b\r\n");
 
         Assert.Equal("*[${k}a,$x]", await clients[1].ReplyAsync());
         clients[2].Dispose();
         await Eventually.True("the client is gone", () => service.Server.Clients.Count == 2, Deadline);
-        _mayEnd = true;
-        const string Replies = ":1\r\n+OK\r\n:1\r\n:1\r\n";
-        Assert.Equal(Replies, await clients[0].ReadAsync(Replies.Length));
+        await clients[1].CallAsync("SCRIPT", "KILL");
+        Assert.Equal(":1", await clients[0].ReplyAsync());
+        await clients[0].ReplyAsync();
+        Assert.Equal(":1:1", await clients[0].ReplyAsync() + await clients[0].ReplyAsync());
     }
 
     private static async Task BeginAsync(LoopbackServer service, LoopbackClient client, string commands)
@@ -141,21 +140,6 @@ public sealed class BusyTests : IDisposable
         var service = await LoopbackServer.StartAsync(
             transport, tls: tls ? new(_directory, TlsMode.Require, Assert.Fail, TimeProvider.System) : null, threads: threads);
         service.Server.Settings.BusyReplyThresholdMs = 1;
-        service.Server.Table.Find("getdel"u8)!.Handler = service.Server.Table.Find("dbsize"u8)!.Handler = Spin;
-        service.Server.Table.Find("unwatch"u8)!.Handler = context => context.Server.Busy.Kill(context, functions: false);
         return service;
-    }
-
-    private void Spin(CommandContext context)
-    {
-        var script = new RunningScript();
-        script.Begin(context, isFunction: false);
-        _hasBegun = true;
-        while (!context.Server.Busy.Poll(script) && !_mayEnd)
-        {
-        }
-
-        context.Server.Busy.End(script);
-        context.Reply.Raw(_mayEnd ? "+OK\r\n"u8 : "-ERR killed\r\n"u8);
     }
 }
