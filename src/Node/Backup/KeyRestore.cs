@@ -94,17 +94,18 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
             : entry.Key.StartsWith(Tables.FunctionPrefix));
 
     /// <summary>Every member must understand the table, and only a standalone cluster may have further databases.</summary>
-    private static void RequireTable(int table, ClusterView view)
+    private void RequireTable(int table, ClusterView view)
     {
         if (table > Tables.Catalog && view is not { IsStandalone: true, IsClosing: false })
         {
             throw BackupRefusal.Malformed("a sharded cluster has only database 0: restore into a standalone one");
         }
 
-        if (table == Tables.Catalog && FeatureLevel.Of(view.Topology) < FeatureLevel.Standalone)
+        if (table == Tables.Catalog && server.Cluster is not StaticClusterSource
+            && FeatureLevel.Of(view.Topology) < FeatureLevel.Standalone)
         {
             throw BackupRefusal.Malformed(
-                $"function libraries need feature level {FeatureLevel.Standalone}: raise it, and restore again");
+                $"functions need feature level {FeatureLevel.Standalone}: run 'trefoil cluster upgrade', and restore again");
         }
     }
 

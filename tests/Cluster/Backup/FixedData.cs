@@ -5,11 +5,13 @@ using Xunit;
 
 namespace Trefoil.Cluster.Backup;
 
-/// <summary>Data that is written once, with a user and a setting, and what the first cluster answered about it.</summary>
+/// <summary>Data that is written once, with a user, a setting and a function, and what the first cluster answered about it.</summary>
 /// <param name="bulkKeys">How many keys of 1000 bytes it has.</param>
 /// <param name="usesDatabases">It also has a key that SWAPDB brought to database 7.</param>
 internal sealed class FixedData(int bulkKeys, bool usesDatabases)
 {
+    public const string Library = "#!lua name=shop\nredis.register_function('greet', function() return 'hello' end)";
+
     private static readonly string[] Lenses =
         ["recency", "all", "confidence", "vote", "authority", "consensus", "skeptic", "layered"];
 
@@ -52,6 +54,11 @@ internal sealed class FixedData(int bulkKeys, bool usesDatabases)
         Assert.Equal("text", (await ann.SendAsync("GET", "type:string")).Text);
         Assert.StartsWith("NOPERM", (await ann.SendAsync("GET", "bulk:0")).Text, StringComparison.Ordinal);
         Assert.Equal("assertion-cool-down 4711", await site.CallAsync(site.Running.First(), "CONFIG", "GET", "assertion-cool-down"));
+        foreach (var primary in await site.PrimariesAsync())
+        {
+            await Eventually.Equals("the function", "hello", () => site.CallAsync(primary, "FCALL", "greet", "0"), Site.Deadline);
+        }
+
         if (usesDatabases)
         {
             await using var seventh = site.ClientOf("ann", "ann-pw", database: 7);
@@ -99,11 +106,13 @@ internal sealed class FixedData(int bulkKeys, bool usesDatabases)
                 reply => Assert.False(reply.IsError, reply.Text));
         }
 
+        var primary = (await site.PrimariesAsync())[0];
+        Assert.Equal("shop", await site.CallAsync(primary, "FUNCTION", "LOAD", Library));
         if (usesDatabases)
         {
             await using var third = site.ClientOf("", "", database: 3);
             Assert.Equal("OK", (await third.SendAsync("SET", "type:string", "swapped")).Text);
-            Assert.Equal("OK", await site.CallAsync((await site.PrimariesAsync())[0], "SWAPDB", "3", "7"));
+            Assert.Equal("OK", await site.CallAsync(primary, "SWAPDB", "3", "7"));
         }
     }
 

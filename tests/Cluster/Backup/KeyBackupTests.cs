@@ -29,6 +29,7 @@ public sealed class KeyBackupTests
         await new EveryType(client, 2000).WriteAsync();
         await backup.ArchiveAsync(model);
         var (source, other) = (cluster.OwnersAt(1)(0), cluster.OwnersAt(1)(HashSlot.Count - 1));
+        Assert.All([source, other], primary => Assert.Equal("shop", cluster.Say(primary, "FUNCTION", "LOAD", FixedData.Library)));
         await using (var writer = new SteadyWriter(cluster.Local.Resp(1), "counter", 200))
         {
             Assert.Equal("OK", cluster.Move(source, other, 0, 2000));
@@ -52,11 +53,13 @@ public sealed class KeyBackupTests
         Assert.InRange(flushed.Digest.Items, 1, failedOver.Digest.Items - 1);
         using var targetLink = ModelHarness.Link($"http://127.0.0.1:{target.ApiPort}");
         var restored = new KeyBackup(targetLink, TimeProvider.System);
+        Assert.Contains("not found", await RespCall.RunAsync(target.Port, "FCALL", "greet", "0"), StringComparison.Ordinal);
         foreach (var (ms, digest) in new[] { flushed, moved, failedOver })
         {
             backup.UntilMs = ms;
             Assert.Equal(digest, await restored.RestoreAsync(backup, Token));
             Assert.Equal(digest, await restored.DigestAsync(backup.HorizonMs, Token));
+            Assert.Equal("hello", await RespCall.RunAsync(target.Port, "FCALL", "greet", "0"));
         }
     }
 
