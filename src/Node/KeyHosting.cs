@@ -58,7 +58,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             Warn = warning => KeyNotices.Warning(log, warning),
         };
         server.Primary.ExpectsStandalone = config.MustJoin && !config.Sharded;
-        server.Scripts.Log.Sink = (level, line) => KeyNotices.Script(log, KeyNotices.LevelOfScript(level), line);
+        server.Scripts.Log.Sink = (level, line) => KeyNotices.FromScript(log, level, line);
         server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
         stops.Push(NodeHost.Stop(server.Dispose));
         if (Configure(server, config, disk) is { } problem)

@@ -17,10 +17,14 @@ internal static partial class KeyNotices
     [LoggerMessage(EventId = 202, Message = "script: {Line}")]
     public static partial void Script(ILogger log, LogLevel level, string line);
 
-    public static LogLevel LevelOfScript(int level) => level switch
+    public static void FromScript(ILogger log, int scriptLevel, string line)
     {
-        ScriptLog.Warning => LogLevel.Warning,
-        ScriptLog.Notice => LogLevel.Information,
-        _ => LogLevel.Debug,
-    };
+        var level = scriptLevel switch
+        {
+            ScriptLog.Warning => LogLevel.Warning,
+            ScriptLog.Notice => LogLevel.Information,
+            _ => LogLevel.Debug,
+        };
+        Script(log, level, line);
+    }
 }

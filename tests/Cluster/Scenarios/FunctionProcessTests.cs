@@ -79,7 +79,7 @@ public sealed class FunctionProcessTests
     }
 
     /// <summary>The log is watched, since a command sent before the threshold may wait for the function's end.</summary>
-    private static Task RunAwayAsync(SeededNode node, RawConnection caller, string function)
+    private static Task<int> RunAwayAsync(SeededNode node, RawConnection caller, string function)
     {
         var before = Warnings();
         caller.Send([Words("FCALL", function, "1", "k")]);
