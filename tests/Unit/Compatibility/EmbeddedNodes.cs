@@ -50,13 +50,14 @@ internal sealed class EmbeddedNodes : ILoggerFactory, ILogger
         }
     }
 
-    public static async Task<RespReply> SendAsync(NodeConfig node, string command)
+    public static async Task<RespReply> SendAsync(NodeConfig node, string command, bool isLocal = false)
     {
         var (connection, failure) = await RespConnection.ConnectAsync(
             new HostPort(node.Bind, node.RespPort), Deadline, TimeProvider.System, Cancellation);
         Assert.True(connection is not null, failure);
         await using (connection)
         {
+            Assert.True(!isLocal || (await connection.SendAsync(["TREFOIL.LOCAL"])).Text == "OK");
             return await connection.SendAsync(command.Split(' '));
         }
     }

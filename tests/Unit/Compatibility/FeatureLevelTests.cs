@@ -24,7 +24,7 @@ public sealed class FeatureLevelTests : IDisposable
         var config = _nodes.Config("a") with { Placement = placement };
         await using var host = await _nodes.StartAsync(config);
 
-        Assert.Contains("cluster_feature_level:2", (await SendAsync(config, "INFO cluster")).Text);
+        Assert.Contains("cluster_feature_level:2", (await SendAsync(config, "INFO cluster", isLocal: true)).Text);
         Assert.Contains(new("feature-level", "2"), host.Cluster.Describe().Fields);
     }
 
