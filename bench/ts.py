@@ -19,6 +19,8 @@ from ts_load import FIELDS, QUESTIONS, ask_all, batches, ingest, numbers, timed,
 from ts_servers import Influx, Server, Trefoil, Victoria, running, three_nodes
 
 SELECT_MIB = 256
+TAG_VALUES = "SHOW TAG VALUES WITH KEY = b"
+WARM_UP = 2000
 
 
 def scaled(count: int, options: Namespace) -> int:
@@ -132,16 +134,19 @@ def tags(options: Namespace, folder: str) -> Result:
             for start, size, run in zip([0, *sizes], sizes, runs):
                 ingest(nodes[0], bodies[start // BATCH:size // BATCH], options.connections)
                 nodes[0].finish()
-                first, later, answer = timed(nodes[0], "SHOW TAG VALUES WITH KEY = b", 7)
+                first, early, answer = timed(nodes[0], TAG_VALUES, 7)
+                timed(nodes[0], TAG_VALUES, WARM_UP)
+                _, later, _ = timed(nodes[0], TAG_VALUES, 201)
                 expected = [["b", value] for value in sorted(f"b{number}" for number in range(size // 1000))]
                 if answer["results"][0].get("series", [{}])[0].get("values") != expected:
                     sys.exit(f"{name} answered {str(answer)[:300]}")
-                run[name] = [{"first": first, "later": later}]
+                run[name] = [{"first": first, "early": early, "later": later}]
     rows = []
     for size, run in zip(sizes, runs):
         rows += [beside("influxd", f"{size} series, ms", medians(run, "later"), most=1),
-                 beside("influxd", "  ratio of three nodes", medians(run, "later"), most=1, ours="3 nodes"),
-                 beside("influxd", "  the first time", medians(run, "first"))]
+                 beside("influxd", "  the first time", medians(run, "first")),
+                 beside("influxd", "  the next seven", medians(run, "early")),
+                 beside("influxd", "  ratio of three nodes", medians(run, "later"), most=1, ours="3 nodes")]
     return Result(rows, {str(size): run for size, run in zip(sizes, runs)})
 
 

@@ -74,7 +74,7 @@ class Server:
     def finish(self) -> None:
         """Waits for the work that it does after it has answered the last write."""
         time.sleep(1.2)  # Both Trefoil and VictoriaMetrics flush after a second without writes.
-        for _ in range(5):
+        for _ in range(30):
             settle([self.pid])
 
     def peak(self) -> float:

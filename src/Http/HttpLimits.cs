@@ -15,6 +15,9 @@ internal sealed record HttpLimits
     /// <summary>A body that arrives more slowly on average is refused, so that it cannot hold memory for long.</summary>
     public const int SlowestBytesPerSecond = 16 << 10;
 
+    /// <summary>Per connection. With the default of 1 MiB, uploads exhaust the pool of buffers and become garbage.</summary>
+    private const int ReadAheadBytes = 64 << 10;
+
     // `error` is what clients of InfluxDB show; the other fields are those of a problem.
     private const string RefusalBody = """
         {"type":"urn:trefoil:problem:busy","title":"Too many connections.","status":503,"code":"busy",
@@ -56,6 +59,10 @@ internal sealed record HttpLimits
     }
 
     /// <summary>The transport that enforces <see cref="MaxConnections"/>.</summary>
-    public IConnectionListenerFactory Transport(SocketConnectionFactoryOptions sockets) =>
-        new ClientListener(sockets, Refusal, MaxConnections) { Until = Drain?.Begun };
+    public IConnectionListenerFactory Transport(SocketConnectionFactoryOptions? sockets)
+    {
+        sockets ??= new();
+        sockets.MaxReadBufferSize = ReadAheadBytes;
+        return new ClientListener(sockets, Refusal, MaxConnections) { Until = Drain?.Begun };
+    }
 }

@@ -24,7 +24,7 @@ internal static class HttpPipeline
     /// <param name="sockets">Null runs requests on the thread pool, where they may block on a store.</param>
     public static HttpHostOptions For(
         IHttpApi api, IPEndPoint endpoint, HttpLimits limits, SocketConnectionFactoryOptions? sockets = null) =>
-        new(endpoint, limits.Transport(sockets ?? new()), listen => listen.Protocols = HttpProtocols.Http1AndHttp2)
+        new(endpoint, limits.Transport(sockets), listen => listen.Protocols = HttpProtocols.Http1AndHttp2)
         {
             Limits = limits.Apply,
             Application = app => app.Run(context => RunAsync(api.For(context), context, limits.Drain)),

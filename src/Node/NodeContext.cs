@@ -94,7 +94,9 @@ internal sealed record NodeContext(
         ModelStore model, string setting, bool? isOn, Action<ILogger, string> logOff)
     {
         var directory = Path.Combine(Config.DataDir, "db", model.Folder);
-        switch (isOn == false ? null : RocksStore.Open(directory, ResourceLimits.Rocks))
+        var rocks = ResourceLimits.Rocks;
+        rocks = rocks with { WriteBufferBytes = Math.Min(rocks.WriteBufferBytes, model.WriteBufferBytes) };
+        switch (isOn == false ? null : RocksStore.Open(directory, rocks))
         {
             case OrderedOpenResult.Opened { Store: var store }:
                 Status.Damage.Watch(model, store);

@@ -26,13 +26,29 @@ public static class Hash64
 
         if (!rest.IsEmpty)
         {
-            Span<byte> last = stackalloc byte[16];
-            last.Clear();
-            rest.CopyTo(last);
-            hash = Fold(BinaryPrimitives.ReadUInt64LittleEndian(last) ^ Root2, BinaryPrimitives.ReadUInt64LittleEndian(last[8..]) ^ hash);
+            hash = rest.Length > 8
+                ? Fold(BinaryPrimitives.ReadUInt64LittleEndian(rest) ^ Root2, Last(bytes, rest.Length - 8) ^ hash)
+                : Fold(Last(bytes, rest.Length) ^ Root2, hash);
         }
 
         return Fold(hash ^ Root3, (ulong)bytes.Length ^ Root2);
+    }
+
+    /// <summary>The last one to eight bytes, padded with zeros. Reading them from a copy would stall the CPU.</summary>
+    private static ulong Last(ReadOnlySpan<byte> bytes, int count)
+    {
+        if (bytes.Length >= 8)
+        {
+            return BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]) >> (64 - (8 * count));
+        }
+
+        var word = 0ul;
+        for (var i = count - 1; i >= 0; i--)
+        {
+            word = (word << 8) | bytes[i];
+        }
+
+        return word;
     }
 
     private static ulong Fold(ulong left, ulong right) => Math.BigMul(left, right, out var low) ^ low;

@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Trefoil.Cli.Serve;
 
-/// <summary>Keeps glibc's heap, where RocksDB lives, within the part of a memory limit that .NET leaves.</summary>
+/// <summary>Makes glibc's heap, where RocksDB lives, return the memory that is freed.</summary>
 /// <remarks>
 /// By default glibc has eight arenas per core of the host, and stops mapping large blocks separately once one has been
-/// freed. Freed memtables then stay resident in every arena, and a small container is killed.
+/// freed. Freed memtables then stay resident in every arena, which costs some 50 MiB and kills a small container.
 /// </remarks>
 internal static class NativeHeap
 {

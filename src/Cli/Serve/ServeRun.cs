@@ -24,11 +24,7 @@ internal static class ServeRun
 
     public static async Task<CliFailure?> RunAsync(NodeConfig config, bool stopWithStdin, TimeProvider time, CancellationToken cancellation)
     {
-        if (HeapLimit.Given > 0)
-        {
-            NativeHeap.Confine();
-        }
-
+        NativeHeap.Confine();
         using var logs = Logs(config);
         var systemd = new SystemdStatus(time);
         systemd.Starting();

@@ -19,9 +19,13 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     public static ModelStore Claims { get; } = new("claims", "assertions", RangeKind.Assertions);
 
-    public static ModelStore Points { get; } = new("points", "ts", RangeKind.TimeSeries);
+    /// <summary>Points come sorted and are flushed with each seal, so a larger write buffer saves no compaction.</summary>
+    public static ModelStore Points { get; } = new("points", "ts", RangeKind.TimeSeries) { WriteBufferBytes = 16 << 20 };
 
     public static IReadOnlyList<ModelStore> All { get; } = [Keys, Claims, Points];
+
+    /// <summary>The most for RocksDB's write buffer, if that is less than usual.</summary>
+    public long WriteBufferBytes { get; private init; } = long.MaxValue;
 
     public string Directories => $"'db/{Folder}' and 'wal/{Folder}'";
 

@@ -72,7 +72,7 @@ public sealed class OrderedBatch
     }
 
     /// <summary>
-    /// Puts the changes in the order of their keys, those of one key as they came, which applies to the same. RocksDB then inserts each key next to
+    /// Puts the changes in the order of their keys, and keeps only the last of each key, which applies to the same. RocksDB then inserts each key next to
     /// the one before, where it would search for every one from the top of its skip list.
     /// </summary>
     public void Sort()
@@ -99,13 +99,20 @@ public sealed class OrderedBatch
         }
 
         at = Start;
-        foreach (var change in changes)
+        for (var i = 0; i < changes.Length; i++)
         {
+            var change = changes[i];
+            if (i + 1 < changes.Length && KeyOf(change).SequenceEqual(KeyOf(changes[i + 1])))
+            {
+                Count--;
+                continue;
+            }
+
             _buffer.AsSpan(change.At, change.Length).CopyTo(_sorted.AsSpan(at));
             at += change.Length;
         }
 
-        (_buffer, _sorted) = (_sorted, _buffer);
+        (_buffer, _sorted, _length) = (_sorted, _buffer, at);
     }
 
     /// <summary>Forgets all changes and the LSN.</summary>
@@ -129,6 +136,8 @@ public sealed class OrderedBatch
 
     /// <summary>The changes, in order.</summary>
     internal Reader Read() => new(_buffer.AsSpan(Start, _length - Start));
+
+    private ReadOnlySpan<byte> KeyOf(Change change) => _buffer.AsSpan(change.KeyAt, change.KeyLength);
 
     private Span<byte> Add(byte kind, ReadOnlySpan<byte> key, int valueLength)
     {

@@ -41,6 +41,9 @@ public abstract class OrderedSnapshot : IOrderedReader, IDisposable
     /// <inheritdoc/>
     public abstract OrderedCursor Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false);
 
+    /// <summary>A forward scan of what will hardly be read again, so it is not put into caches.</summary>
+    internal virtual OrderedCursor ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Scan(from, to);
+
     /// <inheritdoc/>
     public void Dispose()
     {

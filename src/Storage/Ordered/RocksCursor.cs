@@ -15,10 +15,12 @@ internal sealed unsafe class RocksCursor : OrderedCursor
     private bool _moves; // the next MoveNext moves: it does not right after a seek
     private bool _stands;
 
-    public RocksCursor(RocksStore store, RocksHandle handle, nint snapshot, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse)
+    public RocksCursor(
+        RocksStore store, RocksHandle handle, nint snapshot, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to,
+        bool reverse, bool fillsCache = true)
     {
         (_store, _reverse) = (store, reverse);
-        _handle = new IteratorHandle(handle, snapshot, from.IsEmpty ? First : from, to);
+        _handle = new IteratorHandle(handle, snapshot, from.IsEmpty ? First : from, to, fillsCache);
         if (reverse)
         {
             RocksNative.SeekToLast(_handle.Value);
@@ -123,7 +125,8 @@ internal sealed unsafe class RocksCursor : OrderedCursor
         private readonly nint _options = RocksOptionsNative.CreateRead();
         private readonly byte* _bounds;
 
-        public IteratorHandle(RocksHandle store, nint snapshot, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+        public IteratorHandle(
+            RocksHandle store, nint snapshot, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool fillsCache)
             : base(0, ownsHandle: true)
         {
             _store = store;
@@ -143,6 +146,7 @@ internal sealed unsafe class RocksCursor : OrderedCursor
                 RocksOptionsNative.SetSnapshot(_options, snapshot);
             }
 
+            RocksOptionsNative.SetFillCache(_options, (byte)(fillsCache ? 1 : 0));
             SetHandle(RocksNative.CreateIterator(store, _options));
         }
 
@@ -181,6 +185,9 @@ internal sealed class RocksSnapshot : OrderedSnapshot
 
     public override OrderedCursor Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) =>
         new RocksCursor(_store, _handle, _snapshot.Value, from, to, reverse);
+
+    internal override OrderedCursor ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
+        new RocksCursor(_store, _handle, _snapshot.Value, from, to, reverse: false, fillsCache: false);
 
     protected override void Dispose(bool disposing) => _snapshot.Dispose();
 

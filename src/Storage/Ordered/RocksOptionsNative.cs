@@ -128,6 +128,9 @@ internal static partial class RocksOptionsNative
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_read_tier")]
     public static partial void SetReadTier(nint read, int tier);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_fill_cache")]
+    public static partial void SetFillCache(nint read, byte value);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_snapshot")]
     public static partial void SetSnapshot(nint read, nint snapshot);
 

@@ -40,6 +40,8 @@ internal static class BlockKeys
         key[0] = VersionTable;
     }
 
+    public static int SeriesOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[1..]);
+
     public static long TimeOf(ReadOnlySpan<byte> key) => (long)(BinaryPrimitives.ReadUInt64BigEndian(key[7..]) ^ Sign);
 
     /// <summary>Whether a key is one of this series and column.</summary>

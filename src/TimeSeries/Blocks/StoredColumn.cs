@@ -108,7 +108,7 @@ internal sealed class StoredColumn : IDisposable
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         BlockKeys.Write(key, _series, BlockKeys.Times, BlockKeys.TimeOf(_cursor.Key));
         _space.TimesBlock.Clear();
-        _space.Stored.TryGet(key, _space.TimesBlock);
+        _space.Cursors.TryGet(key, _space.TimesBlock);
         var times = _space.Times;
         var count = SealedBlock.ReadTimes(key, SealedBlock.Check(key, _space.TimesBlock.Written), times);
         var (values, sparse) = SealedBlock.ReadValues(

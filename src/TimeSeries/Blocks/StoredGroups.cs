@@ -11,7 +11,7 @@ namespace Trefoil.TimeSeries.Blocks;
 internal readonly record struct GroupExtent(long StartNs, long LastNs, int Rows);
 
 /// <summary>Finds and reads groups of rows, for who seals.</summary>
-internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
+internal sealed class StoredGroups(CursorPool cursors)
 {
     private readonly ByteWriter _block = new();
     private readonly ColumnBuffer _texts = new();
@@ -78,7 +78,7 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         BlockKeys.Write(key, series, BlockKeys.Times, group.StartNs);
         _block.Clear();
-        stored.TryGet(key, _block);
+        cursors.TryGet(key, _block);
         SealedBlock.ReadTimes(key, SealedBlock.Check(key, _block.Written), into.Begin(group.Rows));
     }
 
@@ -90,7 +90,7 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
         {
             BlockKeys.Write(key, series, field.Number + 1, group.StartNs);
             _block.Clear();
-            if (stored.TryGet(key, _block))
+            if (cursors.TryGet(key, _block))
             {
                 ReadField(key, into.Column(field), group.Rows);
             }
@@ -100,7 +100,7 @@ internal sealed class StoredGroups(IOrderedReader stored, CursorPool cursors)
         {
             BlockKeys.WriteVersions(key, series, group.StartNs);
             _block.Clear();
-            if (stored.TryGet(key, _block))
+            if (cursors.TryGet(key, _block))
             {
                 _versions.Read(key, _block.Written, into);
             }

@@ -4,22 +4,20 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.TimeSeries.Blocks;
 
 /// <summary>What it takes to read blocks, shared by all columns of one reader: a question over thousands of series opens as many, one after the other.</summary>
-internal sealed class UnpackSpace(IOrderedReader stored) : IDisposable
+internal sealed class UnpackSpace(OrderedSnapshot stored) : IDisposable
 {
     private const int MaxKept = 64;
     private readonly Stack<ColumnBuffer> _free = new();
 
-    public IOrderedReader Stored => stored;
-
     public CursorPool Cursors { get; } = new(stored);
 
-    public long[] Times { get; } = new long[SealedBlock.MaxRows];
+    public long[] Times => field ??= new long[SealedBlock.MaxRows];
 
-    public long[] Rows { get; } = new long[SealedBlock.MaxRows];
+    public long[] Rows => field ??= new long[SealedBlock.MaxRows];
 
-    public ulong[] Values { get; } = new ulong[SealedBlock.MaxRows];
+    public ulong[] Values => field ??= new ulong[SealedBlock.MaxRows];
 
-    public ByteWriter TimesBlock { get; } = new(4096);
+    public ByteWriter TimesBlock => field ??= new(4096);
 
     public ColumnBuffer Rent() => _free.TryPop(out var buffer) ? buffer : new ColumnBuffer();
 

@@ -115,7 +115,7 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
     {
         using var memory = new Lease(budget);
         var partials = new PartialWindows(read.Function, read.Windows, memory);
-        foreach (var source in group.Sources)
+        foreach (var source in group.InAnyOrder)
         {
             if (!source.TryAdd(read, partials) && Typing.FieldOf(read.Request.Shown[0].Type) is { } type)
             {
@@ -180,7 +180,8 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
         };
         foreach (var (place, measurement) in Find(question.Sources, reader))
         {
-            var selected = new StoredPoints(reader, budget).Shown(measurement, condition, kind, hasKey);
+            var isIndexed = kind == SchemaKind.TagValues && condition is null;
+            var selected = isIndexed ? [] : new StoredPoints(reader, budget).Shown(measurement, condition, kind, hasKey);
             if (kind == SchemaKind.Series)
             {
                 foreach (var series in selected)
@@ -188,15 +189,15 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
                     yield return new Part.Tagged(place, series.Tags);
                 }
             }
-            else if (selected.Count > 0)
+            else if (isIndexed || selected.Count > 0)
             {
-                var all = selected.SelectMany(series => series.Tags);
-                var tags = kind == SchemaKind.TagKeys
-                    ? all.Select(tag => new Tag(tag.Key, ""))
-                    : all.Where(tag => kind == SchemaKind.TagValues && hasKey(tag.Key));
-                foreach (var some in tags.Distinct().Chunk(PartWriter.MaxRows).DefaultIfEmpty([]))
+                var tags = isIndexed ? TagValues.Of(reader, measurement, hasKey)
+                    : kind == SchemaKind.TagKeys
+                    ? [.. selected.SelectMany(series => series.Tags).Select(tag => new Tag(tag.Key, "")).Distinct()]
+                    : TagValues.Of(selected, key => kind == SchemaKind.TagValues && hasKey(key));
+                for (var at = 0; at == 0 || at < tags.Length; at += PartWriter.MaxRows)
                 {
-                    yield return new Part.Tagged(place, some);
+                    yield return new Part.Tagged(place, tags[at..Math.Min(tags.Length, at + PartWriter.MaxRows)]);
                 }
             }
         }

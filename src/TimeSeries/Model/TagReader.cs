@@ -19,11 +19,18 @@ internal ref struct TagReader(ReadOnlySpan<byte> seriesKey)
     public static byte[] KeyOf(IEnumerable<Tag> tags)
     {
         var key = new ByteWriter();
-        foreach (var text in tags.SelectMany(tag => new[] { tag.Key, tag.Value }).Prepend(""))
+        void Add(string text)
         {
             var bytes = Encoding.UTF8.GetBytes(text);
             key.UInt16((ushort)bytes.Length);
             key.Raw(bytes);
+        }
+
+        Add("");
+        foreach (var tag in tags)
+        {
+            Add(tag.Key);
+            Add(tag.Value);
         }
 
         return key.Written.ToArray();

@@ -113,7 +113,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     private RowTable? Partials(PointRead read, Group group)
     {
         var partials = new PartialWindows(read.Function, read.Windows, _scratch);
-        if (read.Function.Length == 0 || !group.Sources.TrueForAll(source => source.TryAdd(read, partials)))
+        if (read.Function.Length == 0 || !group.InAnyOrder.All(source => source.TryAdd(read, partials)))
         {
             return null;
         }

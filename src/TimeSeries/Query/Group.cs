@@ -9,6 +9,11 @@ internal sealed record Group(string Name, IReadOnlyList<Tag> Tags) : IComparable
 {
     public List<PointSource> Sources { get; } = [];
 
+    /// <summary>The sources for a reader that takes any order: very many series come as they are stored.</summary>
+    public IEnumerable<PointSource> InAnyOrder => Sources.Count < WideMerge.MinSources
+        ? Sources
+        : Sources.OrderBy(source => (source as SeriesSource)?.Series.Number ?? 0);
+
     /// <summary>By name, then by the tags' values.</summary>
     public int CompareTo(Group? other)
     {

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Query;
@@ -19,7 +18,7 @@ public sealed class ResultSeries(string name, IReadOnlyList<string> columns)
     private const int PageCells = 2048;
 
     private readonly int _pageRows = Math.Max(1, PageCells / Math.Max(1, columns.Count));
-    private readonly List<List<Cell>> _pages = [];
+    private readonly List<Cell[]> _pages = [];
 
     /// <summary>Of the measurement; empty if there is none to show.</summary>
     public string Name { get; } = name;
@@ -41,9 +40,9 @@ public sealed class ResultSeries(string name, IReadOnlyList<string> columns)
 
     /// <summary>The cells of a row, as many as there are columns.</summary>
     public ReadOnlySpan<Cell> this[int row] =>
-        CollectionsMarshal.AsSpan(_pages[row / _pageRows]).Slice(row % _pageRows * Columns.Count, Columns.Count);
+        _pages[row / _pageRows].AsSpan(row % _pageRows * Columns.Count, Columns.Count);
 
-    /// <summary>About what a row adds to a series, with the room that its list keeps.</summary>
+    /// <summary>About what a row adds to a series, with the room that its page keeps.</summary>
     internal static long BytesOf(ReadOnlySpan<Cell> row)
     {
         var bytes = 2L * RowTable.CellBytes * row.Length;
@@ -59,15 +58,22 @@ public sealed class ResultSeries(string name, IReadOnlyList<string> columns)
     public void Add(params ReadOnlySpan<Cell> row)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(row.Length, Columns.Count);
-        if (Count++ % _pageRows == 0)
+        var at = Count++ % _pageRows * row.Length;
+        if (at == 0)
         {
-            _pages.Add(new List<Cell>(_pages.Count == 0 ? row.Length : _pageRows * row.Length));
+            _pages.Add(new Cell[_pages.Count == 0 ? row.Length : _pageRows * row.Length]);
+        }
+        else if (at == _pages[^1].Length)
+        {
+            var larger = new Cell[Math.Min(2 * at, _pageRows * row.Length)];
+            _pages[^1].CopyTo(larger, 0);
+            _pages[^1] = larger;
         }
 
         var cells = _pages[^1];
         foreach (var cell in row)
         {
-            cells.Add(cell.Kind == CellKind.Float && !double.IsFinite(cell.Float) ? default : cell);
+            cells[at++] = cell.Kind == CellKind.Float && !double.IsFinite(cell.Float) ? default : cell;
         }
     }
 }

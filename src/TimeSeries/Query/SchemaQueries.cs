@@ -44,6 +44,13 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
 
         var database = FindDatabase(statement.Database);
         var found = points.Measurements(database.Policies, statement.Sources, range, _ => statement.Dimensions.Count == 0);
+        if (statement is { Kind: SchemaKind.TagValues, IsCardinality: false } && condition is null
+            && points is StoredPoints && found.DistinctBy(measurement => measurement.Name).Count() == found.Count)
+        {
+            return found.OrderBy(measurement => measurement.Name, StringComparer.Ordinal).SelectMany(measurement =>
+                Values(measurement.Name, TagValues.Of(reader, measurement, statement.HasKey!), statement.Paging));
+        }
+
         var series = points.Series(
             [.. found.Select(measurement => (measurement, Typed(condition, measurement)))],
             statement.Dimensions.Count > 0 ? statement with { Kind = SchemaKind.Series } : statement);
@@ -56,9 +63,8 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
             SchemaKind.Series => One("", ["key"], statement.Paging.Cut(measurements.SelectMany(measurement => measurement.Series)).Select(series => new[] { Cell.Of(KeyOf(series)) })),
             SchemaKind.TagKeys => statement.Paging.CutSeries(measurements.SelectMany(measurement =>
                 One(measurement.Name, ["tagKey"], statement.Paging.Cut(TagKeys(measurement.Series)).Select(key => new[] { Cell.Of(key) })))),
-            SchemaKind.TagValues => measurements.SelectMany(measurement => One(
-                measurement.Name, ["key", "value"],
-                statement.Paging.Cut(TagValues(measurement.Series, statement.HasKey!)).Select(tag => new[] { Cell.Of(tag.Key), Cell.Of(tag.Value) }))),
+            SchemaKind.TagValues => measurements.SelectMany(measurement =>
+                Values(measurement.Name, TagValues.Of(measurement.Series, statement.HasKey!), statement.Paging)),
             _ => measurements.SelectMany(measurement => One(
                 measurement.Name, ["fieldKey", "fieldType"],
                 statement.Paging.Cut(FieldKeys(measurement.Fields)).Select(field => new[] { Cell.Of(field.Name), Cell.Of(field.Type.Name()) }))),
@@ -132,7 +138,7 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
                     SchemaKind.Measurements => 1,
                     SchemaKind.Series => series.Count(),
                     SchemaKind.TagKeys => TagKeys([.. series]).Count(),
-                    SchemaKind.TagValues => TagValues([.. series], statement.HasKey!).Count(),
+                    SchemaKind.TagValues => TagValues.Of([.. series], statement.HasKey!).Length,
                     _ => FieldKeys(fields).Count(),
                 };
             }
@@ -151,8 +157,19 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
     private static IEnumerable<string> TagKeys(List<Series> series) =>
         series.SelectMany(one => one.Tags.Select(tag => tag.Key)).Distinct().Order(StringComparer.Ordinal);
 
-    private static IEnumerable<Tag> TagValues(List<Series> series, Func<string, bool> hasKey) => series.SelectMany(one => one.Tags.Where(tag => hasKey(tag.Key))).Distinct()
-        .OrderBy(tag => tag.Key, StringComparer.Ordinal).ThenBy(tag => tag.Value, StringComparer.Ordinal);
+    private List<ResultSeries> Values(string name, Tag[] tags, Paging paging)
+    {
+        var series = new ResultSeries(name, ["key", "value"]);
+        var shown = tags.AsSpan((int)Math.Min(paging.Offset, tags.Length));
+        foreach (var (key, value) in paging.Limit > 0 && paging.Limit < shown.Length ? shown[..(int)paging.Limit] : shown)
+        {
+            ReadOnlySpan<Cell> row = [Cell.Of(key), Cell.Of(value)];
+            budget.Hold(ResultSeries.BytesOf(row));
+            series.Add(row);
+        }
+
+        return series.Count > 0 ? [series] : [];
+    }
 
     private static IEnumerable<Field> FieldKeys(IEnumerable<Field> fields) => fields.DistinctBy(field => (field.Name, field.Type)).OrderBy(field => field.Name, StringComparer.Ordinal);
 

@@ -64,7 +64,8 @@ internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
             var selected = Shown(measurement, conditions[measurement], statement.Kind, statement.HasKey);
 
             // Parts of one series in different shards are neighbours.
-            return [.. selected.Where((series, i) => i == 0 || !series.HasKeyOf(selected[i - 1]))];
+            return statement.Kind != SchemaKind.Series ? selected
+                : [.. selected.Where((series, i) => i == 0 || !series.HasKeyOf(selected[i - 1]))];
         };
     }
 

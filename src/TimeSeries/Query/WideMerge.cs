@@ -5,7 +5,8 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>Merges the points of very many stored series by time, without an object for each.</summary>
 /// <remarks>
 /// A few rows of each series wait in shared arrays, with their field values only. Tags are taken from the series when
-/// a row is given. The more series there are, the fewer rows wait, and the more often a series is opened.
+/// a row is given. The more series there are, the fewer rows wait, and the more often a series is opened. Series
+/// that have run out are refilled together, as late as possible and in the order in which they are stored.
 /// </remarks>
 internal sealed class WideMerge
 {
@@ -14,7 +15,7 @@ internal sealed class WideMerge
 
     private const long WaitingBytes = 64 << 20;
     private const int MaxRowsEach = 64;
-    private const int BytesPerSource = 18;
+    private const int BytesPerSource = 26;
 
     private readonly List<PointSource> _sources;
     private readonly PointRead _read;
@@ -29,6 +30,8 @@ internal sealed class WideMerge
     private readonly ulong[] _bits; // by row and field
     private readonly CellKind[] _kinds;
     private readonly PriorityQueue<int, Turn> _queue; // the next row of each source
+    private readonly List<long> _drained; // series number and source
+    private long _dueOrder = long.MaxValue; // of the last row that may be given before they are refilled
     private string?[]? _texts;
 
     private WideMerge(List<PointSource> sources, PointRead read, bool descending, Budget budget, Lease memory)
@@ -48,7 +51,7 @@ internal sealed class WideMerge
         }
 
         _page = new RowTable(shown.Count, memory) { PageRows = _rowsEach };
-        (_waiting, _queue) = (new Waiting[sources.Count], new(sources.Count));
+        (_waiting, _queue, _drained) = (new Waiting[sources.Count], new(sources.Count), new(sources.Count));
         _times = new long[rows];
         (_bits, _kinds) = (new ulong[rows * _fields.Length], new CellKind[rows * _fields.Length]);
     }
@@ -60,12 +63,12 @@ internal sealed class WideMerge
         var merge = new WideMerge(sources, read, plan.Descending, budget, memory);
         for (var source = 0; source < sources.Count; source++)
         {
-            merge.Fill(source, read);
+            merge.Drain(source);
         }
 
         var merged = RowMerge.NewPage(read, plan, budget, memory);
         var (skip, left) = (plan.Paging.Offset, plan.Paging.Limit == 0 ? long.MaxValue : plan.Paging.Limit);
-        while (left > 0 && merge._queue.TryDequeue(out var row, out var turn))
+        while (left > 0 && merge.TryNext(out var row, out var turn))
         {
             if (skip-- <= 0)
             {
@@ -113,18 +116,37 @@ internal sealed class WideMerge
         }
         else if (_waiting[source].HasMore)
         {
-            var (over, last) = (_read.Windows, _times[row]);
-            var rest = _descending ? over.Over(over.From, last - 1) : over.Over(last + 1, over.To);
-            Fill(source, _read with { Windows = rest });
+            _dueOrder = Math.Min(_dueOrder, RowTable.Order(_times[row], _descending));
+            Drain(source);
         }
     }
 
-    private void Fill(int source, PointRead read)
+    private void Drain(int source) => _drained.Add(((long)((SeriesSource)_sources[source]).Series.Number << 32) | (uint)source);
+
+    private bool TryNext(out int row, out Turn turn)
     {
+        if (_drained.Count > 0 && (!_queue.TryPeek(out _, out turn) || turn.Order > _dueOrder))
+        {
+            _drained.Sort();
+            _drained.ForEach(entry => Fill((int)entry));
+            _drained.Clear();
+            _dueOrder = long.MaxValue;
+        }
+
+        return _queue.TryDequeue(out row, out turn);
+    }
+
+    private void Fill(int source)
+    {
+        var (read, over, first) = (_read, _read.Windows, source * _rowsEach);
+        if (_waiting[source] is { Rows: > 0 and var given } && _times[first + given - 1] is var last)
+        {
+            read = read with { Windows = _descending ? over.Over(over.From, last - 1) : over.Over(last + 1, over.To) };
+        }
+
         _page.Clear();
         _sources[source].Read(read, _page);
         _waiting[source] = new Waiting((byte)_page.Count, _page.IsFull);
-        var first = source * _rowsEach;
         _page.Times.CopyTo(_times.AsSpan(first));
         for (var (row, at) = (0, first * _fields.Length); row < _page.Count; row++)
         {

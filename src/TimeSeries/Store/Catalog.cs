@@ -14,6 +14,7 @@ internal sealed partial class Catalog
     private readonly List<Series> _created = [];
     private readonly List<Series> _dropped = [];
     private readonly List<Measurement> _removed = [];
+    private readonly KeyChunks _keys = new();
     private Database[] _databases = [];
     private ulong _loadedVersion;
 
@@ -176,7 +177,7 @@ internal sealed partial class Catalog
     private Series Add(Policy policy, int number, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn)
     {
         var measurement = policy.Take(Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)));
-        var series = new Series(number, measurement, key.ToArray(), id, shard, lsn);
+        var series = new Series(number, measurement, _keys.Add(key), id, shard, lsn);
         policy.Series.Add(series);
         measurement.Add(series);
         _series.Add(series);

@@ -4,9 +4,9 @@ namespace Trefoil.TimeSeries.Store;
 /// <remarks>An address is a chunk's number and an offset in it. 0 is no address.</remarks>
 internal sealed class HeadArena(ArrayStock<long> stock)
 {
-    public const int AddressBits = 30;
     public const int ChunkWords = 1 << ChunkBits;
 
+    private const int AddressBits = 30;
     private const int ChunkBits = 14;
 
     private long[][] _chunks = new long[16][];
@@ -21,16 +21,16 @@ internal sealed class HeadArena(ArrayStock<long> stock)
     public Span<long> this[int address] =>
         Volatile.Read(ref _chunks)[address >> ChunkBits].AsSpan(address & (ChunkWords - 1));
 
-    /// <summary>Returns the address of so many words, which may hold anything.</summary>
+    /// <summary>Returns the address of so many words, which may hold anything. One more may be read.</summary>
     public int Allocate(int words)
     {
         Bytes += sizeof(long) * (long)words;
-        if (words > ChunkWords)
+        if (words >= ChunkWords)
         {
-            return Add(new long[words]);
+            return Add(new long[words + 1]);
         }
 
-        if (words > _free)
+        if (words >= _free)
         {
             Bytes += sizeof(long) * _free;
             (_next, _free) = (Add(stock.Take()), ChunkWords);

@@ -22,39 +22,30 @@ internal sealed class HeadColumn(Field field, ColumnBuffer values, long fromNs, 
     public void Add(Heads heads, SeriesHead head, ulong lsn)
     {
         var reader = new HeadReader(heads, head, lsn);
-        while (reader.MoveNextRun())
+        var (shape, place) = (default(HeadShape), -1);
+        while (reader.MoveNext())
         {
+            var time = reader.Time;
             if (reader.Shape is null)
             {
-                Values.Remove(reader.Time, reader.Values[0]);
-                _deleted.Add((reader.Time, reader.Values[0]));
-            }
-            else if (reader.Shape.IndexOf(field) is var place and >= 0)
-            {
-                Add(reader.Run, 2 + reader.Shape.Fields.Length, 2 + place, heads);
-            }
-        }
-    }
-
-    /// <summary>Rows of one shape: the loop that a question about fresh points spends its time in.</summary>
-    private void Add(ReadOnlySpan<long> rows, int size, int place, Heads heads)
-    {
-        var last = _last;
-        for (; rows.Length >= size; rows = rows[size..])
-        {
-            var time = rows[0];
-            if (time < fromNs || time > toNs)
-            {
+                Values.Remove(time, reader.Value(0));
+                _deleted.Add((time, reader.Value(0)));
                 continue;
             }
 
-            _isDisordered |= time <= last;
-            last = time;
-            var value = (ulong)rows[place];
-            Values.Add(time, field.Type == FieldType.Text ? Values.Keep(heads.Text(value)) : value);
-        }
+            if (reader.Shape != shape)
+            {
+                (shape, place) = (reader.Shape, reader.Shape.IndexOf(field));
+            }
 
-        _last = last;
+            if (place >= 0 && time >= fromNs && time <= toNs)
+            {
+                _isDisordered |= time <= _last;
+                _last = time;
+                var value = (ulong)reader.Value(place);
+                Values.Add(time, field.Type == FieldType.Text ? Values.Keep(heads.Text(value)) : value);
+            }
+        }
     }
 
     /// <summary>Everything was added.</summary>

@@ -10,6 +10,7 @@ internal sealed class HeadRows(bool keepsVersions)
     private readonly List<RowColumn> _columns = []; // by field of the current shape
     private long[] _times = []; // by row, as they came
     private int[] _places = []; // by row: where it goes; -1 if it was deleted
+    private int[] _kept = []; // the rows that were not deleted, by time
 
     /// <summary>Deletions, first and last time: of what is older than this head.</summary>
     public List<(long FromNs, long ToNs)> Deleted { get; } = [];
@@ -51,7 +52,7 @@ internal sealed class HeadRows(bool keepsVersions)
                 continue;
             }
 
-            var (from, to) = (reader.Time, reader.Values[0]);
+            var (from, to) = (reader.Time, reader.Value(0));
             Deleted.Add((from, to));
             for (var i = 0; i < count; i++)
             {
@@ -75,18 +76,28 @@ internal sealed class HeadRows(bool keepsVersions)
             return;
         }
 
-        var kept = Enumerable.Range(0, count).Where(row => _places[row] >= 0).ToArray();
-        var times = Array.ConvertAll(kept, row => _times[row]);
-        Array.Sort(times, kept);
+        var length = 0;
+        _kept = _kept.Length < count ? new int[_times.Length] : _kept;
+        for (var row = 0; row < count; row++)
+        {
+            if (_places[row] >= 0)
+            {
+                (_times[length], _kept[length]) = (_times[row], row);
+                length++;
+            }
+        }
+
+        var times = _times.AsSpan(0, length);
+        times.Sort(_kept.AsSpan(0, length));
         var place = -1;
-        for (var i = 0; i < kept.Length; i++)
+        for (var i = 0; i < length; i++)
         {
             place += i == 0 || times[i] != times[i - 1] ? 1 : 0;
-            _places[kept[i]] = place;
+            _places[_kept[i]] = place;
             times[place] = times[i];
         }
 
-        times.AsSpan(0, place + 1).CopyTo(Rows.Begin(place + 1));
+        times[..(place + 1)].CopyTo(Rows.Begin(place + 1));
     }
 
     /// <summary>In the order in which they came, so that later values are put over earlier ones.</summary>
@@ -118,7 +129,7 @@ internal sealed class HeadRows(bool keepsVersions)
             var version = keepsVersions ? heads.VersionAt(reader.Lsn) : 0;
             for (var i = 0; i < columns.Length; i++)
             {
-                var value = (ulong)reader.Values[i];
+                var value = (ulong)reader.Value(i);
                 value = columns[i].Texts is null ? value : columns[i].NumberOf(heads.Text(value));
                 columns[i].Set(place, value, version);
             }

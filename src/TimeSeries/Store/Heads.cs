@@ -12,13 +12,16 @@ internal sealed class Heads(SealSpace space)
 
     private const int PageBits = 10;
     private const int SlotBytes = 16;
-    private const int MaxSegmentWords = 1000;
+    private const int MinSegmentBytes = 24;
+    private const int MaxSegmentBytes = 4000;
     private readonly Dictionary<Measurement, KnownShapes> _known = []; // looked up, never walked
     private Slot[]?[] _pages = []; // by series number
     private ulong[] _versions = []; // by LSN, from the first that has one
     private ulong _firstVersion;
     private HeadShape?[] _shapes = new HeadShape?[16]; // 0 is none
     private int _shapeCount = 1;
+    private byte[] _row = [];
+    private long _plainBytes;
     private long _otherBytes;
     private int _holders = 1;
 
@@ -26,6 +29,15 @@ internal sealed class Heads(SealSpace space)
 
     /// <summary>About how much memory this takes.</summary>
     public long Bytes => Words.Bytes + ((long)SlotBytes * Count) + _otherBytes;
+
+    /// <summary>The same with rows unpacked, which the time to read, seal or replay them follows.</summary>
+    public long UnpackedBytes => Bytes + Math.Max(0, _plainBytes + (sizeof(long) * Count) - Words.Bytes);
+
+    /// <summary>The LSN of the first row.</summary>
+    public ulong FirstLsn { get; private set; }
+
+    /// <summary>The whole second of the first row's time.</summary>
+    public long BaseNs { get; private set; }
 
     /// <summary>Series that have rows.</summary>
     public int Count { get; private set; }
@@ -137,48 +149,65 @@ internal sealed class Heads(SealSpace space)
     public void Add(
         Series series, long time, ulong lsn, int shape, ReadOnlySpan<byte> values, ReadOnlySpan<byte> texts)
     {
-        var words = 2 + (values.Length / sizeof(ulong));
-        var segment = Reserve(series, words);
-        var row = segment.Slice(1 + new SegmentHeader(segment[0]).Length, words);
-        (row[0], row[1]) = (time, (long)((lsn << SeriesHead.ShapeBits) | (uint)shape));
-        for (var i = 2; i < row.Length; i++, values = values[sizeof(ulong)..])
+        if (Count == 0)
         {
-            row[i] = BinaryPrimitives.ReadInt64LittleEndian(values);
+            (FirstLsn, BaseNs) = (lsn, time - (time % 1_000_000_000));
         }
 
-        if (!texts.IsEmpty)
+        var count = values.Length / sizeof(long);
+        if (_row.Length < MaxRowBytes(count))
         {
-            Keep(texts, row[2..], _shapes[shape]!);
+            _row = new byte[2 * MaxRowBytes(count)];
         }
 
-        Volatile.Write(ref segment[0], segment[0] + words);
+        var start = WriteVarint(lsn - FirstLsn, WriteVarint((ulong)shape, 0));
+        var tags = _row.AsSpan(start);
+        var at = 1 + count;
+        at += PackedWord.Length(tags[0] = PackedWord.Write(tags[at..], time - BaseNs));
+        for (var i = 0; i < count; i++)
+        {
+            var value = BinaryPrimitives.ReadInt64LittleEndian(values[(i * sizeof(long))..]);
+            if (!texts.IsEmpty && _shapes[shape]!.Fields[i].Type == FieldType.Text && value > 0)
+            {
+                value |= (long)Keep(texts[..(int)value]) << 32;
+                texts = texts[(int)value..];
+            }
+
+            at += PackedWord.Length(tags[1 + i] = PackedWord.Write(tags[at..], value));
+        }
+
+        var row = _row.AsSpan(0, start + at);
+        var segment = Reserve(series, row.Length);
+        row.CopyTo(MemoryMarshal.AsBytes(segment[1..])[new SegmentHeader(segment[0]).Length..]);
+        Volatile.Write(ref segment[0], segment[0] + row.Length);
+        _plainBytes += (2 * sizeof(long)) + values.Length;
     }
 
     /// <summary>Adds a deletion of everything that came before, from one time to another, both included.</summary>
     public void Delete(Series series, long fromNs, long toNs, ulong lsn)
     {
-        var segment = Reserve(series, 3);
-        var row = segment[(1 + new SegmentHeader(segment[0]).Length)..];
-        (row[0], row[1], row[2]) = (fromNs, (long)(lsn << SeriesHead.ShapeBits), toNs);
-        Volatile.Write(ref segment[0], segment[0] + 3);
+        Span<byte> last = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(last, toNs);
+        Add(series, fromNs, lsn, shape: 0, last, texts: []);
     }
 
     /// <summary>The series' last segment, with room for a row.</summary>
-    private Span<long> Reserve(Series series, int words)
+    private Span<long> Reserve(Series series, int bytes)
     {
         ref var slot = ref SlotOf(series);
         var last = slot.Last == 0 ? default : Words[slot.Last];
         var header = new SegmentHeader(last.IsEmpty ? 0 : last[0]);
-        if (header.Capacity - header.Length >= words)
+        if (header.Capacity - header.Length >= bytes)
         {
             return last;
         }
 
-        // Of a million series most have few rows: the first segment has one, and later ones grow by a quarter.
-        var capacity = words * (1 + (Math.Min(header.Capacity + (header.Capacity / 4), MaxSegmentWords) / words));
-        slot.Last = Words.Allocate(1 + capacity);
+        // Of a million series most have few rows: the first segment is small, and later ones grow by a quarter.
+        var wanted = Math.Clamp(header.Capacity + (header.Capacity / 4), MinSegmentBytes, MaxSegmentBytes);
+        var words = WordsOf(bytes * Math.Max(1, (wanted + (bytes / 2)) / bytes));
+        slot.Last = Words.Allocate(1 + words);
         var segment = Words[slot.Last];
-        segment[0] = SegmentHeader.Empty(capacity);
+        segment[0] = SegmentHeader.Empty(words * sizeof(long));
         if (last.IsEmpty)
         {
             (slot.Series, Count) = (series, Count + 1);
@@ -191,6 +220,21 @@ internal sealed class Heads(SealSpace space)
 
         return segment;
     }
+
+    private int WriteVarint(ulong value, int at)
+    {
+        for (; value >= 0x80; value >>= 7)
+        {
+            _row[at++] = (byte)(value | 0x80);
+        }
+
+        _row[at] = (byte)value;
+        return at + 1;
+    }
+
+    private static int MaxRowBytes(int values) => (2 * 10) + ((1 + values) * (1 + sizeof(long)));
+
+    private static int WordsOf(int bytes) => (bytes + sizeof(long) - 1) / sizeof(long);
 
     private ref Slot SlotOf(Series series)
     {
@@ -210,19 +254,13 @@ internal sealed class Heads(SealSpace space)
         return ref _pages[page]![series.Number & (PageSlots - 1)];
     }
 
-    /// <summary>Copies the texts of a row, whose values are their lengths so far.</summary>
-    private void Keep(ReadOnlySpan<byte> texts, Span<long> values, HeadShape shape)
+    /// <summary>Copies a text, and returns its address.</summary>
+    private int Keep(ReadOnlySpan<byte> text)
     {
-        for (var i = 0; i < values.Length; i++)
-        {
-            if (shape.Fields[i].Type == FieldType.Text && (int)values[i] is > 0 and var length)
-            {
-                var address = Words.Allocate((length + sizeof(long) - 1) / sizeof(long));
-                texts[..length].CopyTo(MemoryMarshal.AsBytes(Words[address]));
-                values[i] |= (long)address << 32;
-                texts = texts[length..];
-            }
-        }
+        var address = Words.Allocate(WordsOf(text.Length));
+        text.CopyTo(MemoryMarshal.AsBytes(Words[address]));
+        _plainBytes += text.Length;
+        return address;
     }
 
     /// <summary>The addresses of a series' first and last segment; 0 while it has none.</summary>

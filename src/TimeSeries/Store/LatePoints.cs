@@ -50,7 +50,7 @@ internal sealed class LatePoints
         _points.Sort();
         using var snapshot = ordered.Snapshot();
         using var cursors = new CursorPool(snapshot);
-        var groups = new StoredGroups(snapshot, cursors);
+        var groups = new StoredGroups(cursors);
         for (int start = 0, end; start < _points.Count; start = end)
         {
             var series = _points[start].Series;
@@ -161,14 +161,14 @@ internal sealed class LatePoints
         {
             if (reader.Shape is null)
             {
-                _known.Remove(reader.Time, reader.Values[0]);
+                _known.Remove(reader.Time, reader.Value(0));
             }
             else if (reader.Time >= first && reader.Time <= last && _known.Times.BinarySearch(reader.Time) is var row and >= 0)
             {
                 var version = heads.VersionAt(reader.Lsn);
-                for (var i = 0; i < reader.Values.Length; i++)
+                for (var i = 0; i < reader.Shape.Fields.Length; i++)
                 {
-                    var (column, value) = (_known.Column(reader.Shape.Fields[i]), (ulong)reader.Values[i]);
+                    var (column, value) = (_known.Column(reader.Shape.Fields[i]), (ulong)reader.Value(i));
                     column.Set(row, column.Texts is null ? value : column.NumberOf(heads.Text(value)), version);
                 }
             }

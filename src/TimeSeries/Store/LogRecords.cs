@@ -53,7 +53,7 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
             var usual = Math.Min(options.SealBytes, MaxSealBytes);
             var limit = Math.Clamp(FullGroupBytes * Heads.Count, usual / 4, usual);
             limit = Math.Clamp(FewRowsBytes * Heads.Count, limit, 4 * usual);
-            return Heads.Bytes >= limit || catalog.NewSeries >= MaxNewSeries;
+            return Heads.UnpackedBytes >= limit || catalog.NewSeries >= MaxNewSeries;
         }
     }
 

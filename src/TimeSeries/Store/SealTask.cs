@@ -47,10 +47,10 @@ public sealed class SealTask
     public void Run()
     {
         using (var snapshot = _ordered.Snapshot())
-        using (var cursors = new CursorPool(snapshot))
+        using (var cursors = new CursorPool(snapshot, readsOnce: true))
         {
             var (ahead, last) = (new GroupWriter(_ahead, _keepsVersions, () => WriteAhead(_batchBytes)), new GroupWriter(_last, _keepsVersions));
-            Fill(new SeriesSealer(snapshot, cursors, ahead), new SeriesSealer(snapshot, cursors, last));
+            Fill(new SeriesSealer(cursors, ahead), new SeriesSealer(cursors, last));
         }
 
         WriteAhead(atLeast: 1);

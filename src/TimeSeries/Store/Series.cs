@@ -8,14 +8,22 @@ namespace Trefoil.TimeSeries.Store;
 /// <remarks>There may be millions, so the tags are kept only in the key.</remarks>
 public sealed class Series
 {
-    private readonly byte[] _key;
+    private readonly byte[] _chunk;
+    private readonly ushort _keyAt;
+    private readonly ushort _keyLength; // 0: the whole chunk, which may be longer than a stored key
+    private readonly ushort _idBits;
+    private ushort _shard;
     private ulong _until = ulong.MaxValue;
     private long _lastStartNs;
     private long _lastEndNs;
     private short _lastRows = -1;
 
-    internal Series(int number, Measurement measurement, byte[] key, ulong id, int shard, ulong since) =>
-        (Number, Measurement, _key, Id, Shard, Since) = (number, measurement, key, id, shard, since);
+    internal Series(int number, Measurement measurement, ArraySegment<byte> key, ulong id, int shard, ulong since)
+    {
+        (Number, Measurement, _idBits, Shard, Since) = (number, measurement, BitsOf(id), shard, since);
+        (_chunk, _keyAt) = (key.Array!, (ushort)key.Offset);
+        _keyLength = (ushort)(key.Count == _chunk.Length ? 0 : key.Count);
+    }
 
     /// <summary>One that is not stored here, and only stands for its tags.</summary>
     internal Series(Measurement measurement, byte[] key)
@@ -24,19 +32,19 @@ public sealed class Series
     }
 
     /// <summary>The hash of <see cref="Key"/>, which two series may share.</summary>
-    public ulong Id { get; }
+    public ulong Id => SeriesKey.IdOf(Key);
 
     /// <summary>What it is a series of.</summary>
     public Measurement Measurement { get; }
 
     /// <summary>In the order of the bytes of their keys.</summary>
-    public IReadOnlyList<Tag> Tags => SeriesKey.TagsOf(_key);
+    public IReadOnlyList<Tag> Tags => SeriesKey.TagsOf(Key);
 
     /// <summary>Where its points are. Of a series whose points lie in several shards there is one of these for each; 0 on a node by itself.</summary>
-    public int Shard { get; internal set; }
+    public int Shard { get => _shard; internal set => _shard = checked((ushort)value); }
 
     /// <summary>What names it, see <see cref="SeriesKey"/>.</summary>
-    public ReadOnlySpan<byte> Key => _key;
+    public ReadOnlySpan<byte> Key => _keyLength == 0 ? _chunk : _chunk.AsSpan(_keyAt, _keyLength);
 
     /// <summary>This store's number for it, never given again.</summary>
     internal int Number { get; }
@@ -73,7 +81,7 @@ public sealed class Series
     /// <summary>The order of the series of one measurement: by their tags, key and value, character by character.</summary>
     internal static int Compare(Series left, Series right)
     {
-        TagReader one = new(left._key), other = new(right._key);
+        TagReader one = new(left.Key), other = new(right.Key);
         while (one.MoveNext())
         {
             var order = other.MoveNext() ? TagReader.Compare(one.Key, other.Key) : 1;
@@ -106,7 +114,7 @@ public sealed class Series
     /// <summary>The value of a tag in UTF-8; empty if it has none of this key.</summary>
     internal ReadOnlySpan<byte> ValueOf(string tagKey)
     {
-        for (var tags = new TagReader(_key); tags.MoveNext();)
+        for (var tags = new TagReader(Key); tags.MoveNext();)
         {
             if (TagReader.Is(tags.Key, tagKey))
             {
@@ -118,9 +126,14 @@ public sealed class Series
     }
 
     /// <summary>Whether both are parts of one series in different shards.</summary>
-    internal bool HasKeyOf(Series other) => Id == other.Id && Key.SequenceEqual(other.Key);
+    internal bool HasKeyOf(Series other) => _idBits == other._idBits && Key.SequenceEqual(other.Key);
+
+    internal bool HasKey(ReadOnlySpan<byte> key, ulong id) => _idBits == BitsOf(id) && Key.SequenceEqual(key);
 
     internal bool IsAt(ulong lsn) => Since <= lsn && lsn < Until;
 
     internal void Drop(ulong lsn) => Volatile.Write(ref _until, lsn);
+
+    /// <summary>Tells most series of a bucket apart without a look at their keys.</summary>
+    private static ushort BitsOf(ulong id) => (ushort)(id >> 48);
 }

@@ -1,51 +1,50 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>What came for one series since the last seal, as it came: points and deletions.</summary>
 /// <remarks>
-/// A chain of segments in a <see cref="HeadArena"/>, each a <see cref="SegmentHeader"/> and rows of 64-bit words that
-/// never change: time, LSN (40 bits) and number of the shape (24 bits), then a value per field. Shape 0 is a deletion:
-/// first time, LSN, last time. A reader stops at the first row above its LSN, so it sees whole commits without a lock.
-/// A text's value is its address and length, see <see cref="Heads.Text"/>.
+/// A chain of segments in a <see cref="HeadArena"/>, each a <see cref="SegmentHeader"/> and rows that never change.
+/// A row is the number of its shape and its LSN as varints, then the tags and the bytes of <see cref="PackedWord"/>s:
+/// the time and a value per field. LSN and time count from <see cref="Heads.FirstLsn"/> and <see cref="Heads.BaseNs"/>.
+/// Shape 0 is a deletion, whose value is its last time. A reader stops at the first row above its LSN, so it sees
+/// whole commits without a lock. A text's value is its address and length, see <see cref="Heads.Text"/>.
 /// </remarks>
 /// <param name="Series">Whose rows they are.</param>
 /// <param name="First">The address of the first segment.</param>
-internal readonly record struct SeriesHead(Series Series, int First)
-{
-    public const int ShapeBits = 24;
-}
+internal readonly record struct SeriesHead(Series Series, int First);
 
 /// <summary>The first word of a segment. Writing it publishes rows, or the next segment.</summary>
+/// <remarks>The high half is the capacity of a last segment, or the negated address of the next.</remarks>
 internal readonly record struct SegmentHeader(long Bits)
 {
-    private const int SizeBits = (64 - HeadArena.AddressBits) / 2; // enough for the longest row
-    private const int SizeMask = (1 << SizeBits) - 1;
+    /// <summary>Bytes of rows.</summary>
+    public int Length => (int)Bits;
 
-    /// <summary>Words of rows.</summary>
-    public int Length => (int)Bits & SizeMask;
-
-    /// <summary>Words that there is room for.</summary>
-    public int Capacity => (int)(Bits >> SizeBits) & SizeMask;
+    /// <summary>Bytes that the last segment has room for.</summary>
+    public int Capacity => (int)(Bits >> 32);
 
     /// <summary>The address of the next segment; 0 if there is none.</summary>
-    public int Next => (int)(Bits >>> (2 * SizeBits));
+    public int Next => Math.Max(0, -Capacity);
 
-    public static long Empty(int capacity) => (long)capacity << SizeBits;
+    public static long Empty(int capacity) => (long)capacity << 32;
 
-    public long Linked(int next) => Bits | ((long)next << (2 * SizeBits));
+    public long Linked(int next) => Empty(-next) | (uint)Length;
 }
 
 /// <summary>Walks over the rows of a head up to an LSN.</summary>
 [SuppressMessage("Performance", "CA1815", Justification = "nobody compares readers")]
 internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
 {
-    private const int ShapeMask = (1 << SeriesHead.ShapeBits) - 1;
-    private readonly Heads _heads = heads;
-    private readonly ulong _end = (lsn + 1) << SeriesHead.ShapeBits;
     private int _next = head.First;
-    private ReadOnlySpan<long> _segment;
-    private ReadOnlySpan<long> _rest; // of the segment
+    private ReadOnlySpan<byte> _bytes; // from the segment's first row to the end of its chunk
+    private int _length; // of the segment
+    private int _end; // of the row
+    private int _tags;
+    private int _place; // of the value that was read last
+    private int _placeAt; // where its bytes are
     private int _number;
 
     /// <summary>Of a deletion the first time that it is about.</summary>
@@ -57,67 +56,72 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
     /// <summary>The fields of the row; null for a deletion, whose value is its last time.</summary>
     public HeadShape? Shape { get; private set; }
 
-    public ReadOnlySpan<long> Values { get; private set; }
-
-    /// <summary>After <see cref="MoveNextRun"/>: whole rows, one behind the other.</summary>
-    public ReadOnlySpan<long> Run { get; private set; }
-
-    /// <summary>Goes to the next rows that have one shape and are neighbours, or to a deletion.</summary>
-    public bool MoveNextRun()
+    /// <summary>A value of the row. Ask in ascending order.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public long Value(int place)
     {
-        if (!MoveNext())
-        {
-            return false;
-        }
-
-        // MoveNext has gone behind the first of them.
-        var size = 2 + Values.Length;
-        var all = _segment[^(_rest.Length + size)..];
-        var length = size;
-        while (Shape is not null && length < all.Length && (ulong)all[length + 1] < _end && ((int)all[length + 1] & ShapeMask) == _number)
-        {
-            length += size;
-        }
-
-        Run = all[..length];
-        _rest = all[length..];
-        return true;
+        _placeAt += PackedWord.Length(_bytes[(_tags + _place)..], place - _place);
+        _place = place;
+        return PackedWord.Read(_bytes[_placeAt..], _bytes[_tags + place]);
     }
 
     /// <summary>Goes to the next row.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool MoveNext()
     {
-        while (_rest.IsEmpty)
+        if (_end == _length && !NextSegment())
         {
-            if (_next == 0)
-            {
-                return false;
-            }
-
-            var segment = _heads.Words[_next];
-            var header = new SegmentHeader(Volatile.Read(ref segment[0]));
-            _rest = _segment = segment.Slice(1, header.Length);
-            _next = header.Next;
-        }
-
-        var mark = (ulong)_rest[1];
-        if (mark >= _end)
-        {
-            _next = 0;
-            _rest = default;
             return false;
         }
 
-        var number = (int)mark & ShapeMask;
-        if (number != _number || Shape is null)
+        var bytes = _bytes;
+        var at = _end;
+        var number = (int)Varint(bytes, ref at);
+        Lsn = heads.FirstLsn + Varint(bytes, ref at);
+        if (Lsn > lsn)
         {
-            (_number, Shape) = (number, number == 0 ? null : _heads.ShapeAt(number));
+            (_next, _end) = (0, _length);
+            return false;
+        }
+
+        if (number != _number)
+        {
+            (_number, Shape) = (number, number == 0 ? null : heads.ShapeAt(number));
         }
 
         var count = Shape?.Fields.Length ?? 1;
-        (Time, Lsn) = (_rest[0], mark >> SeriesHead.ShapeBits);
-        Values = _rest.Slice(2, count);
-        _rest = _rest[(2 + count)..];
+        var timeAt = at + 1 + count;
+        Time = heads.BaseNs + PackedWord.Read(bytes[timeAt..], bytes[at]);
+        (_tags, _place, _placeAt) = (at + 1, 0, timeAt + PackedWord.Length(bytes[at]));
+        _end = _placeAt + PackedWord.Length(bytes[_tags..], count);
         return true;
+    }
+
+    private bool NextSegment()
+    {
+        while (_end == _length && _next != 0)
+        {
+            var segment = heads.Words[_next];
+            var header = new SegmentHeader(Volatile.Read(ref segment[0]));
+            _bytes = MemoryMarshal.AsBytes(segment[1..]);
+            (_next, _length, _end) = (header.Next, header.Length, 0);
+        }
+
+        return _end < _length;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong Varint(ReadOnlySpan<byte> bytes, ref int at)
+    {
+        var value = 0ul;
+        for (var shift = 0; ; shift += 7)
+        {
+            var next = bytes[at++];
+            value |= (ulong)(next & 0x7F) << shift;
+            if (next < 0x80)
+            {
+                return value;
+            }
+        }
     }
 }

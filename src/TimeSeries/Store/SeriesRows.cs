@@ -1,4 +1,3 @@
-using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
@@ -10,9 +9,9 @@ namespace Trefoil.TimeSeries.Store;
 internal readonly record struct RowSlice(RowGroup Rows, int Start, int End);
 
 /// <summary>Series as a reader sees them, whole rows with the version of each value: what other nodes compare and take. One thread.</summary>
-internal sealed class SeriesRows(Generations generations, IOrderedReader stored, CursorPool cursors, ulong lsn)
+internal sealed class SeriesRows(Generations generations, CursorPool cursors, ulong lsn)
 {
-    private readonly StoredGroups _groups = new(stored, cursors);
+    private readonly StoredGroups _groups = new(cursors);
     private readonly RowUnion _union = new();
     private readonly HeadRows _sealing = new(keepsVersions: true);
     private readonly HeadRows _current = new(keepsVersions: true);

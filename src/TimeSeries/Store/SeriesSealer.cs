@@ -1,4 +1,3 @@
-using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
@@ -8,9 +7,9 @@ namespace Trefoil.TimeSeries.Store;
 /// Rows behind all others become groups of their own. A last group that is no larger than they are is taken up by them, as a binary counter
 /// carries: a series that gets few rows per seal has groups that grow, each row written about log2(<see cref="SealedBlock.MaxRows"/>) times, and none waits for others.
 /// </remarks>
-internal sealed class SeriesSealer(IOrderedReader stored, CursorPool cursors, GroupWriter writer)
+internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
 {
-    private readonly StoredGroups _groups = new(stored, cursors);
+    private readonly StoredGroups _groups = new(cursors);
     private readonly HeadRows _head = new(writer.KeepsVersions);
     private readonly RowGroup _old = new(writer.KeepsVersions);
     private readonly RowUnion _union = new();

@@ -14,7 +14,7 @@ internal sealed class SeriesTable
     public Series? Find(ReadOnlySpan<byte> key, ulong id, int shard = AnyShard)
     {
         var series = _buckets[Bucket(id)];
-        while (series is not null && (series.Id != id || (series.Shard != shard && shard != AnyShard) || !series.Key.SequenceEqual(key)))
+        while (series is not null && ((series.Shard != shard && shard != AnyShard) || !series.HasKey(key, id)))
         {
             series = series.Next;
         }

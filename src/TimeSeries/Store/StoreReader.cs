@@ -75,7 +75,17 @@ public sealed class StoreReader : IDisposable
     public IReadOnlyList<string> TagValues(Measurement measurement, string key)
     {
         ArgumentNullException.ThrowIfNull(measurement);
-        return [.. measurement.Index.Values(key).Where(value => HasSeries(value.Value)).Select(value => value.Key).Order(StringComparer.Ordinal)];
+        var values = measurement.Index.SortedValues(key);
+        var found = new List<string>(values.Length);
+        foreach (var value in values)
+        {
+            if (HasSeries(value.Series))
+            {
+                found.Add(value.Text);
+            }
+        }
+
+        return found;
     }
 
     /// <summary>The values of a field of a series.</summary>
@@ -118,7 +128,7 @@ public sealed class StoreReader : IDisposable
     internal IEnumerable<Series> AllSeries() => Databases.SelectMany(database => database.Policies).SelectMany(Series);
 
     /// <summary>Reads whole rows, of one series after the other.</summary>
-    internal SeriesRows Rows() => new(_generations, _snapshot, _space.Cursors, _lsn);
+    internal SeriesRows Rows() => new(_generations, _space.Cursors, _lsn);
 
     /// <inheritdoc/>
     public void Dispose()

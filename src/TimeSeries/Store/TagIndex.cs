@@ -9,7 +9,7 @@ internal sealed class TagIndex
 {
     private const int ShortName = 256;
 
-    private readonly ConcurrentDictionary<string, ConcurrentDictionary<string, SeriesList>> _keys = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, KeyValues> _keys = new(StringComparer.Ordinal);
 
     /// <summary>Every series of the measurement.</summary>
     public SeriesList All { get; } = new();
@@ -21,21 +21,24 @@ internal sealed class TagIndex
     public IEnumerable<string> Keys => _keys.Select(pair => pair.Key);
 
     /// <summary>The values of a key with their series; empty if no series has it.</summary>
-    public IEnumerable<KeyValuePair<string, SeriesList>> Values(string key) => _keys.TryGetValue(key, out var values) ? values : [];
+    public IEnumerable<KeyValuePair<string, SeriesList>> Values(string key) =>
+        _keys.TryGetValue(key, out var values) ? values.Lists : [];
+
+    /// <summary>The same by value. The order is remembered until the key gets another value.</summary>
+    public TagValue[] SortedValues(string key) => _keys.TryGetValue(key, out var values) ? values.Sorted() : [];
 
     /// <summary>The series that have a tag; null if none has.</summary>
     public SeriesList? Find(string key, string value) =>
-        _keys.TryGetValue(key, out var values) && values.TryGetValue(value, out var list) ? list : null;
+        _keys.TryGetValue(key, out var values) && values.Lists.TryGetValue(value, out var list) ? list : null;
 
     /// <summary>How many values a key has.</summary>
-    public int CountValues(string key) => _keys.TryGetValue(key, out var values) ? values.Count : 0;
+    public int CountValues(string key) => _keys.TryGetValue(key, out var values) ? values.Lists.Count : 0;
 
     public void Add(Series series)
     {
         for (var tags = new TagReader(series.Key); tags.MoveNext();)
         {
-            var values = Take(_keys, tags.Key, () => new(concurrencyLevel: 1, capacity: 1, StringComparer.Ordinal));
-            var list = Take(values, tags.Value, () => new SeriesList());
+            var list = Take(Take(_keys, tags.Key, () => new KeyValues()).Lists, tags.Value, () => new SeriesList());
             ValueCount += list.All.IsEmpty ? 1 : 0;
             list.Add(series);
         }
@@ -52,4 +55,29 @@ internal sealed class TagIndex
             ? found
             : known[name.ToString()] = make();
     }
+
+    private sealed class KeyValues
+    {
+        private volatile TagValue[] _sorted = [];
+
+        public ConcurrentDictionary<string, SeriesList> Lists { get; } =
+            new(concurrencyLevel: 1, capacity: 1, StringComparer.Ordinal);
+
+        public TagValue[] Sorted()
+        {
+            // Values are only ever added, so the same count means the same values.
+            var sorted = _sorted;
+            if (sorted.Length != Lists.Count)
+            {
+                sorted = [.. Lists.Select(pair => new TagValue(pair.Key, pair.Value))];
+                Array.Sort(sorted, (left, right) => string.CompareOrdinal(left.Text, right.Text));
+                _sorted = sorted;
+            }
+
+            return sorted;
+        }
+    }
 }
+
+/// <summary>A value of a tag key, and the series that have it.</summary>
+internal sealed record TagValue(string Text, SeriesList Series);

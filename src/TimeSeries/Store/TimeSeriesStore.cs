@@ -53,7 +53,8 @@ public sealed class TimeSeriesStore : IDisposable
         && (_records.IsSealDue || _isSweepDue || _records.ChangeBytes >= _options.SealBytes / 4);
 
     /// <summary>While nothing is written there should be a seal for less: blocks are read faster than heads, and there is less to replay.</summary>
-    public bool WantsSealWhenIdle => _visible > _ordered.AppliedLsn && _records.Heads.Bytes >= _options.SealBytes / 16;
+    public bool WantsSealWhenIdle =>
+        _visible > _ordered.AppliedLsn && _records.Heads.UnpackedBytes >= _options.SealBytes / 16;
 
     /// <summary>No seal is under way, everything staged is committed, and something came since the last seal.</summary>
     public bool CanSeal => _generations.Sealing is null && _visible == _wal.NextLsn - 1 && _visible > _ordered.AppliedLsn;

@@ -34,6 +34,39 @@ public sealed class ManySeriesTests
     }
 
     [Fact]
+    public void Tag_values_from_the_index_follow_writes_and_drops()
+    {
+        using var store = new AskedStore();
+        string Values(string end = "") => string.Join('|', store.Ask("SHOW TAG VALUES WITH KEY =~ /a|b/" + end));
+        store.Write(["n,a=1 v=1 1", "m,b=y,c=z v=1 1", "m,a=x,b=y v=1 1", "m,b=w v=1 1", "o,c=1 v=1 1"]);
+        Assert.Equal("m{} key value|a x|b w|b y|n{} key value|a 1", Values());
+        store.Write(["m,b=x v=1 1"]);
+        store.Ask("DROP SERIES WHERE b = 'w'");
+        Assert.Equal("m{} key value|a x|b x|b y|n{} key value|a 1", Values());
+        Assert.Equal(Values(), Values(" WHERE c != 'none'"));
+        Assert.Equal("m{} key value|b x", Values(" LIMIT 1 OFFSET 1"));
+        Assert.Equal("", Values(" OFFSET 3"));
+    }
+
+    [Fact]
+    public void Keys_that_share_chunks_or_exceed_them_stay_whole()
+    {
+        using var store = new AskedStore();
+        string[] keys = [.. new[] { 1, 500, 2, 1016, 1017, 60_000, 3, 4 }.Select(length => $"m,k={new string('x', length)}")];
+        store.Write(keys.Concat(keys).Select((key, time) => $"{key} v=1 {time}"));
+        Assert.Equal(keys.Order(StringComparer.Ordinal), store.Ask("SHOW SERIES").Skip(1));
+    }
+
+    [Fact]
+    public void Aggregates_of_very_many_series_do_not_depend_on_the_order_of_reading()
+    {
+        using var store = new AskedStore();
+        store.Write(Enumerable.Range(0, Count).Select(i => $"m,h={Count - i} v={i % 7}i {i % 5}"));
+        var sum = Enumerable.Range(0, Count).Sum(i => i % 7);
+        Assert.Equal($"0 {Count} {sum} 6", store.Ask("SELECT count(v), sum(v), first(v) FROM m")[1]);
+    }
+
+    [Fact]
     public void Series_are_ordered_as_their_tags_are()
     {
         string[] values = ["a", "ab", "b", "é", "\ud7ff", "\U0001F600", "\U0001F601", "\ue000", "\uffee"];

@@ -1,3 +1,4 @@
+using Trefoil.Primitives;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.TimeSeries.Query;
 using Xunit;
@@ -12,6 +13,47 @@ public sealed class HeadMemoryTests
         using var store = new AskedStore();
         store.Write(Enumerable.Range(0, 2000).Select(i => $"m,h={i} v=1 1"));
         Assert.InRange(store.Store.UnsealedBytes, 48 * 2000, 49 * 2000);
+    }
+
+    [Fact]
+    public void Gauges_with_two_decimals_take_less_than_half_of_their_48_bytes()
+    {
+        using var store = new AskedStore();
+        store.Write(Enumerable.Range(0, 20_000).Select(i =>
+            $"m,h={i % 10} a={i % 97}.25,b=3.{i % 100},c={i}i,d=true {1_700_000_000 + (i / 10)}000000000"));
+        Assert.InRange(store.Store.UnsealedBytes, 16 * 20_000, 20 * 20_000);
+    }
+
+    [Fact]
+    public void Every_word_is_unpacked_to_its_own_bits()
+    {
+        var random = new Prng(31);
+        double[] floats = [0.0, -0.0, 0.1, 1e-6, 1e-7, 9007199254.740992, 1e300, double.NaN, double.NegativeInfinity];
+        long[] words =
+        [
+            long.MinValue, long.MaxValue, -1, 1, 9_000_000_000_000_000_000, -9_000_000_000_000_000_000,
+            .. floats.Select(BitConverter.DoubleToInt64Bits),
+            .. Enumerable.Range(0, 3000).Select(i => (long)random.Next() >> (i % 64)),
+            .. Enumerable.Range(0, 3000).Select(i => (random.Below(2000) - 1000) * (long)Math.Pow(10, i % 16)),
+            .. Enumerable.Range(0, 3000).Select(i =>
+                BitConverter.DoubleToInt64Bits(((long)random.Next() >> (i % 64)) / Math.Pow(10, i % 9))),
+        ];
+        var (tags, bytes, at) = (new byte[words.Length + 8], new byte[8 * (words.Length + 1)], 0);
+        foreach (var (i, word) in words.Index())
+        {
+            at += PackedWord.Length(tags[i] = PackedWord.Write(bytes.AsSpan(at), word));
+        }
+
+        Assert.Equal(words, words.Select((_, i) => PackedWord.Read(bytes.AsSpan(PackedWord.Length(tags, i)), tags[i])));
+    }
+
+    [Fact]
+    public void Times_are_kept_however_far_they_are_from_the_first()
+    {
+        using var store = new AskedStore();
+        long[] times = [long.MaxValue - 1, long.MinValue + 2, -1, 0, 1_700_000_000_000_000_001];
+        store.Write(times.Select(time => $"m v={time}i {time}"));
+        Assert.Equal(times.Order().Select(time => $"{time} {time}"), store.Ask("SELECT v FROM m").Skip(1));
     }
 
     [Fact]
@@ -52,7 +94,7 @@ public sealed class HeadMemoryTests
     public void Texts_of_any_length_and_the_widest_row_are_kept()
     {
         using var store = new AskedStore();
-        int[] lengths = [0, 1, 8, 9, 8 * HeadArena.ChunkWords, (8 * HeadArena.ChunkWords) + 1, 3];
+        int[] lengths = [0, 1, 8, 9, 8 * (HeadArena.ChunkWords - 1), 8 * HeadArena.ChunkWords, (8 * HeadArena.ChunkWords) + 1, 3];
         store.Write(lengths.Select((length, time) => $"m a=\"\",s=\"{new string('x', length)}\",z=\"z\" {time}"));
         var widest = string.Join(',', Enumerable.Range(1, ushort.MaxValue).Select(value => $"v={value}i"));
         store.Write(["wide v=2i 2"]);

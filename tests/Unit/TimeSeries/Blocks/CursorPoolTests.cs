@@ -1,0 +1,121 @@
+using Trefoil.Primitives;
+using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Blocks;
+using Xunit;
+
+namespace Trefoil.Unit.TimeSeries.Blocks;
+
+public sealed class CursorPoolTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Short_and_long_series_read_as_from_the_store_in_any_order(ulong seed)
+    {
+        var random = new Prng(seed);
+        int[] lengths = [0, 0, 1, 1, 2, 3, 5, 24, 25, 40];
+        using var store = Filled(60, _ => lengths[random.Below(lengths.Length)]);
+        using var snapshot = store.Snapshot();
+        using var pool = new CursorPool(snapshot);
+        for (var (turn, series) = (0, 0); turn < 2000; turn++)
+        {
+            series = (series + (random.Chance(0.9) ? random.Below(3) : random.Below(60))) % 62;
+            var (key, descending) = (Key(series, random.Below(2), random.Below(12) - 1), random.Chance(0.5));
+            var (expected, found) = (new ByteWriter(), new ByteWriter());
+            Assert.Equal(snapshot.TryGet(key, expected), pool.TryGet(key, found));
+            Assert.Equal(expected.ToArray(), found.ToArray());
+
+            using var plain = snapshot.Scan([BlockKeys.Table], [BlockKeys.Table + 1], descending);
+            var cursor = pool.Rent(descending);
+            plain.Seek(key);
+            cursor.Seek(key);
+            _ = random.Chance(0.1) && pool.TryGet(Key(series + 1, 0, 0), found);
+            Assert.Equal(Rest(plain, series), Rest(cursor, series));
+            pool.Return(cursor, descending);
+        }
+    }
+
+    [Theory]
+    [InlineData(2, 0, 1)]
+    [InlineData(25, 1000, 11)]
+    public void Short_series_in_order_need_no_lookups_and_long_ones_are_seldom_tried(int groups, int gets, int seeks)
+    {
+        using var store = Filled(1000, _ => groups);
+        using var counted = new Counted(store.Snapshot());
+        using var pool = new CursorPool(counted);
+        Assert.All(Enumerable.Range(0, 1000), series => Assert.True(pool.TryGet(Key(series, 1, 1), new())));
+        Assert.Equal(gets, counted.Gets);
+        Assert.InRange(counted.Seeks, 1, seeks);
+    }
+
+    private static MemoryOrderedStore Filled(int count, Func<int, int> groups)
+    {
+        var (store, batch) = (new MemoryOrderedStore(), new OrderedBatch());
+        for (var series = 0; series < count; series++)
+        {
+            for (var block = (2 * groups(series)) - 1; block >= 0; block--)
+            {
+                batch.Put(Key(series, block % 2, block / 2), [(byte)series, (byte)block]);
+            }
+        }
+
+        store.Write(batch);
+        return store;
+    }
+
+    private static byte[] Key(int series, int column, long time)
+    {
+        var key = new byte[BlockKeys.Size];
+        BlockKeys.Write(key, series, column, time);
+        return key;
+    }
+
+    private static List<string> Rest(OrderedCursor cursor, int series)
+    {
+        var blocks = new List<string>();
+        while (cursor.MoveNext() && BlockKeys.SeriesOf(cursor.Key) == series)
+        {
+            blocks.Add(Convert.ToHexString([.. cursor.Key, .. cursor.Value]));
+        }
+
+        return blocks;
+    }
+
+    private sealed class Counted(OrderedSnapshot inner) : OrderedSnapshot
+    {
+        public int Gets { get; private set; }
+
+        public int Seeks { get; private set; }
+
+        public override bool TryGet(ReadOnlySpan<byte> key, ByteWriter value)
+        {
+            Gets++;
+            return inner.TryGet(key, value);
+        }
+
+        public override bool Contains(ReadOnlySpan<byte> key) => inner.Contains(key);
+
+        public override OrderedCursor Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) =>
+            new Cursor(this, inner.Scan(from, to, reverse));
+
+        protected override void Dispose(bool disposing) => inner.Dispose();
+
+        private sealed class Cursor(Counted counts, OrderedCursor inner) : OrderedCursor
+        {
+            public override ReadOnlySpan<byte> Key => inner.Key;
+
+            public override ReadOnlySpan<byte> Value => inner.Value;
+
+            public override bool MoveNext() => inner.MoveNext();
+
+            public override void Seek(ReadOnlySpan<byte> key)
+            {
+                counts.Seeks++;
+                inner.Seek(key);
+            }
+
+            protected override void Dispose(bool disposing) => inner.Dispose();
+        }
+    }
+}
