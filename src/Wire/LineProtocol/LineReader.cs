@@ -117,19 +117,29 @@ public ref partial struct LineReader
         {
         }
 
-        time = now - Floored(now, (long)unit);
+        time = 0;
         if (_section != Section.Time)
         {
+            time = now - Floored(now, (long)unit);
             return _section != Section.Problem;
         }
 
         var start = _at;
-        while (_at < _text.Length && _text[_at] is (>= (byte)'0' and <= (byte)'9') or (byte)'-')
+        var rest = _text[start..];
+        var (length, digits) = (0, 0ul);
+        for (; length < rest.Length && (uint)(rest[length] - '0') is <= 9 and var digit; length++)
         {
-            _at++;
+            digits = (digits * 10) + digit;
         }
 
-        var written = _text[start.._at];
+        var isPlain = length <= 19 && digits <= long.MaxValue;
+        for (; length < rest.Length && rest[length] is (>= (byte)'0' and <= (byte)'9') or (byte)'-'; length++)
+        {
+            isPlain = false;
+        }
+
+        var written = rest[..length];
+        _at += length;
         while (_at < _text.Length && _text[_at] == ' ')
         {
             _at++;
@@ -140,18 +150,20 @@ public ref partial struct LineReader
             return Fail(written.IsEmpty ? start : _at, "a timestamp is a whole number, and the last of its line");
         }
 
-        if (!Number.TryReadInteger(written, out var count))
+        var count = (long)digits;
+        if (!isPlain && !Number.TryReadInteger(written, out count))
         {
             return Fail(start, "this timestamp is no 64-bit number");
         }
 
-        var nanoseconds = (Int128)count * (long)unit;
-        if (nanoseconds < -TimeLimit || nanoseconds > TimeLimit)
+        // Not Int128: methods that use it are not precompiled, and a new node would parse slowly.
+        var high = Math.BigMul(count, (long)unit, out var nanoseconds);
+        if (high != nanoseconds >> 63 || nanoseconds is < -TimeLimit or > TimeLimit)
         {
             return Fail(start, "this time is outside of the years 1677 to 2262: is it in the unit that 'precision' says?");
         }
 
-        (time, _section) = ((long)nanoseconds, Section.End);
+        (time, _section) = (nanoseconds, Section.End);
         return true;
     }
 

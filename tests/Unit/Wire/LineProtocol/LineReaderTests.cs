@@ -20,6 +20,9 @@ public sealed class LineReaderTests
     [InlineData("a,b v=1\na v=1", "missing tag")]
     [InlineData("a,b=c=d v=1\na v=1", "needs a backslash")]
     [InlineData("a v=1 9223372036854775807\na v=1", "outside of the years")]
+    [InlineData("a v=1 9223372036854775808\na v=1", "no 64-bit number")]
+    [InlineData("a v=1 18446744073709551617\na v=1", "no 64-bit number")]
+    [InlineData("a v=1 12-3\na v=1", "no 64-bit number")]
     public void A_problem_costs_its_line_and_no_other(string text, string problem)
     {
         var (points, problems) = ReadAll(Encoding.UTF8.GetBytes(text));
