@@ -260,6 +260,8 @@ use_launcher() {
     if ./trefoil --version >/dev/null; then export TREFOIL_PROGRAM=$PWD/artifacts/launcher/current/trefoil; fi
     # They live for seconds: to compile again what they call often would be half of their work.
     export DOTNET_TC_CallCountingDelayMs=1388 # hexadecimal: five seconds
+    export DOTNET_TC_CallCountThreshold=2000  # hexadecimal, too
+    export DOTNET_TieredPGO=0
     export DOTNET_EnableWriteXorExecute=0     # a tenth of each start
 }
 
