@@ -15,7 +15,7 @@ internal sealed record HttpLimits
     /// <summary>A body that arrives more slowly on average is refused, so that it cannot hold memory for long.</summary>
     public const int SlowestBytesPerSecond = 16 << 10;
 
-    /// <summary>Per connection. With the default of 1 MiB, uploads exhaust the pool of buffers and become garbage.</summary>
+    /// <summary>Per connection. With the default of 1 MiB, uploads exhaust the buffer pool and make garbage.</summary>
     private const int ReadAheadBytes = 64 << 10;
 
     // `error` is what clients of InfluxDB show; the other fields are those of a problem.

@@ -19,8 +19,9 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     public static ModelStore Claims { get; } = new("claims", "assertions", RangeKind.Assertions);
 
-    /// <summary>Points come sorted and are flushed with each seal, so a larger write buffer saves no compaction.</summary>
-    public static ModelStore Points { get; } = new("points", "ts", RangeKind.TimeSeries) { WriteBufferBytes = 16 << 20 };
+    /// <summary>Points come sorted and each seal flushes, so a larger write buffer would gain little.</summary>
+    public static ModelStore Points { get; } =
+        new("points", "ts", RangeKind.TimeSeries) { WriteBufferBytes = 16 << 20 };
 
     public static IReadOnlyList<ModelStore> All { get; } = [Keys, Claims, Points];
 

@@ -72,8 +72,8 @@ public sealed class OrderedBatch
     }
 
     /// <summary>
-    /// Puts the changes in the order of their keys, and keeps only the last of each key, which applies to the same. RocksDB then inserts each key next to
-    /// the one before, where it would search for every one from the top of its skip list.
+    /// Sorts the changes by key and keeps the last of each, which has the same effect. RocksDB then inserts each key
+    /// next to the one before, where it would search for every one from the top of its skip list.
     /// </summary>
     public void Sort()
     {

@@ -64,7 +64,8 @@ internal sealed class CursorPool(OrderedSnapshot stored, bool readsOnce = false)
         private byte[][]? _blocks;
         private int _at;
 
-        public override ReadOnlySpan<byte> Key => _blocks is null ? _stored!.Key : _blocks[_at].AsSpan(0, BlockKeys.Size);
+        public override ReadOnlySpan<byte> Key =>
+            _blocks is null ? _stored!.Key : _blocks[_at].AsSpan(0, BlockKeys.Size);
 
         public override ReadOnlySpan<byte> Value =>
             _blocks is null ? _stored!.Value : _blocks[_at].AsSpan(BlockKeys.Size);

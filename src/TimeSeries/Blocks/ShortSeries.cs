@@ -2,7 +2,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.TimeSeries.Blocks;
 
-/// <summary>Reads all blocks of a short series from one table in one pass, and keeps the last series. One thread.</summary>
+/// <summary>Reads all blocks of a short series from one table in one pass, and keeps them. One thread.</summary>
 /// <remarks>
 /// A lookup or a seek visits every level of the ordered store, and costs as much as dozens of steps of a cursor. Short
 /// series that are read in the order of their numbers need none at all.
@@ -42,7 +42,6 @@ internal sealed class ShortSeries(OrderedSnapshot stored, byte table, bool reads
         }
         else
         {
-            _behind = int.MaxValue;
             _pause = _lastPause = Math.Min((2 * _lastPause) + 1, MaxPause);
         }
 
@@ -55,7 +54,9 @@ internal sealed class ShortSeries(OrderedSnapshot stored, byte table, bool reads
     {
         ReadOnlySpan<byte> from = [table], to = [(byte)(table + 1)];
         _cursor ??= readsOnce ? stored.ScanOnce(from, to) : stored.Scan(from, to);
-        if (series <= _behind || series - _at > MaxGap || !TryPass(series - 1, into: null))
+        var isAhead = series > _behind;
+        _behind = int.MaxValue;
+        if (!isAhead || series - _at > MaxGap || !TryPass(series - 1, into: null))
         {
             Span<byte> first = stackalloc byte[BlockKeys.Size];
             BlockKeys.Write(first, series, BlockKeys.Times, long.MinValue);

@@ -181,7 +181,8 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
         foreach (var (place, measurement) in Find(question.Sources, reader))
         {
             var isIndexed = kind == SchemaKind.TagValues && condition is null;
-            var selected = isIndexed ? [] : new StoredPoints(reader, budget).Shown(measurement, condition, kind, hasKey);
+            var selected = isIndexed ? []
+                : new StoredPoints(reader, budget).Shown(measurement, condition, kind, hasKey);
             if (kind == SchemaKind.Series)
             {
                 foreach (var series in selected)

@@ -161,7 +161,8 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
     {
         var series = new ResultSeries(name, ["key", "value"]);
         var shown = tags.AsSpan((int)Math.Min(paging.Offset, tags.Length));
-        foreach (var (key, value) in paging.Limit > 0 && paging.Limit < shown.Length ? shown[..(int)paging.Limit] : shown)
+        shown = paging.Limit > 0 && paging.Limit < shown.Length ? shown[..(int)paging.Limit] : shown;
+        foreach (var (key, value) in shown)
         {
             ReadOnlySpan<Cell> row = [Cell.Of(key), Cell.Of(value)];
             budget.Hold(ResultSeries.BytesOf(row));

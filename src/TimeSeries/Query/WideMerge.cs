@@ -121,7 +121,8 @@ internal sealed class WideMerge
         }
     }
 
-    private void Drain(int source) => _drained.Add(((long)((SeriesSource)_sources[source]).Series.Number << 32) | (uint)source);
+    private void Drain(int source) =>
+        _drained.Add(((long)((SeriesSource)_sources[source]).Series.Number << 32) | (uint)source);
 
     private bool TryNext(out int row, out Turn turn)
     {

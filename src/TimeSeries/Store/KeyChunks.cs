@@ -1,6 +1,6 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Packs series keys into shared arrays: an array each would cost 28 bytes more. For the writer only.</summary>
+/// <summary>Packs series keys into shared arrays: one each would cost 28 bytes more. For the writer only.</summary>
 /// <remarks>The chunks are small, since one series keeps its whole chunk alive.</remarks>
 internal sealed class KeyChunks
 {

@@ -14,7 +14,7 @@ public sealed record TimeSeriesOptions
     /// <summary>Opens with the placement that the store has, and not with <see cref="Placement"/>: of a node that learns later what its cluster goes by, see <see cref="TimeSeriesStore.Place"/>.</summary>
     public bool KeepsPlacement { get; init; }
 
-    /// <summary>Series of one database; a point of one more is refused. InfluxDB's default. About 200 bytes of memory each, and its key.</summary>
+    /// <summary>Series of one database; a point of one more is refused. InfluxDB's default. About 150 bytes of memory each, and its key.</summary>
     public int MaxSeriesPerDatabase { get; init; } = 1_000_000;
 
     /// <summary>Values of one tag in one measurement; a point with one more is refused. InfluxDB's default.</summary>
@@ -24,7 +24,7 @@ public sealed record TimeSeriesOptions
     public int MaxFieldsPerMeasurement { get; init; } = 10_000;
 
     /// <summary>
-    /// Memory of points that are not sealed, in bytes; beyond it they are. More: larger groups where series get few points, and more of the log to replay
+    /// Unpacked bytes of points that are not sealed; beyond it they are. More: larger groups where series get few points, and more of the log to replay
     /// after a crash (about 1.5 million points of four fields). A few busy series are sealed from a quarter of it on,
     /// and very many at up to four times as much. Values above 256 MiB count as that.
     /// </summary>

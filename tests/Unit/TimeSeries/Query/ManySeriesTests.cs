@@ -52,7 +52,8 @@ public sealed class ManySeriesTests
     public void Keys_that_share_chunks_or_exceed_them_stay_whole()
     {
         using var store = new AskedStore();
-        string[] keys = [.. new[] { 1, 500, 2, 1016, 1017, 60_000, 3, 4 }.Select(length => $"m,k={new string('x', length)}")];
+        int[] lengths = [1, 500, 2, 1016, 1017, 60_000, 3, 4];
+        string[] keys = [.. lengths.Select(length => $"m,k={new string('x', length)}")];
         store.Write(keys.Concat(keys).Select((key, time) => $"{key} v=1 {time}"));
         Assert.Equal(keys.Order(StringComparer.Ordinal), store.Ask("SHOW SERIES").Skip(1));
     }

@@ -94,7 +94,8 @@ public sealed class HeadMemoryTests
     public void Texts_of_any_length_and_the_widest_row_are_kept()
     {
         using var store = new AskedStore();
-        int[] lengths = [0, 1, 8, 9, 8 * (HeadArena.ChunkWords - 1), 8 * HeadArena.ChunkWords, (8 * HeadArena.ChunkWords) + 1, 3];
+        const int Chunk = 8 * HeadArena.ChunkWords;
+        int[] lengths = [0, 1, 8, 9, Chunk - 8, Chunk, Chunk + 1, 3];
         store.Write(lengths.Select((length, time) => $"m a=\"\",s=\"{new string('x', length)}\",z=\"z\" {time}"));
         var widest = string.Join(',', Enumerable.Range(1, ushort.MaxValue).Select(value => $"v={value}i"));
         store.Write(["wide v=2i 2"]);
