@@ -38,18 +38,18 @@ public sealed class DamageTests : IDisposable
         Assert.DoesNotContain("remove", said, StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>A test run flips a byte in four places, soak in a hundred: the tables' and, in soak, the log's and the list of the tables.</summary>
+    /// <summary>Flips a byte in a hundred places of the tables, their manifest and the WAL.</summary>
     [Fact]
-    [Trait(Soak.Trait, "yes")]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_flipped_byte_anywhere_is_said_by_the_start_or_by_the_read_and_never_served()
     {
         var claims = await WriteAsync();
         await _node.StopAsync();
         Copy(_node.DataDirectory, Kept);
         var random = new Random(8);
-        var files = FilesOf(Soak.IsOn ? "db/assertions/(.*\\.sst|MANIFEST-[0-9]+)|wal/assertions/.*\\.wal" : "db/assertions/.*\\.sst");
+        var files = FilesOf("db/assertions/(.*\\.sst|MANIFEST-[0-9]+)|wal/assertions/.*\\.wal");
         var found = 0;
-        for (var round = 0; round < Soak.Times(inTest: 4, inSoak: 100); round++)
+        for (var round = 0; round < 100; round++)
         {
             var file = files[random.Next(files.Length)];
             found += await IsFoundAsync(file, random.NextInt64(new FileInfo(file).Length), claims) ? 1 : 0;

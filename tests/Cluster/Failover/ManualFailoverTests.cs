@@ -52,6 +52,7 @@ public sealed class ManualFailoverTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_takeover_without_a_majority_is_refused_and_names_the_way_out()
     {
         await using var cluster = await TrefoilCluster.UpAsync("quorum");

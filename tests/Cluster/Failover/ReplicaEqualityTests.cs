@@ -20,9 +20,9 @@ public sealed class ReplicaEqualityTests
         TypeFamilies.SortedSets, TypeFamilies.SortedAlgebra, DataFamilies.Bits, DataFamilies.Bitfields, DataFamilies.Copies, DataFamilies.Sorting,
     ];
 
-    /// <summary>The replica is killed, stopped and started again meanwhile. A test run sends 10 000 commands, soak 200 000.</summary>
+    /// <summary>The replica is killed, stopped and started again meanwhile.</summary>
     [Fact]
-    [Trait(Soak.Trait, "yes")]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_replica_that_was_cut_off_and_came_back_equals_its_primary_key_by_key()
     {
         await using var cluster = await TrefoilCluster.UpAsync("quorum", nodes: 2);
@@ -30,7 +30,7 @@ public sealed class ReplicaEqualityTests
         var random = new Prng(Seed);
         var words = new Words(random, tame: true);
         primary.Call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
-        for (var sent = 0; sent < Soak.Times(10_000, 200_000); sent += Batch)
+        for (var sent = 0; sent < 200_000; sent += Batch)
         {
             Send(primary, [.. Enumerable.Range(0, Batch).Select(i => i == 0 ? Expiring(random) : Families[random.Below(Families.Length)](words))]);
             switch (sent % 5000)

@@ -15,7 +15,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(Managed.ManageTests), typeof(Security.RouteWalkTests), typeof(TimeSeries.ReplicationTests),
         typeof(Scenarios.LocalCommandTests), typeof(Managed.StartTests), typeof(Limits.MemoryTests),
         typeof(Migration.MigrationCrashTests), typeof(Assertions.DamageTests), typeof(Deploy.HelmTests),
-        typeof(Security.RollingSwitchTests), typeof(TimeSeries.MovedShardsTests), typeof(Scenarios.RecoverTests),
+        typeof(Security.RollingSwitchTests), typeof(Scenarios.RecoverTests),
         typeof(Failover.ManualFailoverTests), typeof(Failover.Network.PartitionTests),
     ];
 

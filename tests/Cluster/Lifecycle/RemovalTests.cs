@@ -40,6 +40,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Hints_for_a_forgotten_node_go_to_the_new_owners_of_its_points()
     {
         using var nodes = new SeededNodes("serve", 3, seeds: 3, OneCopy);
@@ -81,6 +82,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task An_emptied_primary_without_replicas_gets_its_slots_back_after_confirmation()
     {
         using var nodes = new SeededNodes("serve", 3, seeds: 3, "--assertions", "false", "--timeseries", "false");

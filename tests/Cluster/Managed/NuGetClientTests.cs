@@ -9,6 +9,7 @@ namespace Trefoil.Cluster.Managed;
 public sealed class NuGetClientTests
 {
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public Task StackExchange_Redis_reads_every_key_after_the_primary_and_its_disk_are_lost() => LoseAsync();
 
     [Fact]

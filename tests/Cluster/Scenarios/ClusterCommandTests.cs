@@ -16,6 +16,7 @@ public sealed class ClusterCommandTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_cluster_is_made_grown_levelled_and_shrunk_while_clients_write()
     {
         await using var cluster = await LocalCluster.UpAsync(4, ["--alone", .. LocalCluster.Steady]);

@@ -60,6 +60,7 @@ public sealed class RecoverTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_member_whose_topology_is_damaged_cannot_lead_a_recovery_and_needs_none()
     {
         await using var cluster = await LocalCluster.UpAsync(2);

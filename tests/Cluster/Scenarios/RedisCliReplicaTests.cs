@@ -12,6 +12,7 @@ public sealed class RedisCliReplicaTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Redis_cli_creates_a_cluster_with_replicas_and_adds_and_removes_some()
     {
         await using var cluster = await LocalCluster.UpAsync(7, ["--alone", .. LocalCluster.Steady]);

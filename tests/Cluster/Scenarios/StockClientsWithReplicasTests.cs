@@ -10,10 +10,11 @@ public sealed class StockClientsWithReplicasTests
     private static readonly int HandOvers = Soak.Times(2, 8);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
+    public static TheoryData<string> Clients => Soak.IsOn ? ["ioredis", "node-redis"] : ["ioredis"];
+
     [Theory]
     [Trait(Soak.Trait, "yes")]
-    [InlineData("ioredis")]
-    [InlineData("node-redis")]
+    [MemberData(nameof(Clients))]
     public async Task Reads_come_from_replicas_and_no_hand_over_is_an_error(string client)
     {
         var scripts = await Tool.NpmScripts.Value;

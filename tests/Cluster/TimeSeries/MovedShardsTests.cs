@@ -22,6 +22,7 @@ public sealed class MovedShardsTests
     private long _written;
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public Task While_points_are_written_shards_move_from_a_dead_node_to_a_new_one_and_again_when_it_returns() => MoveAsync(returns: true);
 
     [Fact]
