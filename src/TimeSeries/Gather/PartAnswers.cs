@@ -192,7 +192,7 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
             }
             else if (isIndexed || selected.Count > 0)
             {
-                var tags = isIndexed ? TagValues.Of(reader, measurement, hasKey)
+                var tags = isIndexed ? TagValues.Of(reader, measurement, hasKey, budget)
                     : kind == SchemaKind.TagKeys
                     ? [.. selected.SelectMany(series => series.Tags).Select(tag => new Tag(tag.Key, "")).Distinct()]
                     : TagValues.Of(selected, key => kind == SchemaKind.TagValues && hasKey(key));

@@ -47,8 +47,8 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
         if (statement is { Kind: SchemaKind.TagValues, IsCardinality: false } && condition is null
             && points is StoredPoints && found.DistinctBy(measurement => measurement.Name).Count() == found.Count)
         {
-            return found.OrderBy(measurement => measurement.Name, StringComparer.Ordinal).SelectMany(measurement =>
-                Values(measurement.Name, TagValues.Of(reader, measurement, statement.HasKey!), statement.Paging));
+            return found.OrderBy(measurement => measurement.Name, StringComparer.Ordinal).SelectMany(one =>
+                Values(one.Name, TagValues.Of(reader, one, statement.HasKey!, budget), statement.Paging));
         }
 
         var series = points.Series(

@@ -8,6 +8,8 @@ namespace Trefoil.TimeSeries.Query;
 /// <remarks>No LINQ over tags: it is not precompiled, and SHOW runs too seldom for the JIT to optimize it.</remarks>
 internal static class TagValues
 {
+    private const long BytesPerValue = 32;
+
     /// <summary>The tags with some keys, by key and value.</summary>
     public static Tag[] Of(IReadOnlyList<Series> series, Func<string, bool> hasKey)
     {
@@ -33,8 +35,15 @@ internal static class TagValues
     }
 
     /// <summary>The same of all series of a measurement, from its index.</summary>
-    public static Tag[] Of(StoreReader reader, Measurement measurement, Func<string, bool> hasKey) =>
-        Joined(measurement.Index.Keys.Where(hasKey).Select(key => new Sorted(key, reader.TagValues(measurement, key))));
+    public static Tag[] Of(StoreReader reader, Measurement measurement, Func<string, bool> hasKey, Budget budget) =>
+        Joined(measurement.Index.Keys.Where(hasKey).Select(key =>
+        {
+            // A value counts as the one series that a search with a condition would find for it.
+            var values = reader.TagValues(measurement, key);
+            budget.TakeSeries(values.Count);
+            budget.Hold(BytesPerValue * values.Count);
+            return new Sorted(key, values);
+        }));
 
     private static Tag[] Joined(IEnumerable<Sorted> keys)
     {

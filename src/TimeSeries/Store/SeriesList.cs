@@ -1,11 +1,14 @@
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Series in the order they came: one thread adds, any thread reads what was there when it looked.</summary>
-internal sealed class SeriesList
+/// <param name="tagValue">What its series have in common, in a <see cref="TagIndex"/>.</param>
+internal sealed class SeriesList(string tagValue = "")
 {
     private Series[] _series = [];
     private int _count;
     private Series[] _sorted = []; // what was there when somebody asked last
+
+    public string TagValue => tagValue;
 
     /// <summary>All so far. Those dropped are among them until the list is built anew.</summary>
     public ReadOnlySpan<Series> All

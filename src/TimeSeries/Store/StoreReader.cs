@@ -79,9 +79,9 @@ public sealed class StoreReader : IDisposable
         var found = new List<string>(values.Length);
         foreach (var value in values)
         {
-            if (HasSeries(value.Series))
+            if (HasSeries(value))
             {
-                found.Add(value.Text);
+                found.Add(value.TagValue);
             }
         }
 

@@ -24,8 +24,8 @@ internal sealed class TagIndex
     public IEnumerable<KeyValuePair<string, SeriesList>> Values(string key) =>
         _keys.TryGetValue(key, out var values) ? values.Lists : [];
 
-    /// <summary>The same by value. The order is remembered until the key gets another value.</summary>
-    public TagValue[] SortedValues(string key) => _keys.TryGetValue(key, out var values) ? values.Sorted() : [];
+    /// <summary>Their series by value. The order is remembered until the key gets another value.</summary>
+    public SeriesList[] SortedValues(string key) => _keys.TryGetValue(key, out var values) ? values.Sorted() : [];
 
     /// <summary>The series that have a tag; null if none has.</summary>
     public SeriesList? Find(string key, string value) =>
@@ -38,7 +38,8 @@ internal sealed class TagIndex
     {
         for (var tags = new TagReader(series.Key); tags.MoveNext();)
         {
-            var list = Take(Take(_keys, tags.Key, () => new KeyValues()).Lists, tags.Value, () => new SeriesList());
+            var values = Take(_keys, tags.Key, _ => new KeyValues());
+            var list = Take(values.Lists, tags.Value, value => new SeriesList(value));
             ValueCount += list.All.IsEmpty ? 1 : 0;
             list.Add(series);
         }
@@ -47,30 +48,34 @@ internal sealed class TagIndex
     }
 
     /// <summary>Makes a string only of a name that is new.</summary>
-    private static T Take<T>(ConcurrentDictionary<string, T> known, ReadOnlySpan<byte> utf8, Func<T> make)
+    private static T Take<T>(ConcurrentDictionary<string, T> known, ReadOnlySpan<byte> utf8, Func<string, T> make)
     {
         var name = utf8.Length <= ShortName ? stackalloc char[utf8.Length] : new char[utf8.Length];
         name = name[..Encoding.UTF8.GetChars(utf8, name)];
-        return known.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var found)
-            ? found
-            : known[name.ToString()] = make();
+        if (known.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var found))
+        {
+            return found;
+        }
+
+        var text = name.ToString();
+        return known[text] = make(text);
     }
 
     private sealed class KeyValues
     {
-        private volatile TagValue[] _sorted = [];
+        private volatile SeriesList[] _sorted = [];
 
         public ConcurrentDictionary<string, SeriesList> Lists { get; } =
             new(concurrencyLevel: 1, capacity: 1, StringComparer.Ordinal);
 
-        public TagValue[] Sorted()
+        public SeriesList[] Sorted()
         {
             // Values are only ever added, so the same count means the same values.
             var sorted = _sorted;
             if (sorted.Length != Lists.Count)
             {
-                sorted = [.. Lists.Select(pair => new TagValue(pair.Key, pair.Value))];
-                Array.Sort(sorted, (left, right) => string.CompareOrdinal(left.Text, right.Text));
+                sorted = [.. Lists.Select(pair => pair.Value)];
+                Array.Sort(sorted, (left, right) => string.CompareOrdinal(left.TagValue, right.TagValue));
                 _sorted = sorted;
             }
 
@@ -78,6 +83,3 @@ internal sealed class TagIndex
         }
     }
 }
-
-/// <summary>A value of a tag key, and the series that have it.</summary>
-internal sealed record TagValue(string Text, SeriesList Series);

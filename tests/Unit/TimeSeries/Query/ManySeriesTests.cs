@@ -29,6 +29,8 @@ public sealed class ManySeriesTests
         var narrow = new TagPredicate.Equal("b", "b7");
         Assert.Equal((1, 100), Cost(narrow, examples => examples.OfValues(key => key == "b")));
         Assert.Equal(21, store.Ask("SHOW TAG VALUES WITH KEY = b").Count);
+        Assert.Equal(
+            ["error: max-select-series limit exceeded: (100/50)"], store.Ask("SHOW TAG VALUES WITH KEY = a LIMIT 1"));
         Assert.Equal(["m{} key value", "b b7"], store.Ask("SHOW TAG VALUES WITH KEY = b WHERE b =~ /b7/"));
         Assert.Equal(["m{} tagKey", "a", "b"], store.Ask("SHOW TAG KEYS WHERE a != 'a0'"));
     }
