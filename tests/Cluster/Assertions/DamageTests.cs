@@ -63,6 +63,7 @@ public sealed class DamageTests : IDisposable
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_flipped_byte_of_what_is_read_at_the_start_refuses_it()
     {
         await WriteAsync();

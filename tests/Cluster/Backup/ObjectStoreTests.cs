@@ -82,7 +82,6 @@ public sealed class ObjectStoreTests : IDisposable
 
     [Fact]
     [Interop]
-    [Trait(Soak.Trait, "yes")]
     public async Task S3_keeps_the_contract_and_tells_outages_from_mistakes()
     {
         await using var server = await S3Server.StartAsync();
@@ -91,7 +90,7 @@ public sealed class ObjectStoreTests : IDisposable
         await neighbour.CreateAsync("a/b", new byte[1], Token);
         using var store = Open(S3Server.Url("site/one b+/"));
 
-        await KeepsTheContractAsync(store, many: Soak.Times(20, 1010));
+        await KeepsTheContractAsync(store, many: 1010);
 
         server.Relay.Mode = RelayMode.LoseOneAnswer;
         Assert.True(await store.CreateAsync("lost", new byte[1], Token));

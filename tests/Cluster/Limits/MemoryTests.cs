@@ -74,6 +74,7 @@ public sealed class MemoryTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_union_beyond_the_limit_is_refused_while_it_grows()
     {
         using var node = new LimitedProcess();

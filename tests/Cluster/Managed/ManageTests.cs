@@ -13,6 +13,7 @@ public sealed class ManageTests
     private static readonly string[] Names = [.. Enumerable.Range(0, 12).Select(i => $"n{i}")];
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_manual_cluster_becomes_managed_by_one_command_and_a_dry_run_changes_nothing()
     {
         await using var cluster = await LocalCluster.UpAsync(3, "--set", "assertions=false", "--set", "timeseries=false");

@@ -53,6 +53,7 @@ public sealed class RelayTests(SecuredCluster cluster, ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public Task A_locked_counter_survives_two_kills_of_the_primary() => CountThroughKillsAsync(2);
 
     [Fact]

@@ -46,6 +46,7 @@ public sealed class DemoTests
     }
 
     [Theory]
+    [Trait(Soak.Trait, Soak.Only)]
     [InlineData("-INT", 0)]
     [InlineData("-KILL", 137)]
     public async Task A_demo_that_ends_takes_its_nodes_with_it(string signal, int exitCode)

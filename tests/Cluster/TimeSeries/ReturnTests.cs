@@ -18,6 +18,7 @@ public sealed class ReturnTests
     private static long NowMs => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_node_that_comes_back_has_the_same_points_as_the_others_within_a_minute()
     {
         using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3, "Quorum");
