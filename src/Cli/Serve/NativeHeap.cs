@@ -9,11 +9,13 @@ namespace Trefoil.Cli.Serve;
 /// </remarks>
 internal static class NativeHeap
 {
+    private const int TrimThreshold = -1;
     private const int MmapThreshold = -3;
     private const int ArenaMax = -8;
 
     /// <summary>Changes the whole process. glibc's own variables take precedence.</summary>
-    public static void Confine()
+    /// <remarks>Mapping is slow, so without a memory limit it begins at the size of memtable blocks.</remarks>
+    public static void Confine(bool isLimited)
     {
         if (!OperatingSystem.IsLinux() || IsSet("GLIBC_TUNABLES"))
         {
@@ -22,7 +24,8 @@ internal static class NativeHeap
 
         try
         {
-            _ = IsSet("MALLOC_MMAP_THRESHOLD_") ? 0 : mallopt(MmapThreshold, 128 << 10);
+            _ = IsSet("MALLOC_MMAP_THRESHOLD_") ? 0 : mallopt(MmapThreshold, isLimited ? 128 << 10 : 1 << 20);
+            _ = isLimited || IsSet("MALLOC_TRIM_THRESHOLD_") ? 0 : mallopt(TrimThreshold, 4 << 20);
             _ = IsSet("MALLOC_ARENA_MAX") ? 0 : mallopt(ArenaMax, Math.Max(2, Environment.ProcessorCount));
         }
         catch (EntryPointNotFoundException)

@@ -24,7 +24,7 @@ internal static class ServeRun
 
     public static async Task<CliFailure?> RunAsync(NodeConfig config, bool stopWithStdin, TimeProvider time, CancellationToken cancellation)
     {
-        NativeHeap.Confine();
+        NativeHeap.Confine(isLimited: HeapLimit.Given > 0);
         using var logs = Logs(config);
         var systemd = new SystemdStatus(time);
         systemd.Starting();
