@@ -143,10 +143,10 @@ def tags(options: Namespace, folder: str) -> Result:
                 run[name] = [{"first": first, "early": early, "later": later}]
     rows = []
     for size, run in zip(sizes, runs):
-        rows += [beside("influxd", f"{size} series, ms", medians(run, "later"), most=1),
+        rows += [beside("influxd", f"{size} series, ms", medians(run, "early"), most=1),
+                 beside("influxd", "  ratio of three nodes", medians(run, "early"), most=1, ours="3 nodes"),
                  beside("influxd", "  the first time", medians(run, "first")),
-                 beside("influxd", "  the next seven", medians(run, "early")),
-                 beside("influxd", "  ratio of three nodes", medians(run, "later"), most=1, ours="3 nodes")]
+                 beside("influxd", "  after a warm-up", medians(run, "later"))]
     return Result(rows, {str(size): run for size, run in zip(sizes, runs)})
 
 
