@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
@@ -27,6 +28,11 @@ internal sealed class HttpHost(KestrelServer kestrel, ServiceProvider services, 
         options.Limits?.Invoke(settings.Limits);
         settings.Listen(options.Endpoint, listen =>
         {
+            listen.Use(next => connection =>
+            {
+                connection.Features.Set<IMemoryPoolFeature>(ResponseBuffers.Instance);
+                return next(connection);
+            });
             if (options.Tls is { } gate)
             {
                 listen.Use(next => connection => gate.RunAsync(connection, next));

@@ -92,16 +92,16 @@ internal sealed class CsvResultWriter(PipeWriter to, TimePrecision? epoch, bool 
 
     private void BeginTable()
     {
-        to.Put(_hasTable ? "\n"u8 : []);
+        to.Write(_hasTable ? "\n"u8 : []);
         _hasTable = true;
     }
 
     private void WriteRow(ReadOnlySpan<byte> head, ReadOnlySpan<Cell> row)
     {
-        to.Put(head);
+        to.Write(head);
         foreach (var cell in row)
         {
-            to.Put(","u8);
+            to.Write(","u8);
             Write(to, cell.Kind switch
             {
                 CellKind.Null => "",
@@ -113,6 +113,6 @@ internal sealed class CsvResultWriter(PipeWriter to, TimePrecision? epoch, bool 
             });
         }
 
-        to.Put("\n"u8);
+        to.Write("\n"u8);
     }
 }

@@ -52,7 +52,7 @@ internal sealed class GzipPipe : PipeWriter, IDisposable
 
     private void Pass()
     {
-        _to.Put(_packed.GetBuffer().AsSpan(0, (int)_packed.Length));
+        _to.Write(_packed.GetBuffer().AsSpan(0, (int)_packed.Length));
         _packed.SetLength(0);
         _plain.ResetWrittenCount();
     }

@@ -1,7 +1,7 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using Snappier;
 using Trefoil.Primitives;
-using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Prometheus.Messages;
 using Trefoil.TimeSeries.Query;
 using static Google.Protobuf.CodedOutputStream;
@@ -21,7 +21,7 @@ internal static class ReadAnswerWriter
     {
         var piece = new ByteWriter();
         piece.Varint((ulong)Checked(results.Sum(result => FieldLength(LengthOf(result)))));
-        to.Put(piece.Written);
+        to.Write(piece.Written);
         piece.Clear();
         foreach (var result in results)
         {
@@ -62,7 +62,7 @@ internal static class ReadAnswerWriter
     private static void Compress(ByteWriter piece, PipeWriter to)
     {
         using var block = Snappy.CompressToMemory(piece.Written);
-        to.Put(block.Memory.Span[ComputeLengthSize(piece.Length)..]);
+        to.Write(block.Memory.Span[ComputeLengthSize(piece.Length)..]);
         piece.Clear();
     }
 }
