@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
+using Trefoil.Security;
 
 namespace Trefoil.Http;
 
@@ -86,6 +87,7 @@ internal sealed partial class OtlpExport : IAsyncDisposable
     private sealed class LastOutcome() : DelegatingHandler(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
+        ConnectCallback = (to, cancellation) => TlsDialer.ConnectAsync(null, to, cancellation),
         UseProxy = false,
         PooledConnectionLifetime = TimeSpan.FromMinutes(5),
     })

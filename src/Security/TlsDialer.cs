@@ -51,6 +51,9 @@ internal sealed class TlsDialer(Func<X509Certificate2Collection?> authorities, A
         try
         {
             await socket.ConnectAsync(to.DnsEndPoint, cancellation);
+
+            // Caches it. HttpClient reads it later, where after a reset it would throw a bare SocketException.
+            _ = socket.RemoteEndPoint;
             var stream = new NetworkStream(socket, ownsSocket: true);
             return dialer is null ? stream
                 : await dialer.HandshakeAsync(stream, to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation);

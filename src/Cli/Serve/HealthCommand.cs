@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using System.Net.Sockets;
 using Trefoil.Cli.Assert;
 using Trefoil.Node.Configuration;
 
@@ -74,7 +75,8 @@ internal static class HealthCommand
             await output.WriteLineAsync("ready");
             return null;
         }
-        catch (Exception error) when (error is HttpRequestException or TaskCanceledException { InnerException: TimeoutException })
+        catch (Exception error) when (error is HttpRequestException or SocketException
+            or TaskCanceledException { InnerException: TimeoutException })
         {
             return CliFailure.Failed($"{url} did not answer: {error.Message}");
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Trefoil.Cluster.Harness;
@@ -102,7 +103,8 @@ internal sealed class ClaimCluster : IAsyncDisposable
             using var answer = await _clients[node].SendAsync(request);
             return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
         }
-        catch (Exception error) when (error is HttpRequestException or IOException or TaskCanceledException)
+        catch (Exception error)
+            when (error is HttpRequestException or SocketException or IOException or TaskCanceledException)
         {
             return (0, error.Message);
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Trefoil.Cluster.Harness;
@@ -93,7 +94,7 @@ internal sealed class ClaimWriter
                 Note(await PostBatchAsync(client, InDoubt));
             }
         }
-        catch (Exception end) when (_killIsComing && (end is HttpRequestException or IOException))
+        catch (Exception end) when (_killIsComing && (end is HttpRequestException or SocketException or IOException))
         {
             // The server was killed.
         }

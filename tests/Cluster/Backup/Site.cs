@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Trefoil.Client;
 using Trefoil.Cluster.Harness;
@@ -97,7 +98,7 @@ internal sealed class Site : IAsyncDisposable
             using var response = await _http.SendAsync(request);
             return new((int)response.StatusCode, await response.Content.ReadAsStringAsync(), []);
         }
-        catch (HttpRequestException error)
+        catch (Exception error) when (error is HttpRequestException or SocketException)
         {
             return new(0, error.Message, []);
         }

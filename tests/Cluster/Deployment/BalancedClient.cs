@@ -46,7 +46,7 @@ internal sealed class BalancedClient : IDisposable
             using var response = await Http.SendAsync(request);
             return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
         }
-        catch (HttpRequestException error)
+        catch (Exception error) when (error is HttpRequestException or SocketException)
         {
             return $"000 {error.GetBaseException().Message}";
         }

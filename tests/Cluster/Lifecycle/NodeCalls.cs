@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Trefoil.Client;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
@@ -61,7 +62,7 @@ internal static class NodeCalls
             using var response = await Http.SendAsync(request);
             return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
         }
-        catch (Exception error) when (error is HttpRequestException or TaskCanceledException)
+        catch (Exception error) when (error is HttpRequestException or SocketException or TaskCanceledException)
         {
             return (0, error.Message);
         }

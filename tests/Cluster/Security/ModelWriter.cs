@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Trefoil.Client;
 using Trefoil.Cluster.Harness;
@@ -103,7 +104,7 @@ internal sealed class ModelWriter(PeerCerts certs, string password) : IDisposabl
             using var response = await _http.SendAsync(request);
             return response.IsSuccessStatusCode ? await response.Content.ReadAsStringAsync() : null;
         }
-        catch (Exception error) when (error is HttpRequestException or TaskCanceledException)
+        catch (Exception error) when (error is HttpRequestException or SocketException or TaskCanceledException)
         {
             return null;
         }

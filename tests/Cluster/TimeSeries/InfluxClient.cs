@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Xunit;
@@ -27,7 +28,7 @@ internal sealed class InfluxClient(int port) : IDisposable
             using var answer = await _http.GetAsync(new Uri("/ping", UriKind.Relative));
             return answer.StatusCode == HttpStatusCode.NoContent;
         }
-        catch (HttpRequestException)
+        catch (Exception error) when (error is HttpRequestException or SocketException)
         {
             return false;
         }

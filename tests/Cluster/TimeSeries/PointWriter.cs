@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using Trefoil.Cluster.Harness;
 using Xunit;
@@ -91,7 +92,7 @@ internal sealed class PointWriter
                 Volatile.Write(ref _acknowledged, end);
             }
         }
-        catch (Exception end) when (_killIsComing && (end is HttpRequestException or IOException))
+        catch (Exception end) when (_killIsComing && (end is HttpRequestException or SocketException or IOException))
         {
             // The server was killed.
         }
