@@ -28,6 +28,27 @@ internal static class CommandLine
     // Stopping a node in good order takes longer than the two seconds the library would grant after Ctrl-C.
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(30);
 
+    private static readonly Verb[] Verbs =
+    [
+        new("start", () => ServeCommand.Start(TimeProvider.System)),
+        new("serve", () => ServeCommand.Serve(TimeProvider.System)),
+        new("gateway", () => GatewayCommand.Build(TimeProvider.System)),
+        new("health", () => HealthCommand.Build()),
+        new("demo", () => DemoCommand.Build(TimeProvider.System)),
+        new("local", () => LocalCommand.Build(TimeProvider.System)),
+        new("cluster", () => ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("top", () => TopCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("backup", () => BackupCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("cert", () => CertCommand.Build(TimeProvider.System)),
+        new("user", () => UserCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("kv", () => KvCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("assert", () => AssertCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("ts", () => TsCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("bench", () => BenchCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("sim", () => SimulateCommand.Build()),
+        new("completion", () => CompletionCommand.Build()),
+    ];
+
     /// <summary>Runs one command line and returns the exit code.</summary>
     public static Task<int> RunAsync(IReadOnlyList<string> arguments, TextWriter output, TextWriter error) =>
         RunUntilAsync(arguments, output, error, CancellationToken.None);
@@ -36,7 +57,7 @@ internal static class CommandLine
     public static async Task<int> RunUntilAsync(
         IReadOnlyList<string> arguments, TextWriter output, TextWriter error, CancellationToken stop)
     {
-        var root = Root();
+        var root = RootFor(arguments is [var first, ..] ? first : null);
         if (arguments is [Suggestions.Verb, ..])
         {
             await output.WriteAsync(Suggestions.For(root, [.. arguments.Skip(1)]));
@@ -69,28 +90,18 @@ internal static class CommandLine
     }
 
     /// <summary>The tree.</summary>
-    public static RootCommand Root()
+    public static RootCommand Root() => RootFor(only: null);
+
+    /// <summary>If <paramref name="only"/> names a verb, the others are left out, which starts faster.</summary>
+    private static RootCommand RootFor(string? only)
     {
-        var root = new RootCommand("Trefoil: a clustered server for key-value data, assertions and time series.")
+        var root = new RootCommand("Trefoil: a clustered server for key-value data, assertions and time series.");
+        var isKnown = Array.Exists(Verbs, verb => verb.Name == only);
+        foreach (var verb in Array.FindAll(Verbs, verb => !isKnown || verb.Name == only))
         {
-            ServeCommand.Start(TimeProvider.System),
-            ServeCommand.Serve(TimeProvider.System),
-            GatewayCommand.Build(TimeProvider.System),
-            HealthCommand.Build(),
-            DemoCommand.Build(TimeProvider.System),
-            LocalCommand.Build(TimeProvider.System),
-            ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess),
-            TopCommand.Build(TimeProvider.System, Terminal.OfProcess),
-            BackupCommand.Build(TimeProvider.System, Terminal.OfProcess),
-            CertCommand.Build(TimeProvider.System),
-            UserCommand.Build(TimeProvider.System, Terminal.OfProcess),
-            KvCommand.Build(TimeProvider.System, Terminal.OfProcess),
-            AssertCommand.Build(TimeProvider.System, Terminal.OfProcess),
-            TsCommand.Build(TimeProvider.System, Terminal.OfProcess),
-            BenchCommand.Build(TimeProvider.System, Terminal.OfProcess),
-            SimulateCommand.Build(),
-            CompletionCommand.Build(),
-        };
+            root.Add(verb.Build());
+        }
+
         root.Options.OfType<VersionOption>().Single().Action = new PrintVersion();
         root.Options.OfType<HelpOption>().Single().Action = new HelpAction { MaxWidth = HelpWidth };
         return root;
@@ -122,6 +133,8 @@ internal static class CommandLine
 
             return failure.ExitCode;
         });
+
+    private sealed record Verb(string Name, Func<Command> Build);
 
     private sealed class PrintVersion : System.CommandLine.Invocation.SynchronousCommandLineAction
     {
