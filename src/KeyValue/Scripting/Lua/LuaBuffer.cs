@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Trefoil.KeyValue.Scripting.Lua;
@@ -82,9 +81,7 @@ internal sealed unsafe class LuaBuffer(LuaState state, Stack<LuaBuffer> pool) : 
 
     public void Free()
     {
-        NativeMemory.Free(_bytes);
-        state.Heap->Used -= _capacity;
-        _bytes = null;
+        _bytes = (byte*)state.Heap->Move(_bytes, (nuint)_capacity, 0);
         _capacity = 0;
     }
 
@@ -94,8 +91,8 @@ internal sealed unsafe class LuaBuffer(LuaState state, Stack<LuaBuffer> pool) : 
         state.Reserve(needed - _capacity);
         var room = _capacity + Math.Max(0, state.MemoryLimit - state.MemoryUsed);
         var capacity = (int)Math.Max(needed, Math.Min(Math.Max(KeptCapacity, _capacity * 3L / 2), room));
-        _bytes = (byte*)NativeMemory.Realloc(_bytes, (nuint)capacity);
-        state.Heap->Used += capacity - _capacity;
+        var moved = (byte*)state.Heap->Move(_bytes, (nuint)_capacity, (nuint)capacity);
+        _bytes = moved is null ? throw new InsufficientMemoryException() : moved;
         _capacity = capacity;
     }
 }

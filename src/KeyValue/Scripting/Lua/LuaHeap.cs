@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Trefoil.KeyValue.Scripting.Lua;
 
 /// <summary>
-/// The allocator of one state, in native memory. It counts bytes and keeps some small blocks for reuse.
+/// The allocator of one state, in native memory. It counts bytes and keeps some freed blocks for reuse.
 /// </summary>
 internal unsafe struct LuaHeap
 {
@@ -21,6 +21,7 @@ internal unsafe struct LuaHeap
 
     public bool IsKilled;
     public GCHandle<LuaState> Owner;
+    public LargeBlocks Large;
 
     private long _spareBytes;
     private fixed long _spare[Classes + 1];
@@ -30,22 +31,27 @@ internal unsafe struct LuaHeap
     {
         var heap = (LuaHeap*)data;
         oldSize = block is null ? 0 : oldSize;
-        if (newSize > oldSize && heap->MayRefuse && heap->Refuses((long)(newSize - oldSize)))
-        {
-            return null;
-        }
+        return newSize > oldSize && heap->MayRefuse && heap->Refuses((long)(newSize - oldSize))
+            ? null
+            : heap->Move(block, oldSize, newSize);
+    }
 
+    /// <summary>Allocates, resizes or frees a block without a look at the limit. Null if the system refuses.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void* Move(void* block, nuint oldSize, nuint newSize)
+    {
         void* moved = null;
         if (newSize != 0)
         {
-            var isLarge = newSize > Step * Classes && oldSize > Step * Classes;
-            moved = isLarge ? Resize(block, newSize) : heap->Take(newSize);
+            var isResized = newSize > Step * Classes && oldSize > Step * Classes
+                && (oldSize >= LargeBlocks.MinSize || newSize < LargeBlocks.MinSize);
+            moved = isResized ? Resize(block, newSize) : Take(newSize);
             if (moved is null)
             {
                 return null;
             }
 
-            if (isLarge)
+            if (isResized)
             {
                 block = null;
             }
@@ -57,10 +63,10 @@ internal unsafe struct LuaHeap
 
         if (block is not null)
         {
-            heap->Give(block, oldSize);
+            Give(block, oldSize);
         }
 
-        heap->Used += (long)newSize - (long)oldSize;
+        Used += (long)newSize - (long)oldSize;
         return moved;
     }
 
@@ -77,6 +83,7 @@ internal unsafe struct LuaHeap
         }
 
         _spareBytes = 0;
+        Large.Free();
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -107,7 +114,7 @@ internal unsafe struct LuaHeap
         var size = (bytes + Step - 1) / Step;
         if (size > Classes || _spare[size] == 0)
         {
-            return Resize(null, size * Step);
+            return bytes < LargeBlocks.MinSize ? Resize(null, size * Step) : TakeLarge(bytes);
         }
 
         var block = (long*)_spare[size];
@@ -116,8 +123,27 @@ internal unsafe struct LuaHeap
         return block;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void* TakeLarge(nuint bytes)
+    {
+        var spare = Large.Take((long)bytes);
+        var block = Resize(spare, bytes);
+        if (block is null)
+        {
+            Free(spare);
+        }
+
+        return block;
+    }
+
     private void Give(void* block, nuint bytes)
     {
+        if (bytes >= LargeBlocks.MinSize)
+        {
+            Large.Give(block, (long)bytes, Limit / 4);
+            return;
+        }
+
         var size = (bytes + Step - 1) / Step;
         if (size > Classes || _spareBytes >= MaxSpareBytes)
         {

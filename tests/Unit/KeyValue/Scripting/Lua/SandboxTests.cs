@@ -56,6 +56,20 @@ public sealed class SandboxTests : IDisposable
         Assert.Equal(LuaStatus.Killed, _state.Run("local t = {} setmetatable(t, {__call = t}) t()").Status);
     }
 
+    [Fact]
+    public unsafe void Large_blocks_are_reused_and_kept_up_to_a_quarter_of_the_limit()
+    {
+        _state.MemoryLimit = 16 << 20;
+        var result = _state.Run("local t = {} for i = 1, 9 do t[i] = ('x'):rep(1e6 + i) .. i end return t[7]:sub(-2)");
+        _state.Collect();
+        var kept = _state.Heap->Large.Bytes;
+        _state.Stack.PushString(new byte[1_000_000]);
+
+        Assert.Equal((LuaStatus.Ok, "x7"), result);
+        Assert.InRange(kept, 2 << 20, 4 << 20);
+        Assert.InRange(kept - _state.Heap->Large.Bytes, 1_000_000, 2_000_000);
+    }
+
     [Theory]
     [InlineData("('x'):rep(1e12)")]
     [InlineData("local s = 'x' while true do s = s .. s end")]
