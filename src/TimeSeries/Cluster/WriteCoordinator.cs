@@ -58,20 +58,45 @@ public sealed class WriteCoordinator
             return new PendingWrite(Task.FromResult(missing!), Task.CompletedTask);
         }
 
-        return NewFields.In(target, batch) is { Count: > 0 } fields
-            ? PendingWrite.After(_service.ChangeAsync(new StoreChange.KeepFields(database, target.Settings.Name, fields)), () => Send(database, target.Settings.Name, batch, level, within))
-            : Send(database, target.Settings.Name, batch, level, within);
+        var name = target.Settings.Name;
+        if (NewFields.In(target, batch) is not { Count: > 0 } fields)
+        {
+            return Send(database, name, batch, level, within);
+        }
+
+        // A write that an operator's shard state refuses must not fix the types of its fields.
+        var groups = GroupsOf(_router());
+        return groups.All.Any(group => group.Closed is { Owners.Count: > 0 })
+            && Refusal(new BatchSplitter(groups).Split(batch)) is { } refused
+            ? refused
+            : PendingWrite.After(
+                _service.ChangeAsync(new StoreChange.KeepFields(database, name, fields)),
+                () => Send(database, name, batch, level, within));
+    }
+
+    private OwnerGroups GroupsOf(ShardRouter router) =>
+        _groups is { } known && known.Router == router ? known : _groups = new OwnerGroups(router);
+
+    /// <summary>Null unless a part is for a shard that takes no writes.</summary>
+    private PendingWrite? Refusal(IReadOnlyList<BatchPart> parts)
+    {
+        if (parts.FirstOrDefault(part => part.Owners.Closed is not null)?.Owners.Closed is not { } closed)
+        {
+            return null;
+        }
+
+        var reason = $"shard {closed.Id} is {closed.State} and takes no writes now: nothing was stored, retry later";
+        return new PendingWrite(Task.FromResult<WriteResult>(TooFewCopies(new(0, 1), reason)), Task.CompletedTask);
     }
 
     private PendingWrite Send(string database, string policy, PointBatch batch, Consistency? level, TimeSpan within)
     {
         var router = _router();
-        var groups = _groups is { } known && known.Router == router ? known : _groups = new OwnerGroups(router);
-        var splitter = new BatchSplitter(groups);
+        var splitter = new BatchSplitter(GroupsOf(router));
         var parts = splitter.Split(batch);
-        if (parts.FirstOrDefault(part => part.Owners.Closed is not null)?.Owners.Closed is { } closed)
+        if (Refusal(parts) is { } refused)
         {
-            return new PendingWrite(Task.FromResult<WriteResult>(TooFewCopies(new(0, 1), $"shard {closed.Id} is {closed.State} and takes no writes now: nothing was stored, retry later")), Task.CompletedTask);
+            return refused;
         }
 
         var version = _clock().Packed;

@@ -11,7 +11,9 @@ namespace Trefoil.Cluster.TimeSeries;
 /// <summary>Takes shards of a running cluster through ReadOnly, Offline and Active. Database <c>k</c> has <c>load</c>.</summary>
 internal static class ShardStateSteps
 {
-    private const string Point = "load,writer=9 n=9i 9";
+    // A refused write must not fix the type of its new field.
+    private const string RefusedPoint = "load,writer=9 n=9i,added=true 9";
+    private const string Point = "load,writer=9 n=9i,added=1i 9";
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     /// <summary>The file has made the shard of <c>load</c> ReadOnly, and gives the first node a tag.</summary>
@@ -69,7 +71,7 @@ internal static class ShardStateSteps
 
     private static async Task RefusesAsync(InfluxClient client, string state)
     {
-        var (status, body) = await client.WriteAsync("k", Point, "&consistency=any");
+        var (status, body) = await client.WriteAsync("k", RefusedPoint, "&consistency=any");
         Assert.Equal(503, status);
         Assert.Contains($"is {state}", body, StringComparison.Ordinal);
         var sample = Remote.Series("__name__=load|writer=9", (9, 9));
