@@ -11,6 +11,7 @@ using Trefoil.Node.Security;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Node;
 
@@ -232,6 +233,8 @@ public sealed class NodeHost : IAsyncDisposable
     private static async Task<StartFailure?> ServeAsync(
         NodeContext node, Action stopRequested, CancellationToken cancellation)
     {
+        node.Status.Disk.Start((FileDisk)node.Disk, node.Config.DataDir, Timing.DiskStall(node.Config), node.Log);
+        node.Stops.Push(Stop(node.Status.Disk.Dispose));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
         if ((failure ??= await StartCoreAsync(node, cancellation)) is not null)
         {

@@ -179,6 +179,12 @@ internal static partial class NodeLog
     [LoggerMessage(38, LogLevel.Information, "announcing {Host} instead of {Wildcard}; announce_host chooses another")]
     public static partial void Announcing(ILogger log, string host, string wildcard);
 
+    [LoggerMessage(170, LogLevel.Error, "{Stall}. This node gives up its roles until the disk answers")]
+    public static partial void DiskStalled(ILogger log, string stall);
+
+    [LoggerMessage(171, LogLevel.Information, "the disk answers again")]
+    public static partial void DiskResumed(ILogger log);
+
     [LoggerMessage(61, LogLevel.Warning, "{Note}")]
     public static partial void ConfigurationNote(ILogger log, string note);
 

@@ -15,6 +15,8 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     /// <summary>The stores in which damage was found and not repaired.</summary>
     public DamageReports Damage { get; } = new(config);
 
+    public DiskWatch Disk { get; } = new();
+
     public HandOverWatch HandOver { get; } = new(cluster);
 
     /// <summary>Null until all have started.</summary>
@@ -70,6 +72,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
 
         string?[] reasons =
         [
+            Disk.Stall,
             .. Damage.Reasons,
             .. models!.Select(model => model.Unready()),
             cluster.Topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,

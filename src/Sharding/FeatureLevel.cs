@@ -52,8 +52,14 @@ internal static class FeatureLevel
     /// <summary>The setting that makes time-series shards ReadOnly or Offline, which older nodes would ignore.</summary>
     public const int ShardStates = 2;
 
+    /// <summary>The file that marks unsynced acknowledgements, and log positions that are no witness.</summary>
+    public const int Witnesses = 3;
+
+    /// <summary>A relay may pass a connection to the primary through a third node.</summary>
+    public const int RelayDetours = 3;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Newest = ManagedPlacement;
+    public const int Newest = 3;
 
     public static int Of(Topology topology) => Parse(topology.SettingOf(Key));
 

@@ -20,9 +20,13 @@ public sealed class FileDisk : IDisk
     /// <summary>Told the path and the duration of each sync of a file, on the thread that synced.</summary>
     internal Action<string, TimeSpan>? Synced { get; set; }
 
+    /// <summary>Writes, syncs and changes of names that have not returned.</summary>
+    internal PendingCalls Pending { get; } = new();
+
     /// <inheritdoc/>
     public IDiskFile Open(string path, bool create)
     {
+        using var call = Pending.Begin(path);
         var mode = create ? FileMode.OpenOrCreate : FileMode.Open;
         var handle = File.OpenHandle(Full(path), mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
         if (!OperatingSystem.IsWindows() && PrivatePaths.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
@@ -37,7 +41,7 @@ public sealed class FileDisk : IDisk
             }
         }
 
-        return new OpenFile(Full(path), handle, took => Synced?.Invoke(path, took));
+        return new OpenFile(this, path, handle);
     }
 
     /// <inheritdoc/>
@@ -61,7 +65,12 @@ public sealed class FileDisk : IDisk
     public void Delete(string path) => File.Delete(Full(path));
 
     /// <inheritdoc/>
-    public void Rename(string from, string to) => File.Move(Full(from), Full(to), overwrite: true);
+    public void Rename(string from, string to)
+    {
+        // Freeing the blocks of a large target takes time on a healthy disk too.
+        using var call = Pending.Begin(to, new FileInfo(Full(to)) is { Exists: true } target ? target.Length : 0);
+        File.Move(Full(from), Full(to), overwrite: true);
+    }
 
     /// <inheritdoc/>
     public void CreateDirectory(string path)
@@ -84,7 +93,11 @@ public sealed class FileDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public void SyncDirectory(string directory) => FileSync.Directory(Full(directory));
+    public void SyncDirectory(string directory)
+    {
+        using var call = Pending.Begin(directory);
+        FileSync.Directory(Full(directory));
+    }
 
     private string Full(string path)
     {
@@ -94,8 +107,11 @@ public sealed class FileDisk : IDisk
             : throw new ArgumentException($"The path '{path}' leads out of the disk's root.", nameof(path));
     }
 
-    private sealed class OpenFile(string path, SafeFileHandle handle, Action<TimeSpan> synced) : IDiskFile
+    private sealed class OpenFile(FileDisk disk, string path, SafeFileHandle handle) : IDiskFile
     {
+        private readonly string _fullPath = disk.Full(path);
+        private long _unsynced;
+
         public long Length => RandomAccess.GetLength(handle);
 
         public int Read(long offset, Span<byte> destination)
@@ -115,15 +131,24 @@ public sealed class FileDisk : IDisk
             return total;
         }
 
-        public void Write(long offset, ReadOnlySpan<byte> source) => RandomAccess.Write(handle, source, offset);
+        public void Write(long offset, ReadOnlySpan<byte> source)
+        {
+            using var call = disk.Pending.Begin(path, source.Length);
+            RandomAccess.Write(handle, source, offset);
+            Interlocked.Add(ref _unsynced, source.Length);
+        }
 
         public void Truncate(long length) => RandomAccess.SetLength(handle, length);
 
         public void Sync()
         {
             var began = TimeProvider.System.GetTimestamp();
-            FileSync.Data(handle, path);
-            synced(TimeProvider.System.GetElapsedTime(began));
+            using (disk.Pending.Begin(path, Interlocked.Exchange(ref _unsynced, 0)))
+            {
+                FileSync.Data(handle, _fullPath);
+            }
+
+            disk.Synced?.Invoke(path, TimeProvider.System.GetElapsedTime(began));
         }
 
         public void Dispose() => handle.Dispose();

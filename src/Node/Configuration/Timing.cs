@@ -36,6 +36,10 @@ internal static class Timing
         HeartbeatInterval = TimeSpan.FromMilliseconds(Math.Min(100, config.ElectionTimeoutMs / 3)),
     };
 
+    /// <summary>After this long a disk call counts as hung: 2 s by default, and longer with a longer lease.</summary>
+    public static TimeSpan DiskStall(NodeConfig config) =>
+        TimeSpan.FromMilliseconds(Math.Max(config.LeaseMs, ClusterLease.DefaultMs) + 500.0);
+
     public static SwimConfig Swim(NodeConfig config) => config.SwimSuspicionTimeoutMs == 0
         ? Probing(config)
         : Probing(config) with { SuspicionMultiplier = (int)Math.Ceiling(SuspicionIntervals(config)) };
