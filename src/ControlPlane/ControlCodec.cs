@@ -69,7 +69,7 @@ public static class ControlCodec
                 writer.Varint(grant.Epoch);
                 break;
             case ControlMessage.ShardPosition told:
-                writer.Byte(17);
+                writer.Byte(told.Position.IsIncomplete ? (byte)18 : (byte)17);
                 writer.Node(told.Shard);
                 writer.Varint(told.Epoch);
                 writer.Varint(told.Position.Epoch);
@@ -106,12 +106,16 @@ public static class ControlCodec
             14 => new ControlMessage.InviteRefused(ReadRequest(ref reader), reader.Text(MaxText)),
             15 => new ControlMessage.LeaseRequest(reader.Node(), reader.Varint(), reader.Bool(), reader.Varint()),
             16 => new ControlMessage.LeaseGrant(reader.Varint(), reader.Node(), reader.Varint()),
-            17 => new ControlMessage.ShardPosition(
-                reader.Node(), reader.Varint(), new LogPosition(reader.Varint(), reader.Varint(), reader.Bool())),
+            17 => ReadPosition(ref reader, isIncomplete: false),
+            18 => ReadPosition(ref reader, isIncomplete: true),
             _ => null,
         };
         return reader.Ended ? message : null;
     }
+
+    private static ControlMessage.ShardPosition ReadPosition(ref ByteReader reader, bool isIncomplete) => new(
+        reader.Node(), reader.Varint(),
+        new LogPosition(reader.Varint(), reader.Varint(), reader.Bool()) { IsIncomplete = isIncomplete });
 
     private static void WriteJoining(ByteWriter writer, ControlMessage message)
     {

@@ -27,6 +27,9 @@ public abstract record ControlInput
     /// <summary>This node is stopping: if it is the Raft leader, another voter is to take over now.</summary>
     internal sealed record StepDown : ControlInput;
 
+    /// <summary>This node's disk hangs, or answers again. Meanwhile the node leads neither its shard nor Raft.</summary>
+    internal sealed record DiskStalled(bool IsStalled) : ControlInput;
+
     /// <summary>CLUSTER RESET: leave and become lone; HARD also takes a new node id. Answered under <paramref name="Token"/>.
     /// <paramref name="NowMs"/> is the wall clock, milliseconds since 1970.</summary>
     public sealed record Reset(ulong Token, bool Hard, long NowMs) : ControlInput;

@@ -117,6 +117,7 @@ public sealed class ControlNode
             case ControlInput.EpochDeclined declined: _shard.DeclineEpoch(declined); break;
             case ControlInput.KeepsRanges told: _ranges[(int)told.Kind].Configure(told); break;
             case ControlInput.StepDown: _group.TransferLeadership(); break;
+            case ControlInput.DiskStalled disk: _local.IsDiskStalled = disk.IsStalled; break;
             case ControlInput.Unreachable gone: _group.ReportUnreachable(gone.Address); break;
         }
     }
@@ -225,7 +226,7 @@ public sealed class ControlNode
         _deltas.Push();
         if (_publisher.IsBehind)
         {
-            _shard.RememberVictory();
+            _shard.RememberEpoch();
             _publisher.Publish();
         }
 
@@ -234,6 +235,11 @@ public sealed class ControlNode
 
     private void Housekeep()
     {
+        if (_local.IsDiskStalled)
+        {
+            _group.TransferLeadership();
+        }
+
         _proposals.Retry();
         _offer.Retry();
         _meetings.Retry();

@@ -9,10 +9,14 @@ namespace Trefoil.ControlPlane;
 /// <param name="MayLose">Records that somebody who answered has and the winner has not; above 0 only if an operator forced it.</param>
 internal sealed record ElectionOutcome(NodeId Winner, IReadOnlyList<NodeId> ReplicaSet, ulong MayLose)
 {
+    /// <summary>Too few members still had what they acknowledged, so nobody knows whether the winner has all of it.</summary>
+    public bool LacksWitnesses { get; init; }
+
     /// <summary>One line for the log.</summary>
     public string Describe(ShardRecord shard) =>
         $"{Winner} to lead shard {shard.Id} in epoch {shard.Epoch}, replica set of {ReplicaSet.Count}, before it {shard.Primary}"
-        + (shard.IsForced ? $"; forced: at least {MayLose} records may be lost" : "");
+        + (shard.IsForced ? $"; forced: at least {MayLose} records may be lost"
+            : LacksWitnesses ? "; too few witnesses: acknowledged writes may be lost" : "");
 }
 
 /// <summary>Decides elections: a pure function of the shard and of what its members said (correctness.md, 1).</summary>
@@ -20,6 +24,8 @@ internal sealed record ElectionOutcome(NodeId Winner, IReadOnlyList<NodeId> Repl
 /// An acknowledged record is held by `required` members of C. Any |C| − required + 1 of them include one that holds it, and since those are fenced, no more
 /// records can be acknowledged behind the back of the election: so the highest (epoch, LSN) among them holds all. In asynchronous mode nobody was
 /// promised anything: whoever answers within half a second is compared.
+/// <para>Only witnesses count towards that number: members that still have all that they acknowledged. With too few of them
+/// the election waits for every member of C, and takes the longest log.</para>
 /// </remarks>
 internal static class ElectionRules
 {
@@ -39,7 +45,10 @@ internal static class ElectionRules
     /// The shard has no slot and one member (<see cref="Topology.IsVacant"/>). Then half a copy wins as well: nobody can complete it, and whoever has it
     /// lets go of it as it begins.
     /// </param>
-    public static ElectionOutcome? Decide(ShardRecord shard, ShardVotes votes, bool isLeaseOver, Func<NodeId, bool> isAlive, TimeSpan now, bool isVacant = false)
+    /// <param name="members">All members of the shard; null: only those of the replica set.</param>
+    public static ElectionOutcome? Decide(
+        ShardRecord shard, ShardVotes votes, bool isLeaseOver, Func<NodeId, bool> isAlive, TimeSpan now, bool isVacant = false,
+        IEnumerable<NodeId>? members = null)
     {
         // Fenced itself, the old primary answers nobody any more: then its lease does not matter.
         if (!isLeaseOver && !votes.Positions.ContainsKey(shard.Primary))
@@ -53,11 +62,12 @@ internal static class ElectionRules
         }
 
         var answered = shard.ReplicaSet.Where(votes.Positions.ContainsKey).ToList();
+        var witnesses = answered.FindAll(member => !votes.Positions[member].IsIncomplete);
         var missing = shard.ReplicaSet.Any(member => !votes.Positions.ContainsKey(member) && isAlive(member));
-        var needed = shard.Mode == ReplicationMode.Asynchronous
-            ? missing && now - votes.Since < Patience ? int.MaxValue : 1
-            : ShardRecord.ToFence(shard.Mode, shard.ReplicaSet.Count);
-        if (answered.Count < needed)
+        var isAsynchronous = shard.Mode == ReplicationMode.Asynchronous;
+        var needed = isAsynchronous ? 1 : ShardRecord.ToFence(shard.Mode, shard.ReplicaSet.Count);
+        if (isAsynchronous ? answered.Count == 0 || (missing && now - votes.Since < Patience)
+            : witnesses.Count < needed && answered.Count < shard.ReplicaSet.Count)
         {
             return null;
         }
@@ -71,13 +81,30 @@ internal static class ElectionRules
             return null;
         }
 
+        // Where copies count unsynced, the primary has all that it acknowledged.
+        var lacksWitnesses = witnesses.Count < needed && !witnesses.Contains(shard.Primary);
         var best = answered.Select(member => votes.Positions[member]).Max();
+        if (lacksWitnesses)
+        {
+            // A member outside the set may have what the set has lost. Another epoch could be another shard's.
+            var outsiders = (members ?? []).Except(shard.ReplicaSet).ToList();
+            if (outsiders.Exists(member => !votes.Positions.ContainsKey(member) && isAlive(member))
+                && now - votes.EnoughSince < Patience)
+            {
+                return null;
+            }
+
+            answered.AddRange(outsiders.Where(member => votes.Positions.TryGetValue(member, out var other)
+                && other.IsUsable && other.Epoch == best.Epoch && other.Epoch > 0 && other > best));
+            best = answered.Select(member => votes.Positions[member]).Max();
+        }
+
         var winner = answered
             .Where(member => votes.Positions[member].CompareTo(best) == 0 && (votes.Positions[member].IsUsable || isVacant))
             .OrderBy(member => member == shard.Candidate ? 0 : member == shard.Primary ? 1 : 2)
             .Cast<NodeId?>()
             .FirstOrDefault();
-        return winner is { } chosen ? Outcome(shard, votes, chosen, best) : null;
+        return winner is { } chosen ? Outcome(shard, votes, chosen, best) with { LacksWitnesses = lacksWitnesses } : null;
     }
 
     private static ElectionOutcome Outcome(ShardRecord shard, ShardVotes votes, NodeId winner, LogPosition position)

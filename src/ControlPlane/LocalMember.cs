@@ -19,6 +19,8 @@ internal sealed class LocalMember(
 
     public Identity Identity { get; set; } = identity;
 
+    public bool IsDiskStalled { get; set; }
+
     public TopologyMachine Machine { get; private set; } = new();
 
     public DeltaWindow Window { get; } = new(config.KeepEntries);

@@ -60,12 +60,12 @@ internal sealed class ShardElections(
             {
                 _votes.Remove(id);
             }
-            else if (ElectionRules.Decide(shard, votes, leases.IsOver(id), members.IsAlive, now, map.IsVacant(shard))
-                is { } won && !proposals.Has<TopologyCommand.Promote>(promote => promote.Shard == id))
+            else if (ElectionRules.Decide(
+                shard, votes, leases.IsOver(id), members.IsAlive, now, map.IsVacant(shard),
+                map.MembersOf(shard).Select(member => member.Id)) is { } won
+                && !proposals.Has<TopologyCommand.Promote>(promote => promote.Shard == id))
             {
-                local.Note(ControlEvent.Promoting, won.Describe(shard));
-                proposals.Propose(
-                    new TopologyCommand.Promote(local.NextRequest(), id, shard.Epoch, won.Winner, won.ReplicaSet));
+                Promote(shard, won);
             }
         }
     }
@@ -83,6 +83,20 @@ internal sealed class ShardElections(
     }
 
     public void OnLeadershipChanged() => _votes.Clear();
+
+    /// <summary>A possible loss is committed first, so that no primary serves before it is on record.</summary>
+    private void Promote(ShardRecord shard, ElectionOutcome won)
+    {
+        if (won.LacksWitnesses && local.Topology.HoldsKeys(shard))
+        {
+            var nowMs = local.Config.StartedAtMs + (long)local.Now.TotalMilliseconds;
+            proposals.Propose(new PossibleLoss(shard.Id, shard.Epoch, nowMs).Command(local.NextRequest()));
+        }
+
+        local.Note(ControlEvent.Promoting, won.Describe(shard));
+        proposals.Propose(
+            new TopologyCommand.Promote(local.NextRequest(), shard.Id, shard.Epoch, won.Winner, won.ReplicaSet));
+    }
 
     private void Begin(ShardRecord shard)
     {

@@ -19,7 +19,7 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
     private LogPosition? _position;
     private ulong _reportedEpoch;
     private TimeSpan _nextReport;
-    private ulong _wonEpoch;
+    private ulong _savedEpoch;
 
     private ShardRecord? Shard => local.Cluster.IsNone ? null : local.Topology.ShardOf(local.Id);
 
@@ -27,10 +27,10 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
 
     private TimeSpan Lease => ClusterLease.LengthIn(local.Topology, local.Config);
 
-    /// <summary>As a primary, asks at once in a new epoch, then periodically.</summary>
+    /// <summary>As a primary, asks at once in a new epoch, then periodically. One whose disk hangs lets a replica take over.</summary>
     public void RequestLease(bool isOffered)
     {
-        if (isOffered || LedShard is not { } shard)
+        if (isOffered || LedShard is not { } shard || (local.IsDiskStalled && shard.ReplicaSet.Count > 1))
         {
             _requestedEpoch = 0;
             return;
@@ -99,18 +99,22 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
         }
     }
 
-    /// <summary>Saves a victory before it is published, so a later process cannot begin the epoch again.</summary>
-    public void RememberVictory()
+    /// <summary>
+    /// Saves a new primary before it is published. So a later process cannot begin the epoch again, and never follows an
+    /// older primary than this one did. A replica that reported in the election has saved the epoch already.
+    /// </summary>
+    public void RememberEpoch()
     {
-        if (LedShard is { } shard && shard.Epoch == _reportedEpoch && _wonEpoch != shard.Epoch)
+        if (Shard is { IsElecting: false } shard && _savedEpoch != shard.Epoch
+            && (shard.Epoch == _reportedEpoch) == (shard.Primary == local.Id))
         {
-            _wonEpoch = shard.Epoch;
+            _savedEpoch = shard.Epoch;
             local.SaveTopology(durable: true);
         }
     }
 
     /// <summary>Epochs are numbers of one cluster: the next may come to the same ones.</summary>
-    public void ForgetCluster() => (_position, _reportedEpoch, _wonEpoch, _requestedEpoch) = (null, 0, 0, 0);
+    public void ForgetCluster() => (_position, _reportedEpoch, _savedEpoch, _requestedEpoch) = (null, 0, 0, 0);
 
     /// <summary>Saves the topology first, so that this node refuses older epochs even after a restart.</summary>
     private void Report(ShardRecord shard, LogPosition position)

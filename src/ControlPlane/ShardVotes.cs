@@ -8,6 +8,9 @@ namespace Trefoil.ControlPlane;
 /// <param name="IsUsable">False while what it holds is no state of a single moment (a snapshot not yet followed to its end): it can serve nobody.</param>
 public readonly record struct LogPosition(ulong Epoch, ulong Lsn, bool IsUsable) : IComparable<LogPosition>
 {
+    /// <summary>The member may have lost records that it acknowledged. It may win, but it is no witness.</summary>
+    internal bool IsIncomplete { get; init; }
+
     /// <summary>By epoch, then LSN: the higher one holds all that the lower one may have acknowledged.</summary>
     public int CompareTo(LogPosition other) => Epoch != other.Epoch ? Epoch.CompareTo(other.Epoch) : Lsn.CompareTo(other.Lsn);
 

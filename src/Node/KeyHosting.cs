@@ -67,6 +67,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         }
 
         node.Probes.Keys = server;
+        node.Status.Disk.Changed += server.SetDiskStalled;
         if (HeapLimit.Given > 0)
         {
             KeyNotices.MemoryLimited(

@@ -6,6 +6,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
+using Trefoil.Replication;
 using Trefoil.Sharding;
 using Trefoil.Storage;
 
@@ -29,6 +30,7 @@ internal static class KeyRecovery
             Follows = config.ClusterFile.Length == 0,
             HasPeers = config.ClusterFile.Length == 0 && topology.ShardOf(cluster.Self) is { } shard
                 && topology.MembersOf(shard).Count() > 1,
+            PageCache = PageCache.NameOf(config.DataDir),
             MemoryRoom = HeapLimit.KeyRoom,
             MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
                 && !known.IsVolatile(),
@@ -54,6 +56,11 @@ internal static class KeyRecovery
         if (recovery.TornBytes > 0)
         {
             NodeLog.KeyLogTorn(log, recovery.TornBytes, recovery.TornAt);
+        }
+
+        if (storage.Mark.Mark == AckMark.Incomplete)
+        {
+            NodeLog.KeysIncomplete(log);
         }
 
         return storage;

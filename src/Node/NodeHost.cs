@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Assertions;
@@ -286,6 +287,7 @@ public sealed class NodeHost : IAsyncDisposable
         node.Calls = await PeerCalls.ServeAsync(node, transport ?? control!.Transport, cancellation);
         if (control?.Source is { } source)
         {
+            node.Status.Disk.Changed += isStalled => control.Control.Post(new ControlInput.DiskStalled(isStalled));
             node.Calls.Refusal = () => Readiness.Removal(source.Topology, source.Self);
 
             // Until then the topology is empty or an old copy, and no client may see it.

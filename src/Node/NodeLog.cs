@@ -185,6 +185,14 @@ internal static partial class NodeLog
     [LoggerMessage(171, LogLevel.Information, "the disk answers again")]
     public static partial void DiskResumed(ILogger log);
 
+    [LoggerMessage(172, LogLevel.Warning, "keys: acknowledged writes may be lost in shard {Shard} before epoch {Epoch}: "
+        + "too many of its members lost unsynced data at once. replication_ack = durable prevents this")]
+    public static partial void WritesMayBeLost(ILogger log, string shard, ulong epoch);
+
+    [LoggerMessage(173, LogLevel.Warning, "keys: the last run ended without syncing, and its machine or mount with it. "
+        + "This node does not count in elections until it has caught up with a primary")]
+    public static partial void KeysIncomplete(ILogger log);
+
     [LoggerMessage(61, LogLevel.Warning, "{Note}")]
     public static partial void ConfigurationNote(ILogger log, string note);
 

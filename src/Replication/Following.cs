@@ -30,6 +30,9 @@ internal sealed class Following(NodeId primary, ulong epoch)
 
     public bool AckDue { get; set; }
 
+    /// <summary>The last LSN said to be held.</summary>
+    public ulong ToldHeld { get; set; }
+
     /// <summary>The last durable LSN said.</summary>
     public ulong ToldDurable { get; set; }
 

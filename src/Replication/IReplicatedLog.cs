@@ -9,8 +9,23 @@ public interface IReplicatedLog
     /// <summary>Oldest record that <see cref="Read"/> still gives; <see cref="LastLsn"/> + 1 if none.</summary>
     ulong FirstLsn { get; }
 
-    /// <summary>Newest record handed to the kernel.</summary>
+    /// <summary>Newest record that was committed.</summary>
     ulong LastLsn { get; }
+
+    /// <summary>Newest record that survives the end of the process; at most <see cref="LastLsn"/>.</summary>
+    internal ulong WrittenLsn => LastLsn;
+
+    /// <summary>As a primary, this log holds every reply back until it is synced, whatever is acknowledged.</summary>
+    internal bool SyncsBeforeReplies => false;
+
+    /// <summary>Durable when the setter returns. After a start it is what became of the mark that was set last.</summary>
+    internal AckMark Mark
+    {
+        get => AckMark.Synced;
+        set
+        {
+        }
+    }
 
     /// <summary>Newest record that survives a loss of power; at most <see cref="LastLsn"/>.</summary>
     ulong DurableLsn { get; }
@@ -57,10 +72,10 @@ public interface IReplicatedLog
     /// <summary>What was unknown in the last record that <see cref="Append"/> refused.</summary>
     internal string Refused => "a kind";
 
-    /// <summary>Replica: false while memory is full. Records are then ignored, as if they had been lost.</summary>
+    /// <summary>Replica: false while memory is full or the disk is far behind. Records are then ignored, as if they had been lost.</summary>
     internal bool HasRoom => true;
 
-    /// <summary>Replica: hands what was appended to the kernel; afterwards <see cref="LastLsn"/> is the last one appended.</summary>
+    /// <summary>Replica: ends a batch of records; afterwards <see cref="LastLsn"/> is the last one appended.</summary>
     void Commit();
 
     /// <summary>

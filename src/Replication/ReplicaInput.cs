@@ -47,5 +47,15 @@ public abstract record ReplicaInput
     public sealed record HandOverAsked(ulong Token, NodeId To) : ReplicaInput;
 
     /// <summary>A setting changed.</summary>
-    public sealed record Settings(AckKind Ack) : ReplicaInput;
+    public sealed record Settings(AckKind Ack) : ReplicaInput
+    {
+        /// <summary>The cluster's feature level lets members record that they acknowledge unsynced records.</summary>
+        internal bool KeepsMark { get; init; }
+
+        internal static Settings Of(Topology topology) =>
+            new(topology.SettingOf(PortableSettings.AckKey) == "durable" ? AckKind.Durable : AckKind.Received)
+            {
+                KeepsMark = FeatureLevel.Of(topology) >= FeatureLevel.Witnesses,
+            };
+    }
 }

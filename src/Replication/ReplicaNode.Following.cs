@@ -36,7 +36,7 @@ public sealed partial class ReplicaNode
         (follow.Session, follow.Linked, follow.HelloAt, follow.Receiving) = (NextNumber(), false, at, null);
         follow.OpenedAt = _log.LastLsn;
         follow.NextLsn = _log.LastLsn + 1;
-        follow.ToldDurable = 0;
+        (follow.ToldHeld, follow.ToldDurable) = (0, 0);
         follow.AckDue = false;
         follow.Partial.Clear();
     }
@@ -65,10 +65,17 @@ public sealed partial class ReplicaNode
         {
             case ReplicaMessage.Heartbeat heartbeat:
                 (follow.PrimaryLsn, follow.AckedLsn) = (heartbeat.LastLsn, heartbeat.AckedLsn);
+                _own.HeardPrimary(follow.Session, heartbeat.LastLsn);
                 follow.AckDue = true;
                 break;
             case ReplicaMessage.Records records when follow.Receiving is null && _installing is null && _log.HasRoom:
-                if (!TakeRecords(follow, records, effects))
+                var next = follow.NextLsn;
+                if (TakeRecords(follow, records, effects))
+                {
+                    // New records are acknowledged when they count, which may take a sync.
+                    follow.AckDue |= _own.CountsUnsynced || follow.NextLsn == next;
+                }
+                else
                 {
                     _malformed++;
                     Note(ReplicaEvent.Malformed, $"records from {records.From}: starting over", effects);
@@ -95,7 +102,6 @@ public sealed partial class ReplicaNode
     /// <returns>False if the bytes are malformed.</returns>
     private bool TakeRecords(Following follow, ReplicaMessage.Records records, List<ReplicaEffect> effects)
     {
-        follow.AckDue = true;
         var bytes = records.Bytes.Span;
         var lsn = records.From.Lsn;
         if (records.From.Offset > 0)
@@ -264,7 +270,8 @@ public sealed partial class ReplicaNode
         {
             SayHello(follow, effects);
         }
-        else if (follow.AckDue || (_log.DurableLsn > follow.ToldDurable && follow.Receiving is null))
+        else if (follow.AckDue
+            || (follow.Receiving is null && (_own.Position > follow.ToldHeld || _log.DurableLsn > follow.ToldDurable)))
         {
             Acknowledge(follow, effects);
         }
@@ -293,11 +300,12 @@ public sealed partial class ReplicaNode
             return;
         }
 
-        follow.ToldDurable = _log.DurableLsn;
+        (follow.ToldHeld, follow.ToldDurable) = (_own.Position, _log.DurableLsn);
         var next = new LogCursor(follow.NextLsn, follow.Partial.Length);
         effects.Add(new ReplicaEffect.Send(
             follow.Primary,
             new ReplicaMessage.Ack(
-                follow.Epoch, follow.Session, next, Math.Min(_log.LastLsn, follow.NextLsn - 1), follow.ToldDurable, _log.ConsistentLsn)));
+                follow.Epoch, follow.Session, next, Math.Min(follow.ToldHeld, follow.NextLsn - 1), follow.ToldDurable,
+                _log.ConsistentLsn)));
     }
 }

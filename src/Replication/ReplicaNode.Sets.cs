@@ -89,14 +89,14 @@ public sealed partial class ReplicaNode
         _positions.Clear();
         foreach (var id in set)
         {
-            _positions.Add(id == Self ? OwnPosition() : _lead!.Find(id)?.Position(_ack) ?? 0);
+            _positions.Add(id == Self ? _own.Position : _lead!.Find(id)?.Position(_own.Ack) ?? 0);
         }
 
         _positions.Sort();
-        return _positions[^required];
-    }
 
-    private ulong OwnPosition() => _ack == AckKind.Received ? _log.LastLsn : _log.DurableLsn;
+        // Copies that are not synced may all be lost at once. Then the primary's own must be among them (ElectionRules).
+        return _own.Ack == AckKind.Durable ? _positions[^required] : Math.Min(_positions[^required], _own.Position);
+    }
 
     /// <summary>Proposes the set that should be, unless it is; and something at all while the outcome of a proposal is unknown.</summary>
     private void TendSet(Leadership lead, List<ReplicaEffect> effects)

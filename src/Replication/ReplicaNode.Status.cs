@@ -18,6 +18,7 @@ public sealed partial class ReplicaNode
         Serving = _lead?.Serving ?? false,
         Paused = _lead?.HandOver is not null,
         Fenced = _fenced,
+        IsIncomplete = _own.IsIncomplete,
         LacksCopies = _lead is not null && LacksCopies(_lead),
         Primary = _view?.Primary ?? NodeId.None,
         AckedLsn = _lead is { } leading ? AckedOf(leading) : _follow?.AckedLsn ?? 0,

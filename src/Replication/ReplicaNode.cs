@@ -15,10 +15,10 @@ public sealed partial class ReplicaNode
 {
     private readonly ReplicationConfig _config;
     private readonly IReplicatedLog _log;
+    private readonly OwnCopy _own;
     private ByteWriter _writer = new(4096);
     private TimeSpan _now;
     private TimeSpan _nextHousekeeping;
-    private AckKind _ack;
     private ClusterId _cluster;
     private ShardView? _view;
     private ReplicationMode _wanted;
@@ -38,7 +38,7 @@ public sealed partial class ReplicaNode
         ArgumentNullException.ThrowIfNull(config);
         ArgumentNullException.ThrowIfNull(log);
         (Self, _config, _log, _now) = (self, config, log, now);
-        _ack = config.Ack;
+        _own = new OwnCopy(log, config.Ack);
         _log.Follow();
     }
 
@@ -53,12 +53,12 @@ public sealed partial class ReplicaNode
         : _nextHousekeeping;
 
     /// <summary>
-    /// A primary that serves, with no hand-over, snapshot or change of its set under way. Before the
-    /// <see cref="Deadline"/>, a tick then only ships and acknowledges: it touches neither the disk nor a slot.
+    /// A primary that serves, with no hand-over, snapshot or change of its set under way, or a replica that takes records.
+    /// Before the <see cref="Deadline"/>, a tick then only ships and acknowledges: it touches neither the disk nor a slot.
     /// </summary>
-    internal bool IsSteady =>
-        _lead is { Serving: true, HandOver: null, Transfers.Count: 0, Proposals.Count: 0 } lead
-        && !lead.Followers.Exists(static follower => follower.State == FollowerState.WaitSnapshot);
+    internal bool IsSteady => _follow is not null ? _follow.Linked && !_uncommitted
+        : _lead is { Serving: true, HandOver: null, Transfers.Count: 0, Proposals.Count: 0 } lead
+            && !lead.Followers.Exists(static follower => follower.State == FollowerState.WaitSnapshot);
 
     /// <summary>A replica of a known primary: each tick reports all that the inputs before it appended.</summary>
     internal bool IsFollowing => _follow is not null;
@@ -96,7 +96,8 @@ public sealed partial class ReplicaNode
                 AskHandOver(asked, effects);
                 break;
             case ReplicaInput.Settings settings:
-                _ack = settings.Ack;
+                (_own.Ack, _own.KeepsMark) = (settings.Ack, settings.KeepsMark);
+                SettleOwnCopy();
                 break;
         }
     }
@@ -110,6 +111,7 @@ public sealed partial class ReplicaNode
         if (due)
         {
             _nextHousekeeping = _now + _config.Housekeeping;
+            SettleOwnCopy();
         }
 
         if (_view is { IsElecting: true })
@@ -227,6 +229,8 @@ public sealed partial class ReplicaNode
     /// </remarks>
     private bool MayBegin(ShardView view) =>
         view.Epoch > _floor && _electionSeen == view.Epoch && _installing is null && (IsWhole || view.IsVacant) && _log.History.LastEpoch(_cluster) < view.Epoch;
+
+    private void SettleOwnCopy() => _own.Settle(_cluster, _view, _lead is not null, _installing is null ? _follow : null);
 
     /// <summary>What is here is a state that the log was in.</summary>
     private bool IsWhole => _log.ConsistentLsn <= _log.LastLsn;

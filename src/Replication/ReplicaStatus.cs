@@ -138,4 +138,7 @@ public sealed record ReplicaStatus
 
     /// <summary>Primary of a managed cluster: no in-sync replica responds, so new writes must wait.</summary>
     internal bool LacksCopies { get; init; }
+
+    /// <summary>It may have lost records that it acknowledged, and has not caught up with a primary since.</summary>
+    internal bool IsIncomplete { get; init; }
 }

@@ -108,7 +108,8 @@ internal static class ShardRules
 
         var elected = shard with { IsElecting = false, Candidate = NodeId.None, IsForced = false, ReplicaSet = Sorted(promote.ReplicaSet) };
         var next = Led(topology, elected, promote.Node);
-        return (shard.IsForced ? MigrationRules.Doubted(next, shard.Id) : next, CommandResult.Ok);
+        var mayHaveLost = shard.IsForced || PossibleLoss.Affects(topology, shard);
+        return (mayHaveLost ? MigrationRules.Doubted(next, shard.Id) : next, CommandResult.Ok);
     }
 
     /// <summary>A shard of its own for a node that has just become a member, or whose shard has <paramref name="ended"/>.</summary>

@@ -66,6 +66,7 @@ internal sealed partial class FaultInjector(Simulation world, Prng random)
         Repeat(now.DiskFailures, FailDisk);
         Repeat(now.FullDisks, FillDisk);
         Repeat(now.SlowDisks, SlowDisk);
+        Repeat(now.HungDisks, () => Any().Hang.Begin(random.Between(TimeSpan.FromSeconds(0.5), now.MaxHang)));
         Repeat(now.BitFlips, FlipBit);
         Repeat(now.ClockJumps, SetClock);
     }

@@ -52,7 +52,7 @@ internal sealed partial record FaultPlan
                 ],
             },
         };
-        return DrawClocks(random, plan);
+        return DrawClocks(random, plan) with { HungDisks = Every(random, 0.3, 8, 30) };
     }
 
     /// <summary>What of this happens in one phase of faults: some of the kinds, and messages' fates at some of their strength.</summary>
@@ -78,6 +78,7 @@ internal sealed partial record FaultPlan
             SlowDisks = Part(SlowDisks),
             BitFlips = Part(BitFlips),
             ClockJumps = Part(ClockJumps),
+            HungDisks = Part(HungDisks),
         };
     }
 

@@ -107,6 +107,12 @@ internal sealed partial record FaultPlan
     /// <summary>What one sync of a slow disk takes at most.</summary>
     public TimeSpan MaxSlowSync { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Every: a disk answers nothing for a while.</summary>
+    public TimeSpan? HungDisks { get; init; }
+
+    /// <summary>How long a disk hangs at most.</summary>
+    public TimeSpan MaxHang { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>What one sync of a sound disk takes at most; what follows it in an effect list waits.</summary>
     public TimeSpan MaxSync { get; init; } = TimeSpan.FromMilliseconds(1);
 
@@ -152,7 +158,7 @@ internal sealed partial record FaultPlan
     /// <summary>Each node writes a snapshot of its keys so often.</summary>
     public TimeSpan SnapshotEvery { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>A copy counts once it is durable; then crashes lose what the shard's logs had not synced.</summary>
+    /// <summary>A copy counts once it is durable.</summary>
     public bool AckDurable { get; init; }
 
     /// <summary>No faults at all; everything else stays as it is.</summary>
@@ -174,6 +180,7 @@ internal sealed partial record FaultPlan
         DiskFailures = null,
         FullDisks = null,
         SlowDisks = null,
+        HungDisks = null,
         MaxSync = TimeSpan.FromMilliseconds(1),
         BitFlips = null,
         ClockJumps = null,

@@ -17,10 +17,6 @@ internal sealed partial class SimulatedNode
     public bool IsDamaged { get; private set; }
 
     /// <summary>Lets one of the next disk calls fail, which kills the process.</summary>
-    /// <remarks>
-    /// Not one of the key-value log's where copies count once the kernel has them: a sync that fails takes pages with it, and of a shard's only copy that
-    /// is what was acknowledged.
-    /// </remarks>
     public void FailDisk(int call)
     {
         if (_world.Options.Points && _random.Chance(0.3))
@@ -31,7 +27,7 @@ internal sealed partial class SimulatedNode
         {
             Claims.Disk.FailAt(call);
         }
-        else if (_world.Options.Shards && _world.Plan.AckDurable && _random.Chance(0.5))
+        else if (_world.Options.Shards && _random.Chance(0.5))
         {
             Keys.Disk.FailAt(call);
         }
@@ -54,7 +50,7 @@ internal sealed partial class SimulatedNode
     public TimeSpan SyncTime()
     {
         var most = _world.Faults.Current.MaxSync;
-        return _random.Between(TimeSpan.Zero, SlowSync > most ? SlowSync : most);
+        return Hang.Left + _random.Between(TimeSpan.Zero, SlowSync > most ? SlowSync : most);
     }
 
     /// <summary>Turns a bit in a file, while nothing runs. False: there is none that could be turned.</summary>

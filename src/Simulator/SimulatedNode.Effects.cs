@@ -16,8 +16,15 @@ internal sealed partial class SimulatedNode
     private bool Perform(ControlEffect[] effects)
     {
         var departure = _world.Now;
-        foreach (var effect in effects)
+        foreach (var (index, effect) in effects.Index())
         {
+            if (Hang.IsOn && effect is ControlEffect.Persist or ControlEffect.StartLog or ControlEffect.SaveIdentity
+                or ControlEffect.SaveTopology)
+            {
+                Hang.Block(effects[index..]);
+                return true;
+            }
+
             if (_crashIn is { } left && (_crashIn = left - 1) < 0)
             {
                 _world.Counts.Add(SimulationCounts.Fault.CrashMidway);

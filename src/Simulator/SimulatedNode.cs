@@ -45,6 +45,7 @@ internal sealed partial class SimulatedNode
         Host = $"10.0.0.{index + 1}";
         _zone = random.Chance(0.5) ? $"zone-{index % 3}" : "";
         Clock = new SimulatedClock(() => world.Now, world.Plan, new Prng(world.Options.Seed + (ulong)index));
+        Hang = new DiskHang(this, world);
         Keys = new SimulatedKeys(this, world, random.Fork());
         Replica = new SimulatedReplica(this, world, random.Fork());
         Migrations = new SimulatedMigrations(this, world, random.Fork());
@@ -99,6 +100,8 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Its points of time series; started only if the run has them.</summary>
     public SimulatedPoints Points { get; }
+
+    public DiskHang Hang { get; }
 
     /// <summary>Its clients.</summary>
     public NodeConnections Connections { get; }
@@ -203,6 +206,7 @@ internal sealed partial class SimulatedNode
         Up = false;
         Life++;
         _wakeAt = TimeSpan.MaxValue;
+        Hang.Clear();
         _store?.Dispose();
         _disk.Crash(_random, mode);
         Keys.Crash(mode);
@@ -220,7 +224,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Hands an input to the control core; it acts on it at its next round.</summary>
     public void Post(ControlInput input)
     {
-        if (!Up || PostponedWhilePaused(() => Post(input)))
+        if (!Up || PostponedWhilePaused(() => Post(input)) || Hang.Holds(input))
         {
             return;
         }
@@ -300,20 +304,9 @@ internal sealed partial class SimulatedNode
             return;
         }
 
-        if (_controlDue || _control!.Deadline <= Clock.Now)
+        if (!RunControl())
         {
-            _controlDue = false;
-            _control!.Tick(Clock.Now, _effects);
-            _world.Sabotage.Wanted(this, _effects);
-            _world.Oracles.Ticked(this, _effects);
-            ControlEffect[] effects = [.. _effects];
-            _effects.Clear();
-            if (!Perform(effects))
-            {
-                return;
-            }
-
-            _world.Oracles.Stepped(this);
+            return;
         }
 
         if (_swim!.Deadline <= Clock.Now)
@@ -324,7 +317,44 @@ internal sealed partial class SimulatedNode
             PerformSwim();
         }
 
-        Wake(Clock.WorldAt(_control!.Deadline < _swim.Deadline ? _control.Deadline : _swim.Deadline));
+        var control = Hang.BlocksControl ? _world.Now + Hang.Left : Clock.WorldAt(_control!.Deadline);
+        Wake(Clock.WorldAt(_swim.Deadline) is var swim && swim < control ? swim : control);
+    }
+
+    /// <summary>False when the process ended on the way.</summary>
+    private bool RunControl()
+    {
+        (ControlEffect[] Effects, ControlInput[] Inputs) due;
+        if (Hang is { BlocksControl: true, IsOn: false })
+        {
+            due = Hang.Unblock();
+        }
+        else if (!Hang.BlocksControl && (_controlDue || _control!.Deadline <= Clock.Now))
+        {
+            _controlDue = false;
+            _control!.Tick(Clock.Now, _effects);
+            _world.Sabotage.Wanted(this, _effects);
+            _world.Oracles.Ticked(this, _effects);
+            due = ([.. _effects], []);
+            _effects.Clear();
+        }
+        else
+        {
+            return true;
+        }
+
+        if (!Perform(due.Effects))
+        {
+            return false;
+        }
+
+        if (!Hang.BlocksControl)
+        {
+            _world.Oracles.Stepped(this);
+        }
+
+        Array.ForEach(due.Inputs, Post);
+        return true;
     }
 
     private static List<HostPort> Seeds(Topology topology) =>

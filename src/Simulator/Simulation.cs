@@ -1,11 +1,13 @@
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Simulator.Claims;
 using Trefoil.Simulator.Clients;
 using Trefoil.Simulator.Lifecycles;
 using Trefoil.Simulator.Planting;
 using Trefoil.Simulator.Points;
 using Trefoil.Simulator.Ranges;
+using Trefoil.Simulator.Shards;
 using Trefoil.Simulator.Slots;
 using Trefoil.Simulator.Standalone;
 
@@ -57,7 +59,12 @@ public sealed class Simulation
         Points = new PointTraffic(this, new Prng(options.Seed + (1UL << 44)));
         var settings = Points.Map is TopologyPointMap map ? map.Settings
             : options.TimeSeries ? ShardOperators.Settings : [];
-        Plan = Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. settings] } };
+
+        // Below the level of witnesses, unsynced copies do not survive a power failure. Durable ones do at any level.
+        Setting[] level = options.Shards && (!Plan.AckDurable || options.Seed % 8 < 4)
+            ? [new(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest))]
+            : [];
+        Plan = Plan with { Control = Plan.Control with { Settings = [.. level, .. Plan.Control.Settings, .. settings] } };
         Lifecycle = options.Scenario?.Lifecycle is { } kind ? new ClusterLifecycle(this, kind) : null;
     }
 
@@ -188,6 +195,7 @@ public sealed class Simulation
         if (Options.Shards)
         {
             Traffic.Start();
+            new ForcedFailovers(this).Start();
         }
 
         if (Options.Ranges)

@@ -13,7 +13,7 @@ public sealed class SimulationCounts
     [
         Fault.Lost, Fault.Duplicated, Fault.Delayed, Fault.Reset, Fault.Partition, Fault.OneWay, Fault.Pause,
         Fault.CrashKept, Fault.CrashLost, Fault.CrashTorn, Fault.CrashMidway, Fault.DiskFailure, Fault.Restart, Fault.Gone, Fault.ClockJump, Fault.Minority, Fault.Alone, Fault.Pair, Fault.Bridge, Fault.Ring, Fault.SlowNode, Fault.Corrupted,
-        Fault.FullDisk, Fault.SlowDisk, Fault.BitFlip, Fault.FailedStart, Progress.DamageDropped, Progress.FlipsFound, Progress.QuietProgress,
+        Fault.FullDisk, Fault.SlowDisk, Fault.HungDisk, Progress.StartedIncomplete, Progress.LossesReported, Fault.BitFlip, Fault.FailedStart, Progress.DamageDropped, Progress.FlipsFound, Progress.QuietProgress,
         Progress.Founded, Progress.Elections, Progress.Commits, Progress.Joins, Progress.Crossings, Progress.Withdrawn,
         Progress.Removals, Progress.Resets, Progress.VoterChanges, Progress.SnapshotsInstalled, Progress.Compactions,
         Progress.EpochsJudged, Progress.RecordsJudged, Progress.AcknowledgementsJudged, Progress.PromotionsJudged, Progress.CopiesCompared, Progress.RecoveriesJudged, Progress.BeliefsJudged, Progress.CommitsJudged, Progress.BallotsJudged, Progress.LeasesJudged,
@@ -67,6 +67,7 @@ public sealed class SimulationCounts
         public const string BitFlip = "fault: bit turned on a disk";
         public const string FailedStart = "fault: no start, for want of a disk";
         public const string SlowDisk = "fault: slow disk";
+        public const string HungDisk = "fault: hung disk";
         public const string OneWay = "fault: one-way partition";
         public const string Pause = "fault: process paused";
         public const string CrashKept = "fault: crash, unsynced writes kept";
@@ -104,6 +105,11 @@ public sealed class SimulationCounts
         public const string Expired = "keys expired";
         public const string EpochsJudged = "shards: epochs begun, judged by what was acknowledged";
         public const string RecoveriesJudged = "shards: recoveries judged by what was said to be held";
+        public const string StartedIncomplete = "shards: starts without records that were said to be held";
+        public const string LossesReported = "shards: elections that reported a possible loss";
+        public const string LossesExcused = "shards: reported losses that were real (clients' histories excused)";
+        public const string OutagesJudged = "outages: judged by the writes of all three models";
+        public const string ClaimsReplicated = "assertions: writes acknowledged with two copies";
         public const string CopiesCompared = "shards: copies at the same record compared";
         public const string PromotionsJudged = "shards: promotions judged by the logs that were heard of";
         public const string AcknowledgementsJudged = "shards: acknowledgements judged by who holds them";

@@ -15,7 +15,7 @@ public sealed partial class Wal
     public bool IsFull => _end >= _options.SegmentBytes;
 
     /// <summary>All records up to this LSN are with the kernel.</summary>
-    public ulong WrittenLsn => _writtenNext - 1;
+    public ulong WrittenLsn => _handed.Lsn;
 
     /// <summary>Bytes of records that wait for <see cref="Commit"/>.</summary>
     public int WaitingBytes => _length - GroupHeader.Size;
@@ -27,12 +27,31 @@ public sealed partial class Wal
     internal bool WantsSyncBeforeRoll =>
         IsFull && _durable != _number - 1 && _end - _syncedEnd > RollSyncBytes && _syncsWhileFull < MostSyncsBeforeRoll;
 
+    /// <summary>Between <see cref="BeginWrite"/> and <see cref="EndWrite"/>.</summary>
+    internal bool IsWriting { get; private set; }
+
+    /// <summary>As <see cref="Commit"/> without a sync, but the caller runs the write, while records may be appended.</summary>
+    /// <param name="preallocates">A sync follows. It is cheaper if the file has its blocks and its length already.</param>
+    internal WalWrite BeginWrite(bool preallocates)
+    {
+        ThrowIfFailed();
+        ThrowIfBusy();
+        return SealGroup(GroupKind.Append, preallocates && _options.MayPreallocate);
+    }
+
+    /// <summary>The write has run.</summary>
+    internal void EndWrite(in WalWrite write)
+    {
+        (_handed, IsWriting) = ((_number - 1, _writtenNext - 1), false);
+        _spare = write.Buffer.Length > KeptBufferBytes ? null : write.Buffer;
+    }
+
     /// <summary>Makes what is written now durable; records may be appended and committed meanwhile. Null if it all is.</summary>
     public WalTask? BeginSync()
     {
         ThrowIfFailed();
-        ThrowIfBusy();
-        if (_durable == _number - 1)
+        ThrowIfRolling();
+        if (_durable == _handed.Group)
         {
             return null;
         }
@@ -44,7 +63,7 @@ public sealed partial class Wal
             file.Sync();
             return null;
         })
-        { Group = _number - 1, Lsn = _writtenNext - 1 };
+        { Group = _handed.Group, Lsn = _handed.Lsn };
     }
 
     /// <summary>Begins a new segment: syncs the old one, so that only the newest can have a torn tail, then creates the file.</summary>
@@ -53,11 +72,12 @@ public sealed partial class Wal
         ThrowIfFailed();
         ThrowIfBusy();
         (_rolling, _syncedEnd, _syncsWhileFull) = (true, 0, 0);
-        var file = _file;
+        var (file, end, zeroedEnd) = (_file, _end, _zeroedEnd);
         var segment = new WalSegment(_number, _writtenNext - 1);
         var header = new SegmentHeader(_number, _writtenNext, _previous, _salt);
         return _task = new WalTask(() =>
         {
+            CutZeros(file, end, zeroedEnd);
             file.Sync();
             file.Dispose();
             return Create(segment, header);
@@ -69,7 +89,7 @@ public sealed partial class Wal
     public WalTask? BeginDrop(ulong lsn)
     {
         ThrowIfFailed();
-        ThrowIfBusy();
+        ThrowIfRolling();
         var names = new List<string>();
         while (_segments.Count > 1 && _segments[0].LiveLast < lsn)
         {
@@ -114,11 +134,20 @@ public sealed partial class Wal
             _rolling = false;
             _file = task.File!;
             _segments.Add(segment);
-            _end = SegmentHeader.Size;
+            _end = _zeroedEnd = SegmentHeader.Size;
         }
     }
 
     private void ThrowIfBusy()
+    {
+        ThrowIfRolling();
+        if (IsWriting)
+        {
+            throw new InvalidOperationException("A write is under way: nothing else can be written until EndWrite.");
+        }
+    }
+
+    private void ThrowIfRolling()
     {
         if (_rolling)
         {

@@ -5,7 +5,7 @@ namespace Trefoil.Storage;
 
 /// <summary>A write-ahead log: numbered records, written in groups, each group with one write and at most one sync.</summary>
 /// <remarks>
-/// LSNs are consecutive from 1. The files are only ever appended to: truncating a suffix is itself a group, so no crash in
+/// LSNs are consecutive from 1. Groups are only ever appended: truncating a suffix is itself a group, so no crash in
 /// the middle of one can bring truncated records back or lose kept ones. Every group header names the newest group known
 /// durable when it was written; <see cref="WalReplay"/> turns that into "torn" or "corrupt". Any error of the disk is
 /// final: from then on every call throws <see cref="DiskFailure"/>. One owner; not thread-safe.
@@ -20,15 +20,18 @@ public sealed partial class Wal : IDisposable
     private readonly uint _salt;
     private IDiskFile _file;
     private byte[] _buffer = new byte[4096];
+    private byte[]? _spare; // takes the place of the buffer while that is being written
     private int _length = GroupHeader.Size;
     private int _count;
     private ulong _groupFirst; // LSN of the waiting group's first record; below _writtenNext if it truncates
-    private ulong _writtenNext; // next LSN after the groups already written
+    private ulong _writtenNext; // next LSN after the groups already written, or being written
+    private (ulong Group, ulong Lsn) _handed; // the newest that the kernel has
     private ulong _number; // of the next group
     private ulong _durable; // newest group known durable
     private uint _previous;
     private ulong _mark;
     private long _end;
+    private long _zeroedEnd; // of the preallocated space in the newest segment
     private DiskFailure? _failure;
 
     private Wal(IDisk disk, string directory, WalOptions options, WalReplay replay)
@@ -38,6 +41,7 @@ public sealed partial class Wal : IDisposable
         _salt = _segments.Count == 0 ? options.Salt : replay.Salt;
         (FirstLsn, NextLsn, _writtenNext, _groupFirst) = (replay.First, replay.Next, replay.Next, replay.Next);
         _durable = _number - 1;
+        _handed = (_durable, _writtenNext - 1);
         if (_segments.Count == 0)
         {
             _file = Create();
@@ -74,7 +78,7 @@ public sealed partial class Wal : IDisposable
     {
         ArgumentNullException.ThrowIfNull(disk);
         disk.CreateDirectory(directory);
-        var replay = new WalReplay(disk, directory, visitor);
+        var replay = new WalReplay(disk, directory, visitor) { MayEndInZeros = options.MayPreallocate };
         if (replay.Run() is { } refusal)
         {
             return new WalOpenResult.Refused(refusal);
@@ -158,6 +162,7 @@ public sealed partial class Wal : IDisposable
     {
         Commit(sync: true, mark);
         WriteGroup(GroupKind.Append);
+        Guard(() => CutZeros(_file, _end, _zeroedEnd));
         Sync();
     }
 
@@ -206,6 +211,22 @@ public sealed partial class Wal : IDisposable
             Roll();
         }
 
+        var write = SealGroup(kind, preallocates: false);
+        try
+        {
+            write.Run();
+        }
+        catch (IOException error)
+        {
+            throw Fail(error);
+        }
+
+        EndWrite(write);
+    }
+
+    /// <summary>Closes the waiting group and gives it its place in the segment. New records wait in another buffer.</summary>
+    private WalWrite SealGroup(GroupKind kind, bool preallocates)
+    {
         if (kind == GroupKind.Reset || _groupFirst < _writtenNext)
         {
             var kept = kind == GroupKind.Reset ? 0 : _groupFirst - 1;
@@ -215,32 +236,32 @@ public sealed partial class Wal : IDisposable
         var body = _buffer.AsSpan(GroupHeader.Size, _length - GroupHeader.Size);
         var header = new GroupHeader(
             kind, _count, body.Length, Crc32C.Of(body, _salt), _previous, _number, _groupFirst, _durable, _mark);
-        var previous = header.Write(_buffer, _salt);
-        try
-        {
-            _file.Write(_end, _buffer.AsSpan(0, _length));
-        }
-        catch (IOException error)
-        {
-            throw Fail(error);
-        }
-
-        _previous = previous;
+        _previous = header.Write(_buffer, _salt);
+        var write = new WalWrite(_file, _end, _buffer, _length, preallocates ? ZerosBehind(_end + _length) : 0);
         _number++;
         _end += _length;
+        _zeroedEnd = Math.Max(_zeroedEnd, _end + write.Zeros);
         _writtenNext = _groupFirst = NextLsn;
         _segments[^1].LiveLast = NextLsn - 1;
+        (_buffer, _spare, IsWriting) = (_spare ?? new byte[4096], null, true);
         Empty();
+        return write;
     }
 
-    private void Empty()
+    /// <summary>None for large groups: writing their bytes twice costs more than the metadata does.</summary>
+    private int ZerosBehind(long end) => end <= _zeroedEnd || _length > WalWrite.MaxZeros / 8 ? 0
+        : (int)Math.Clamp(_options.SegmentBytes - end, 0, WalWrite.MaxZeros);
+
+    /// <summary>Only the newest segment of a running log may end in zeros.</summary>
+    private static void CutZeros(IDiskFile file, long end, long zeroedEnd)
     {
-        (_length, _count) = (GroupHeader.Size, 0);
-        if (_buffer.Length > KeptBufferBytes)
+        if (zeroedEnd > end)
         {
-            _buffer = new byte[4096];
+            file.Truncate(end);
         }
     }
+
+    private void Empty() => (_length, _count) = (GroupHeader.Size, 0);
 
     private void Sync()
     {
@@ -265,6 +286,12 @@ public sealed partial class Wal : IDisposable
     /// <summary>Begins a new segment. The old one is synced first, so only the newest can have a torn tail.</summary>
     private void Roll()
     {
+        if (_zeroedEnd > _end)
+        {
+            Guard(() => CutZeros(_file, _end, _zeroedEnd));
+            Guard(_file.Sync);
+        }
+
         Sync();
         Guard(() =>
         {
@@ -278,7 +305,7 @@ public sealed partial class Wal : IDisposable
         var segment = new WalSegment(_number, _writtenNext - 1);
         var file = Create(segment, new SegmentHeader(_number, _writtenNext, _previous, _salt));
         _segments.Add(segment);
-        _end = SegmentHeader.Size;
+        _end = _zeroedEnd = SegmentHeader.Size;
         return file;
     }
 
@@ -334,7 +361,8 @@ public sealed partial class Wal : IDisposable
         }
     }
 
-    private DiskFailure Fail(IOException error) =>
+    /// <summary>From here on every call throws.</summary>
+    internal DiskFailure Fail(IOException error) =>
         _failure = error as DiskFailure ?? new DiskFailure($"The log in '{_directory}' cannot be written: {error.Message}", error);
 
     private void ThrowIfFailed()

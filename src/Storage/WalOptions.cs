@@ -20,6 +20,9 @@ public sealed record WalOptions
     /// records from forging a group that the search for proof of durability would believe.
     /// </summary>
     public uint Salt { get; init; }
+
+    /// <summary>The newest segment may be filled with zeros ahead of its groups. They are no torn tail.</summary>
+    internal bool MayPreallocate { get; init; }
 }
 
 /// <summary>What replaying a log does next; see <see cref="WalVisitor"/>.</summary>

@@ -17,6 +17,9 @@ internal sealed class WalReplay(IDisk disk, string directory, WalVisitor visitor
     private const string Remedy =
         "It was durable, so no crash explains this: suspect the disk, and restore this node from a replica.";
 
+    /// <summary>See <see cref="WalOptions.MayPreallocate"/>.</summary>
+    public bool MayEndInZeros { get; init; }
+
     /// <summary>The segments that are part of the log, oldest first.</summary>
     public List<WalSegment> Segments { get; } = [];
 
@@ -132,7 +135,7 @@ internal sealed class WalReplay(IDisk disk, string directory, WalVisitor visitor
                         name, offset, $"group {Number} (from LSN {Next}) is damaged, and the group at offset {proof} says that it was durable");
                 }
 
-                Torn(name, offset, reader.Length - offset);
+                Torn(name, offset, (MayEndInZeros ? EndOfData(reader, offset) : reader.Length) - offset);
                 break;
             }
 
@@ -235,10 +238,23 @@ internal sealed class WalReplay(IDisk disk, string directory, WalVisitor visitor
         return null;
     }
 
+    /// <summary>Behind the last byte from <paramref name="offset"/> on that is not zero.</summary>
+    private static long EndOfData(WalReader reader, long offset)
+    {
+        var end = offset;
+        while (reader.Peek(offset, 64 << 10) is { IsEmpty: false } bytes)
+        {
+            end = bytes.LastIndexOfAnyExcept((byte)0) is >= 0 and var last ? offset + last + 1 : end;
+            offset += bytes.Length;
+        }
+
+        return end;
+    }
+
     private void Torn(string name, long offset, long bytes)
     {
         TornBytes += bytes;
-        TornAt = $"{directory}/{name} at offset {offset}";
+        TornAt = bytes == 0 && offset > 0 ? TornAt : $"{directory}/{name} at offset {offset}";
     }
 
     private string Corrupt(string name, long offset, string what) =>

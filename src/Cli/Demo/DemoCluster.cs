@@ -20,6 +20,7 @@ internal static class DemoCluster
             node.Change(
             [
                 ("placement", TomlText.Quote(PlacementSettings.Auto)),
+                (PortableSettings.AckKey, TomlText.Quote("durable")), // as under trefoil start
                 ("seeds", $"[{string.Join(", ", seeds)}]"),
 
                 // The founder is the first primary, so clients of node 1 need no relay.

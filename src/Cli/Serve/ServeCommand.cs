@@ -8,7 +8,7 @@ internal static class ServeCommand
 {
     public static Command Start(TimeProvider time) => Build(
         new Command("start", "Run a node with automatic placement: it joins its seeds and replicates without further setup."),
-        new NodeConfig { Placement = "auto", Security = new() { IsStrict = true } },
+        new NodeConfig { Placement = "auto", PrefersDurable = true, Security = new() { IsStrict = true } },
         time);
 
     public static Command Serve(TimeProvider time) => Build(

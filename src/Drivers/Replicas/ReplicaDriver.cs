@@ -38,6 +38,7 @@ public sealed class ReplicaDriver : IDisposable
     private readonly Topology _first;
     private Topology? _seen;
     private ReplicaInput.ShardChanged? _view;
+    private ReplicaInput.Settings? _settings;
     private (ulong Epoch, LogPosition Position, TimeSpan At) _told;
     private ulong _nextToken;
     private TimeSpan _wakesAt;
@@ -281,6 +282,12 @@ public sealed class ReplicaDriver : IDisposable
             _view = null;
         }
 
+        // The settings may change with no change of the shard.
+        if (ReplicaInput.Settings.Of(topology) is var settings && (_view is null || settings != _settings))
+        {
+            _node.Handle(Now, _settings = settings, _effects);
+        }
+
         var view = ShardView.Of(topology, self);
         var changed = new ReplicaInput.ShardChanged(topology.ClusterId, view, topology.WantedMode, topology.Version);
         if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && ShardView.Same(before.Shard, view))
@@ -290,8 +297,6 @@ public sealed class ReplicaDriver : IDisposable
 
         _view = changed;
         _callbacks.Viewed(view);
-        var ack = topology.SettingOf("replication_ack") == "durable" ? AckKind.Durable : AckKind.Received;
-        _node.Handle(Now, new ReplicaInput.Settings(ack), _effects);
         _node.Handle(Now, changed, _effects);
         Perform();
     }
@@ -315,7 +320,10 @@ public sealed class ReplicaDriver : IDisposable
             return;
         }
 
-        var position = new LogPosition(_status.LastEpoch, _status.LastLsn, _status.Consistent);
+        var position = new LogPosition(_status.LastEpoch, _status.LastLsn, _status.Consistent)
+        {
+            IsIncomplete = _status.IsIncomplete,
+        };
         if (_told.Epoch != shard.Epoch || _told.Position != position || Now - _told.At >= TellAgain)
         {
             _told = (shard.Epoch, position, Now);

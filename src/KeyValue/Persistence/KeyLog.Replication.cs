@@ -19,7 +19,7 @@ internal sealed partial class KeyLog
     private bool _hasPeers;
     private int _readers;
 
-    /// <summary>Told, on any thread, that records were handed to the kernel or became durable: it may ship them, and never waits.</summary>
+    /// <summary>Told, on any thread, that records were committed, written or synced: it may ship them, and never waits.</summary>
     public Action? Appended { get; set; }
 
     /// <summary>Records come from another node: nothing is recorded here.</summary>
@@ -113,8 +113,13 @@ internal sealed partial class KeyLog
         {
             _following = true;
             _acked = ulong.MaxValue;
-            Release();
+            Release(LastLsn);
             TellReleased();
+        }
+
+        if (WaitingBytes > 0)
+        {
+            Wanted();
         }
     }
 
@@ -130,11 +135,6 @@ internal sealed partial class KeyLog
             var record = EpochRecord.Of(cluster, epoch);
             do
             {
-                if (LastLsn + 1 == ConsistentLsn && wal is not null && !_rolling)
-                {
-                    CommitWaiting();
-                }
-
                 Begun(cluster, epoch);
                 Append(record);
             }
@@ -184,35 +184,8 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>As <see cref="Commit"/>, and returns only once all is with the kernel: waits while a segment is rolled.</summary>
-    public void CommitAll()
-    {
-        // Until the log has reached what slots say of themselves readers wait, and nobody else would wake them.
-        var areWaiting = WrittenLsn < ConsistentLsn;
-        lock (_gate)
-        {
-            while (_rolling)
-            {
-                Monitor.Wait(_gate);
-            }
-        }
-
-        Commit();
-        if (!areWaiting)
-        {
-            return;
-        }
-
-        lock (_gate)
-        {
-            TellReleased();
-        }
-
-        Released();
-    }
-
-    /// <summary>Framed records from a cursor on, as far as they are with the kernel; see <see cref="IReplicatedLog.Read"/>.</summary>
-    public LogCursor Read(LogCursor from, int maxBytes, ByteWriter target) => _backlog?.Read(from, WrittenLsn, maxBytes, target) ?? from;
+    /// <summary>Framed records from a cursor on, as far as they are committed; see <see cref="IReplicatedLog.Read"/>.</summary>
+    public LogCursor Read(LogCursor from, int maxBytes, ByteWriter target) => _backlog?.Read(from, CommittedLsn, maxBytes, target) ?? from;
 
     /// <summary>
     /// Somebody reads records from the next one on: they are kept in memory, as for replicas. False if commands are not recorded here. To be
@@ -243,14 +216,14 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>Shows records that are with the kernel; see <see cref="Backlog.Visit"/>.</summary>
+    /// <summary>Shows records that are committed; see <see cref="Backlog.Visit"/>.</summary>
     public bool Visit(ref ulong nextLsn, int maxBytes, RecordVisitor visit)
     {
-        var last = WrittenLsn;
+        var last = CommittedLsn;
         return nextLsn > last || (_backlog?.Visit(ref nextLsn, last, maxBytes, visit) ?? false);
     }
 
-    /// <summary>As the other, up to a record that is with the kernel.</summary>
+    /// <summary>As the other, up to a record that is committed.</summary>
     public bool Visit(ref ulong nextLsn, ulong lastLsn, int maxBytes, RecordVisitor visit) =>
         _backlog?.Visit(ref nextLsn, lastLsn, maxBytes, visit) ?? false;
 
@@ -279,11 +252,7 @@ internal sealed partial class KeyLog
     {
         lock (_gate)
         {
-            while (_busy)
-            {
-                Monitor.Wait(_gate);
-            }
-
+            AwaitIdle();
             wal?.Reset(coveredLsn + 1);
             Volatile.Write(ref _nextLsn, coveredLsn + 1);
             ConsistentLsn = consistentLsn;
@@ -291,7 +260,7 @@ internal sealed partial class KeyLog
             _backlog?.Restart(coveredLsn + 1);
             Timeline?.Restart(coveredLsn);
             SavedLsn = _trimTo = coveredLsn;
-            (Size, _syncTo, _begun) = (0, 0, default);
+            (Size, _syncTo, _begun, _committed) = (0, 0, default, coveredLsn);
             Release();
             TellReleased();
         }

@@ -7,21 +7,24 @@ namespace Trefoil.KeyValue.Persistence;
 /// <summary>The append-only log of what commands changed: one record per command, numbered by LSN.</summary>
 /// <remarks>
 /// <code>effects (outside the gate) → Record (in memory) → Commit (one write for all of a round) → ReleasedLsn → replies leave</code>
-/// The gate is taken under a slot's lock, never the other way round. Whoever runs commands writes to the file and never waits for the
-/// disk: syncs, rolls and trims are <see cref="WalTask"/>s of the log's thread (<see cref="KeyLogThread"/>). While a segment is rolled records
-/// wait in memory and replies with them. Without a file (<c>appendonly no</c>) records are only numbered.
+/// The gate is taken under a slot's lock, never the other way round, and is not held during a write. Syncs, rolls and
+/// trims are <see cref="WalTask"/>s of the log's thread (<see cref="KeyLogThread"/>). Where replies wait for a sync anyway,
+/// that thread also writes, while the records are shipped to the replicas. Without a file (<c>appendonly no</c>) records
+/// are only numbered.
 /// </remarks>
 internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 {
-    /// <summary>Bytes that wait for a roll at which whoever writes waits too: a disk that hangs may not fill the memory.</summary>
-    private const int MaxWaitingBytes = 256 << 20;
+    /// <summary>The log's thread writes so many waiting bytes without being asked by a commit.</summary>
+    private const int EarlyWriteBytes = 4 << 20;
 
     private readonly object _gate = new();
     private ulong _nextLsn = wal?.NextLsn ?? nextLsn;
-    private ulong _handed;
+    private ulong _committed;
+    private ulong _written;
     private ulong _released;
     private bool _rolling;
     private bool _busy;
+    private bool _missedWrite; // a commit found another thread's write under way
     private ulong _syncTo;
     private ulong _trimTo;
     private (ulong Lsn, long Size) _begun;
@@ -36,14 +39,23 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// </summary>
     public int SplitBytes { get; set; } = 256 << 20;
 
+    /// <summary>Beyond so many unwritten bytes whoever appends waits: a disk that hangs may not fill the memory.</summary>
+    public long MaxWaitingBytes { get; init; } = 256 << 20;
+
+    /// <summary>The disk hangs: only the log's thread may touch it.</summary>
+    public bool IsStalled { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>When records are synced; may change at any time.</summary>
     public SyncPolicy Policy { get; set; } = SyncPolicy.EverySecond;
 
     /// <summary>LSN of the newest record.</summary>
     public ulong LastLsn => Volatile.Read(ref _nextLsn) - 1;
 
-    /// <summary>Newest record handed to the kernel; without a file, that a round of commands has ended with.</summary>
-    public ulong WrittenLsn => Volatile.Read(ref _handed);
+    /// <summary>Newest record that a round of commands has ended with. It may be shipped.</summary>
+    public ulong CommittedLsn => Volatile.Read(ref _committed);
+
+    /// <summary>Newest record handed to the kernel; without a file, <see cref="CommittedLsn"/>.</summary>
+    public ulong WrittenLsn => Volatile.Read(ref _written);
 
     /// <summary>Replies that depend on records up to this LSN may leave: the policy says so, and so does <see cref="AckedLsn"/>.</summary>
     public ulong ReleasedLsn => Volatile.Read(ref _released);
@@ -87,6 +99,13 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
+    private bool SyncsEveryWrite => SyncsAtOnce || Policy == SyncPolicy.Always;
+
+    /// <summary>The log's thread writes: nothing is acknowledged before it has synced anyway, or the disk hangs.</summary>
+    private bool DefersWrites => wal is not null && (IsStalled
+        || (_following ? SyncsAtOnce
+            : Policy == SyncPolicy.Always || (SyncsAtOnce && Volatile.Read(ref _acked) != ulong.MaxValue)));
+
     /// <summary>Appends a finished record and returns its LSN. The caller holds the locks of the slots that it changes.</summary>
     public ulong Record(ReadOnlySpan<byte> record)
     {
@@ -98,43 +117,42 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>Hands what was appended to the kernel. To be called before the replies of a round leave; they may up to <see cref="ReleasedLsn"/>.</summary>
+    /// <summary>Ends a round of commands. To be called before its replies leave; they may up to <see cref="ReleasedLsn"/>.</summary>
+    /// <remarks>In a log that follows, this never touches the disk: <see cref="CommitAll"/> does.</remarks>
     /// <exception cref="IOException">The disk failed: the process must end.</exception>
     public void Commit()
     {
-        if (WrittenLsn == LastLsn)
+        if (CommittedLsn != LastLsn)
         {
-            return;
+            Commit(defers: _following || DefersWrites, mustCommit: false);
         }
-
-        var wanted = false;
-        lock (_gate)
-        {
-            if (!_rolling && wal is { WaitingBytes: > 0 })
-            {
-                CommitWaiting();
-                wanted = wal.IsFull || Policy == SyncPolicy.Always || SyncsAtOnce;
-            }
-
-            Release();
-        }
-
-        if (wanted)
-        {
-            Wanted();
-        }
-
-        Grown();
     }
 
-    /// <summary>What the log's thread has to do next: roll a full segment, sync, delete what a snapshot covers; null: nothing.</summary>
+    /// <summary>As <see cref="Commit()"/>, and afterwards all is committed, even if it could not be written yet.</summary>
+    public void CommitAll()
+    {
+        // Until the log has reached what slots say of themselves readers wait, and nobody else would wake them.
+        var areWaiting = CommittedLsn < ConsistentLsn;
+        Commit(DefersWrites, mustCommit: true);
+        if (areWaiting)
+        {
+            WakeWaiters();
+        }
+    }
+
+    /// <summary>
+    /// Writes what waits, and returns what the log's thread has to do next: roll a full segment, sync, or delete what a
+    /// snapshot covers; null: nothing.
+    /// </summary>
     /// <param name="syncIsDue">Whether the policy's time has come; under <see cref="SyncPolicy.Always"/> it always has.</param>
+    /// <exception cref="IOException">The disk failed: the process must end.</exception>
     public WalTask? Begin(bool syncIsDue)
     {
+        TryWrite(isCommit: false);
         lock (_gate)
         {
-            _rolling = wal!.IsFull && !wal.WantsSyncBeforeRoll;
-            var isDue = syncIsDue || wal.IsFull || Policy == SyncPolicy.Always || SyncsAtOnce || wal.DurableLsn < _syncTo;
+            _rolling = wal!.IsFull && !wal.WantsSyncBeforeRoll && !wal.IsWriting;
+            var isDue = syncIsDue || wal.IsFull || SyncsEveryWrite || wal.DurableLsn < _syncTo;
             var task = _rolling ? wal.BeginRoll() : (isDue ? wal.BeginSync() : null) ?? wal.BeginDrop(_trimTo + 1);
             _busy = task is not null;
             return task;
@@ -176,11 +194,6 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
             var lsn = _syncTo = LastLsn;
             while (wal.DurableLsn < lsn)
             {
-                if (!_rolling)
-                {
-                    CommitWaiting();
-                }
-
                 Wanted();
                 if (wal.DurableLsn < lsn)
                 {
@@ -195,13 +208,10 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     {
         lock (_gate)
         {
-            while (_busy)
-            {
-                Monitor.Wait(_gate);
-            }
-
-            CommitWaiting();
-            while (wal!.Read(from, int.MaxValue, visit) is var next && next != from)
+            AwaitIdle();
+            Size += wal!.WaitingBytes;
+            wal.Commit(sync: false);
+            while (wal.Read(from, int.MaxValue, visit) is var next && next != from)
             {
                 from = next;
             }
@@ -224,24 +234,24 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         Grown();
     }
 
-    /// <summary>Asks for a sync of everything that is with the kernel; true if there is nothing to wait for, or no file.</summary>
+    /// <summary>Asks for a sync of everything that is committed; true if there is nothing to wait for, or no file.</summary>
     public bool MakeDurable()
     {
-        if (wal is null || DurableLsn >= WrittenLsn)
+        if (wal is null || DurableLsn >= CommittedLsn)
         {
             return true;
         }
 
         lock (_gate)
         {
-            _syncTo = Math.Max(_syncTo, WrittenLsn);
+            _syncTo = Math.Max(_syncTo, CommittedLsn);
         }
 
         Wanted();
         return false;
     }
 
-    /// <summary>Completes once records up to <paramref name="lsn"/> are durable, which are with the kernel already; asks for a sync of its own.</summary>
+    /// <summary>Completes once records up to <paramref name="lsn"/> are durable, which are committed already; asks for a sync of its own.</summary>
     public async Task WaitDurableAsync(ulong lsn)
     {
         while (DurableLsn < lsn)
@@ -266,6 +276,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     {
         lock (_gate)
         {
+            AwaitIdle();
             wal?.Seal(0);
             wal?.Dispose();
         }
@@ -278,33 +289,139 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         Volatile.Write(ref _nextLsn, _nextLsn + 1);
     }
 
+    private void Commit(bool defers, bool mustCommit)
+    {
+        var hasGrown = !defers && TryWrite(isCommit: true);
+        if ((defers || mustCommit || wal is null) && CommittedLsn != LastLsn)
+        {
+            lock (_gate)
+            {
+                hasGrown |= Release(LastLsn);
+            }
+        }
+
+        if (wal is not null && (wal.IsFull || SyncsEveryWrite || IsStalled))
+        {
+            Wanted();
+        }
+
+        if (hasGrown)
+        {
+            Grown();
+        }
+    }
+
+    /// <summary>Hands the waiting records to the kernel; false if there are none, or a roll or write is under way.</summary>
+    /// <param name="isCommit">The caller goes on to send replies and to announce the records.</param>
+    private bool TryWrite(bool isCommit)
+    {
+        WalWrite write;
+        lock (_gate)
+        {
+            if (wal is not { WaitingBytes: > 0 } || _rolling || (_missedWrite = wal.IsWriting))
+            {
+                return false;
+            }
+
+            Size += wal.WaitingBytes;
+            write = wal.BeginWrite(preallocates: SyncsEveryWrite);
+        }
+
+        try
+        {
+            write.Run();
+        }
+        catch (IOException error)
+        {
+            lock (_gate)
+            {
+                throw wal.Fail(error);
+            }
+        }
+
+        bool isMissed, isNews;
+        lock (_gate)
+        {
+            wal.EndWrite(write);
+            isNews = (Release() || !SyncsEveryWrite) && !isCommit;
+            Monitor.PulseAll(_gate);
+            (isMissed, _missedWrite) = (_missedWrite, false);
+        }
+
+        if (isMissed || isNews)
+        {
+            WakeWaiters();
+        }
+
+        if (isNews)
+        {
+            Grown();
+        }
+
+        // What another thread committed meanwhile, or wants synced, is left to the log's thread.
+        if (isMissed && (CommittedLsn > WrittenLsn || wal.DurableLsn < _syncTo))
+        {
+            Wanted();
+        }
+
+        return true;
+    }
+
     private void AwaitRoom()
     {
-        while (_rolling && wal!.WaitingBytes > MaxWaitingBytes)
+        for (; wal?.WaitingBytes > Math.Min(EarlyWriteBytes, MaxWaitingBytes); Monitor.Wait(_gate))
+        {
+            Wanted();
+            if (wal.WaitingBytes <= MaxWaitingBytes)
+            {
+                return;
+            }
+        }
+    }
+
+    private void AwaitIdle()
+    {
+        while (_busy || wal is { IsWriting: true })
         {
             Monitor.Wait(_gate);
         }
     }
 
-    private void CommitWaiting()
-    {
-        Size += wal!.WaitingBytes;
-        wal.Commit(sync: false);
-    }
-
     private static TaskCompletionSource NewSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void Release()
+    /// <summary>Under the gate: publishes how far the log is written, committed and released.</summary>
+    /// <returns>Whether more is committed or released than before.</returns>
+    private bool Release(ulong commits = 0)
     {
-        var handed = wal?.WrittenLsn ?? LastLsn;
-        if (handed != _handed)
+        var committed = Math.Max(Math.Max(_committed, commits), wal?.WrittenLsn ?? 0);
+        var written = wal?.WrittenLsn ?? committed;
+        if (committed != _committed)
         {
-            Timeline?.Written(handed);
+            Timeline?.Written(committed);
         }
 
+        // An acknowledgement already says whose kernel or disk has a record, and that need not be this node's.
+        var own = wal is not null && Policy == SyncPolicy.Always ? wal.DurableLsn
+            : _following || _acked != ulong.MaxValue ? committed
+            : written;
+
+        var isMore = committed > _committed || Math.Min(_acked, own) > _released;
+
         // In this order: a thread that finds nothing to commit must also find its replies released, or nobody would wake it.
-        Volatile.Write(ref _released, Math.Min(_acked, wal is not null && Policy == SyncPolicy.Always ? wal.DurableLsn : handed));
-        Volatile.Write(ref _handed, handed);
+        Volatile.Write(ref _released, Math.Min(_acked, own));
+        Volatile.Write(ref _written, written);
+        Volatile.Write(ref _committed, committed);
+        return isMore;
+    }
+
+    private void WakeWaiters()
+    {
+        lock (_gate)
+        {
+            TellReleased();
+        }
+
+        Released();
     }
 
     private void TellReleased()

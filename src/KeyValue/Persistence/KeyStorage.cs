@@ -17,13 +17,14 @@ public sealed class KeyStorage : IDisposable
     private readonly TimeProvider _time;
     private KeyLogThread? _thread;
 
-    private KeyStorage(IDisk disk, Keyspace keys, KeyLog log, KeyRecovery recovery, TimeProvider time, Func<string, Action, Action>? background)
+    private KeyStorage(IDisk disk, Keyspace keys, KeyLog log, KeyRecovery recovery, TimeProvider time, KeyStorageOptions options)
     {
         Log = log;
         _time = time;
         Disk = disk;
-        RunsInPlace = background is not null;
-        Snapshots = new Snapshots(disk, keys, log, time, recovery.SnapshotBytes, background ?? OnThread);
+        Mark = new AckMarkFile(disk, options.AppendOnly ? options.PageCache : "");
+        RunsInPlace = options.Background is not null;
+        Snapshots = new Snapshots(disk, keys, log, time, recovery.SnapshotBytes, options.Background ?? OnThread);
         Recovery = recovery;
     }
 
@@ -34,6 +35,8 @@ public sealed class KeyStorage : IDisposable
     internal IDisk Disk { get; }
 
     internal KeyLog Log { get; }
+
+    internal AckMarkFile Mark { get; }
 
     /// <summary>Nothing here has a thread of its own (<see cref="KeyStorageOptions.Background"/>).</summary>
     internal bool RunsInPlace { get; }
@@ -76,8 +79,7 @@ public sealed class KeyStorage : IDisposable
 
         var replay = new LogReplay(keys, workers, snapshot, limit);
         var opened = Wal.Open(
-            disk, KeyStorageOptions.LogDirectory,
-            new WalOptions { SegmentBytes = options.SegmentBytes, RollsByItself = false, Salt = (uint)random.Next() },
+            disk, KeyStorageOptions.LogDirectory, WalOptionsOf(options, random),
             isIncoming ? static (_, _, _) => { }
         : replay.Visit);
         if (opened is not WalOpenResult.Opened { Wal: var wal, Recovery: var found })
@@ -118,7 +120,7 @@ public sealed class KeyStorage : IDisposable
         var recovery = new KeyRecovery(
             snapshot.Keys, snapshot.Bytes, snapshot.Lsn, replay.Records, replay.Bytes, found.TornBytes, found.TornAt, keys.Count,
             time.GetElapsedTime(started));
-        return new KeyStorageResult.Opened(new KeyStorage(disk, keys, log, recovery, time, options.Background));
+        return new KeyStorageResult.Opened(new KeyStorage(disk, keys, log, recovery, time, options));
     }
 
     /// <summary>Starts the thread that syncs, rolls and trims the log.</summary>
@@ -131,6 +133,10 @@ public sealed class KeyStorage : IDisposable
         Snapshots.Dispose();
         _thread?.Dispose();
         Log.Close();
+        if (Mark.Mark == AckMark.Unsynced && (Log.IsWritten || Log.Changes == 0))
+        {
+            Mark.Mark = AckMark.Synced;
+        }
     }
 
     /// <summary>For a log without a file: durably drops the records that an older start with one left behind.</summary>
@@ -143,6 +149,16 @@ public sealed class KeyStorage : IDisposable
         }
     }
 
+    /// <summary>Nothing is written or rolled as a side effect of an append: <see cref="KeyLog"/> says when.</summary>
+    private static WalOptions WalOptionsOf(KeyStorageOptions options, Prng random) => new()
+    {
+        SegmentBytes = options.SegmentBytes,
+        RollsByItself = false,
+        GroupBytes = int.MaxValue,
+        MayPreallocate = true,
+        Salt = (uint)random.Next(),
+    };
+
     private static KeyLog LogOf(
         Wal wal, SnapshotLoad snapshot, LogReplay replay, LoadLimit? limit, KeyStorageOptions options, Prng random)
     {
@@ -151,6 +167,7 @@ public sealed class KeyStorage : IDisposable
         var log = new KeyLog(options.AppendOnly ? wal : null, wal.NextLsn)
         {
             Policy = options.Sync,
+            MaxWaitingBytes = Math.Clamp(options.MemoryRoom > 0 ? options.MemoryRoom / 16 : long.MaxValue, 4 << 20, 256 << 20),
             SavedLsn = snapshot.Lsn,
             Size = replay.Bytes,
             History = history,

@@ -41,6 +41,9 @@ public sealed record KeyStorageOptions
     /// </summary>
     internal bool HasPeers { get; init; }
 
+    /// <summary>The name of the disk's page cache (<see cref="Storage.PageCache"/>); empty if it is unknown.</summary>
+    internal string PageCache { get; init; } = "";
+
     /// <summary>Logs what an operator must know.</summary>
     internal Action<string> Warn { get; init; } = _ => { };
 }

@@ -12,6 +12,7 @@ namespace Trefoil.KeyValue.Persistence;
 /// sending-N.rdb    one on its way to a replica: forgotten
 /// import.rdb       one that an operator put here, waiting to be written to the shard (KeyImport)
 /// wal/kv/off       empty: the last run had no log, so a snapshot that is ahead of the log is this node's own
+/// wal/kv/unsynced  see AckMarkFile
 /// </code>
 /// </remarks>
 internal static class SnapshotFiles

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Store;
+using Trefoil.Replication;
 using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Persistence;
@@ -119,39 +120,27 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         _join?.Invoke();
     }
 
-    private Action? Begin(TaskCompletionSource<bool> finished)
+    /// <summary>The caller may be an I/O thread, so the disk is left to the background.</summary>
+    private Action Begin(TaskCompletionSource<bool> finished)
+    {
+        (_covered, var history) = log.SnapshotBegins();
+        return background("kv-snapshot", () => Run(history, finished));
+    }
+
+    private void Run(EpochHistory history, TaskCompletionSource<bool> finished)
     {
         IDiskFile? file = null;
+        string? problem;
         try
         {
             disk.CreateDirectory(KeyStorageOptions.SnapshotDirectory);
             file = disk.Open(SnapshotFiles.Temporary, create: true);
             file.Truncate(0);
-            var (covered, history) = log.SnapshotBegins();
-            _covered = covered;
-            _writer = new SnapshotWriter(file, keys)
+            var writer = _writer = new SnapshotWriter(file, keys)
             {
                 History = history,
                 IsOfOneLsn = keys.IsStandalone && !(IsRewrite && log.IsWritten),
             };
-        }
-        catch (IOException failure)
-        {
-            file?.Dispose();
-            Finish(failure.Message);
-            finished.SetResult(false);
-            return null;
-        }
-
-        return background("kv-snapshot", () => Run(file, finished));
-    }
-
-    private void Run(IDiskFile file, TaskCompletionSource<bool> finished)
-    {
-        var writer = _writer!;
-        string? problem;
-        try
-        {
             var isWhole = writer.Run(
                 _covered, time.GetUtcNow().ToUnixTimeMilliseconds(), () => _cancelled || _excluded || _calledOff);
             problem = _calledOff ? "" : isWhole ? null : _cancelled ? "the server stops" : "the primary sent its own";
@@ -166,7 +155,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
 #pragma warning restore CA1031
         {
             // The old one and the log still hold everything.
-            file.Dispose();
+            file?.Dispose();
             problem = failure.Message;
         }
 

@@ -63,7 +63,17 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     public ulong FirstLsn => _log.FirstLsn;
 
     /// <inheritdoc/>
-    public ulong LastLsn => _log.WrittenLsn;
+    public ulong LastLsn => _log.CommittedLsn;
+
+    ulong IReplicatedLog.WrittenLsn => _log.WrittenLsn;
+
+    bool IReplicatedLog.SyncsBeforeReplies => _log is { IsWritten: true, Policy: SyncPolicy.Always };
+
+    AckMark IReplicatedLog.Mark
+    {
+        get => _server.Storage!.Mark.Mark;
+        set => Guarded(() => _server.Storage!.Mark.Mark = value);
+    }
 
     /// <inheritdoc/>
     /// <remarks>0 without a log file (<c>appendonly no</c>): what is only in memory is durable nowhere.</remarks>
@@ -75,7 +85,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     /// <inheritdoc/>
     public EpochHistory History => _log.History;
 
-    /// <summary>Has <paramref name="appended"/> called, on any thread, when records were handed to the kernel or became durable: it must not wait.</summary>
+    /// <summary>Has <paramref name="appended"/> called, on any thread, when records were committed, written or synced: it must not wait.</summary>
     public void OnAppended(Action appended) => _log.Appended = appended;
 
     /// <summary>Replies that need records up to here may leave; <see cref="ulong.MaxValue"/>: nothing is held.</summary>
@@ -147,7 +157,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
 
     string IReplicatedLog.Refused => _keys.Refused;
 
-    bool IReplicatedLog.HasRoom => _server.Memory.MayCopyMore();
+    bool IReplicatedLog.HasRoom => _log.WaitingBytes < _log.MaxWaitingBytes / 2 && _server.Memory.MayCopyMore();
 
     /// <inheritdoc/>
     public void Commit() => Guarded(() =>

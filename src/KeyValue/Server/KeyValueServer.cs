@@ -259,6 +259,9 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>True after DEBUG PAUSE-CRON 1. What the cluster and the WAL depend on goes on.</summary>
     internal bool PausesHousekeeping { get; set; }
 
+    /// <summary>Set by the transport, if its threads are few.</summary>
+    internal Action ReplaceStuckThreads { get; set; } = static () => { };
+
     /// <summary>Cancelled when the server is disposed.</summary>
     internal CancellationToken Stopping => _stopping.Token;
 
@@ -270,6 +273,23 @@ public sealed class KeyValueServer : IDisposable
 
     /// <summary>Housekeeping, about ten times a second on the I/O thread: expiry, idle clients, output limits.</summary>
     public void Tick()
+    {
+        Housekeep();
+        CommitLog();
+    }
+
+    /// <summary>The disk hangs, or answers again. Meanwhile no I/O thread writes to it, and one that is stuck is replaced.</summary>
+    internal void SetDiskStalled(bool isStalled)
+    {
+        Store.Log?.IsStalled = isStalled;
+        if (isStalled)
+        {
+            ReplaceStuckThreads();
+        }
+    }
+
+    /// <summary>As <see cref="Tick"/>, without touching the disk.</summary>
+    internal void Housekeep()
     {
         var now = NowMs;
         Store.Clock.Advance(now);
@@ -308,7 +328,6 @@ public sealed class KeyValueServer : IDisposable
         Unowned.Tick();
         _standaloneExit.Tick();
         Migrations.Links.Tick();
-        CommitLog();
         Schedule?.Tick(now / 1000);
     }
 

@@ -43,7 +43,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     }
 
     /// <inheritdoc/>
-    public ulong LastLsn => _log.WrittenLsn;
+    public ulong LastLsn => _log.CommittedLsn;
 
     /// <inheritdoc/>
     public bool StartReading(MigrationId id)
@@ -188,7 +188,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
         try
         {
             _log.CommitAll();
-            return _log.WrittenLsn;
+            return _log.CommittedLsn;
         }
         catch (IOException failure)
         {

@@ -34,7 +34,8 @@ internal sealed class EpollLoop : IDisposable
     private readonly List<EpollConnection> _held = [];
     private readonly Queue<EpollConnection> _resuming = [];
     private readonly List<(EpollConnection Connection, Posted What)> _postponed = [];
-    private readonly Thread _thread;
+    private readonly List<Thread> _threads = [];
+    private Thread? _writing; // the loop's thread while it commits the log
     private (EpollConnection Connection, int Argument, Action<EpollConnection, int> Run)? _awaitingLock;
     private byte[]? _borrowersBuffer;
     private int _ready;
@@ -52,8 +53,6 @@ internal sealed class EpollLoop : IDisposable
         {
             _epoll.Add(acceptor.Descriptor, LibC.EpollIn);
         }
-
-        _thread = new Thread(Run) { IsBackground = true, Name = index == 0 ? "resp" : $"resp-{index}" };
     }
 
     /// <summary>Held while it works on a connection or ticks; null if it is the only loop.</summary>
@@ -61,14 +60,34 @@ internal sealed class EpollLoop : IDisposable
 
     public LoopLoan Loan { get; } = new();
 
-    public void Start() => _thread.Start();
+    public void Start()
+    {
+        lock (_threads)
+        {
+            _threads.RemoveAll(static thread => !thread.IsAlive);
+            _threads.Add(new Thread(Run) { IsBackground = true, Name = _index == 0 ? "resp" : $"resp-{_index}" });
+            _threads[^1].Start();
+        }
+    }
+
+    /// <summary>From any thread, when the disk hangs: if the loop's thread is writing the log, another takes over.</summary>
+    public void ReplaceIfWriting()
+    {
+        if (!_stopping && Interlocked.Exchange(ref _writing, null) is not null)
+        {
+            Start();
+        }
+    }
 
     /// <summary>Ends the loop: replies that the sockets take at once are sent, everything is closed.</summary>
     public void Dispose()
     {
         _stopping = true;
         _epoll.Wake();
-        _thread.Join();
+        lock (_threads)
+        {
+            _threads.ForEach(static thread => thread.Join());
+        }
     }
 
     /// <summary>From any thread, under any lock: something is to be done with the connection before the round ends.</summary>
@@ -180,6 +199,19 @@ internal sealed class EpollLoop : IDisposable
 
     private void Run()
     {
+        try
+        {
+            FinishRound(); // that of the thread which this one replaces
+            Serve();
+        }
+        catch (ThreadReplaced)
+        {
+            // The loop is another thread's now.
+        }
+    }
+
+    private void Serve()
+    {
         var period = _acceptor is null ? TendMs : TickMs;
         var nextTick = Environment.TickCount64 + period;
         while (!_stopping)
@@ -189,6 +221,7 @@ internal sealed class EpollLoop : IDisposable
             if (Environment.TickCount64 >= nextTick)
             {
                 Tick();
+                CommitLog();
                 nextTick = Environment.TickCount64 + period;
             }
         }
@@ -266,7 +299,7 @@ internal sealed class EpollLoop : IDisposable
         {
             using (Loan.Offer(null))
             {
-                _server.Tick();
+                _server.Housekeep();
             }
 
             if (!_accepting)
@@ -371,7 +404,7 @@ internal sealed class EpollLoop : IDisposable
             }
 
             // Every record is with the kernel before its reply is (correctness.md, 4).
-            _server.CommitLog();
+            CommitLog();
             for (var i = 0; i < _dirty.Count; i++)
             {
                 _dirty[i].IsDirty = false;
@@ -398,7 +431,6 @@ internal sealed class EpollLoop : IDisposable
         }
 
         Interlocked.Exchange(ref _released, 0);
-        _server.CommitLog();
         foreach (var connection in _held)
         {
             connection.IsHeld = false;
@@ -406,7 +438,34 @@ internal sealed class EpollLoop : IDisposable
         }
 
         _held.Clear();
+        CommitLog();
     }
+
+    /// <summary>The one place where the loop may wait for the disk. It holds no lock here, and its state is whole.</summary>
+    private void CommitLog()
+    {
+        if (_server.Store.Log is not { } log || log.CommittedLsn == log.LastLsn)
+        {
+            return;
+        }
+
+        if (Loan.IsBorrowed)
+        {
+            _server.CommitLog();
+            return;
+        }
+
+        var self = Thread.CurrentThread;
+        Interlocked.Exchange(ref _writing, self);
+        _server.CommitLog();
+        if (Interlocked.CompareExchange(ref _writing, null, self) != self)
+        {
+            OnReleased();
+            throw new ThreadReplaced();
+        }
+    }
+
+    private sealed class ThreadReplaced : Exception;
 }
 
 /// <summary>What other threads ask of a connection.</summary>

@@ -25,6 +25,7 @@ internal sealed class EpollTransport : IDisposable
 
         server.Store.Log?.Released = OnReleased;
         server.Gate.Woken = OnReleased;
+        server.ReplaceStuckThreads = () => Array.ForEach(_loops, static loop => loop.ReplaceIfWriting());
         _busy.ServeClients = () => Array.ForEach(_loops, static loop => loop.ServeWhileBusy());
         Array.ForEach(_loops, loop => loop.Start());
     }

@@ -37,7 +37,7 @@ internal sealed class KeyTerm
             var held = _server.Replication.Status is { } status
                 ? status.Epoch == _server.Gate.Epoch ? status.HeldLsn : 0
                 : log.IsWritten ? log.DurableLsn : ulong.MaxValue;
-            held = Math.Min(held, log.ReleasedLsn);
+            held = Math.Min(held, Math.Min(log.ReleasedLsn, log.WrittenLsn));
             return Lasts ? held : throw BackupRefusal.Busy("this node has stopped serving its shard");
         }
     }

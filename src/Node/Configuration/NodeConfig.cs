@@ -150,10 +150,16 @@ public sealed record NodeConfig
     /// <summary>A CONFIG parameter's value at start: as given, or its default.</summary>
     internal string this[string name]
     {
-        get => Parameters.GetValueOrDefault(name)
+        get => Parameters.GetValueOrDefault(name) ?? (name == "replication-ack" && DefaultsToDurable ? "durable" : null)
             ?? (ConfigTable.Find(name)!.ManagedDefault is { } managed && IsManaged ? managed : ConfigTable.Find(name)!.Default);
         private init => Parameters = Parameters.SetItem(name, value);
     }
+
+    /// <summary>As under <c>trefoil start</c>: unless the settings say otherwise, keys are acknowledged once synced.</summary>
+    internal bool PrefersDurable { get; init; }
+
+    private bool DefaultsToDurable =>
+        PrefersDurable && AppendOnly && !Parameters.ContainsKey("appendfsync") && ReplicationMode != "asynchronous";
 
     internal long QueryBufferBytes => ToNumber(this["client-query-buffer-limit"]);
 

@@ -35,6 +35,10 @@ internal static class ClusterMetrics
         metrics.Gauge(
             "trefoil_migrations_active", "Atomic slot migrations that are running in the cluster.",
             () => node.Cluster.Topology.Migrations.Count(move => move.State == MigrationState.Running));
+        metrics.Gauge(
+            "trefoil_writes_may_be_lost_timestamp_seconds",
+            "When an election last had too few members with all that they acknowledged, in Unix time; 0 if never.",
+            () => (PossibleLoss.In(node.Cluster.Topology)?.TimeMs ?? 0) / 1000);
         Ranges("trefoil_ranges", "Ranges in the cluster. For keys, a range is a shard with slots.", model => model.Ranges);
         Ranges(
             "trefoil_under_replicated_ranges", "Ranges with a complete copy on a live node, but fewer than they should have.",

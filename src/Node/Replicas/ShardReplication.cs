@@ -106,7 +106,12 @@ internal sealed class ShardReplication : IDisposable
             }
 
             _seen = topology;
-            Count(topology.SettingOf("replication_ack") == "durable");
+            Count(ReplicaInput.Settings.Of(topology).Ack == AckKind.Durable);
+            if (PossibleLoss.In(topology) is { } loss && seen is not null && loss != PossibleLoss.In(seen))
+            {
+                NodeLog.WritesMayBeLost(_log, loss.Shard.ToString(), loss.Epoch);
+            }
+
             _driver.Follow(topology, _source.Self);
         }
     }
@@ -121,8 +126,6 @@ internal sealed class ShardReplication : IDisposable
             {
                 NodeLog.NothingDurable(_log);
             }
-
-            _driver.Post(new ReplicaInput.Settings(whenDurable ? AckKind.Durable : AckKind.Received));
         }
     }
 

@@ -30,6 +30,7 @@ internal sealed class ClaimTraffic
     public void Acknowledged(Record record, byte[] subject, IReadOnlyList<SimulatedNode> holders)
     {
         _world.Counts.Add(SimulationCounts.Progress.ClaimsAcknowledged);
+        _world.Counts.Add(SimulationCounts.Progress.ClaimsReplicated, holders.Count > 1 ? 1 : 0);
         _world.Note("claim", holders[0].Index, -1, (ulong)holders.Count, $"{record.Key.Kind} of {record.Id} on {Encoding.UTF8.GetString(subject)} acknowledged");
         Oracle.Acknowledged(record, subject, holders);
     }

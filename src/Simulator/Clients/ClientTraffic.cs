@@ -25,6 +25,7 @@ internal sealed class ClientTraffic
     private readonly Simulation _world;
     private readonly Prng _random;
     private readonly IReadOnlyList<ClusterClient> _clients;
+    private readonly HashSet<int> _lost = [];
     private ClusterId? _home;
     private bool _stopped;
     private bool _isBurst;
@@ -59,10 +60,18 @@ internal sealed class ClientTraffic
     public bool IsDurable => Mode != ReplicationMode.Asynchronous;
 
     /// <summary>What a key holds was known at all times: nobody emptied a node, and no key of the slot was in two places for want of an answer.</summary>
-    public bool IsExact(int slot) => IsDurable && !Flushes && !Operators.MovedByKey.Contains(slot);
+    public bool IsExact(int slot) => IsDurable && !Flushes && !_lost.Contains(slot) && !Operators.MovedByKey.Contains(slot);
 
     /// <summary>What was acknowledged on the slot's keys can still be there.</summary>
-    public bool IsWhole(int slot) => !Operators.Halved.Contains(slot);
+    public bool IsWhole(int slot) => !Operators.Halved.Contains(slot) && !_lost.Contains(slot);
+
+    /// <summary>The shard has lost acknowledged writes, and said so. They may be of any slot that it had a part in.</summary>
+    public void Lost(Topology topology, ShardRecord shard)
+    {
+        _world.Atomicity?.ForgetAcknowledgements();
+        _lost.UnionWith(TestKeys.All.Where(slot => topology.Owns(shard.Primary, slot) || Operators.MovedByKey.Contains(slot)
+            || topology.Migrations.Any(move => move.Contains(slot) && (move.Source == shard.Id || move.Target == shard.Id))));
+    }
 
     /// <summary>Two keys of the slot that were written together can still be so.</summary>
     public bool KeepsPairs(int slot) => IsWhole(slot) && !Operators.Doubled.Contains(slot);

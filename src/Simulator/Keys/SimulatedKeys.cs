@@ -36,6 +36,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
     private SimulatedCluster? _cluster;
     private ulong _lastToken = FirstToken;
     private ulong _saved;
+    private int _boots;
     private bool _inWork;
     private bool _syncWanted;
     private bool _grew;
@@ -75,7 +76,14 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
 
         // One key per slice, so that writes fall between the slices of a migration.
         var keys = new Keyspace(random.Next()) { SliceLimits = new(Work: 1, LargeBytes: 64, Pauses: false) };
-        var options = new KeyStorageOptions { Sync = world.Plan.Sync, Follows = true, SegmentBytes = world.Plan.SegmentBytes, Background = Background };
+        var options = new KeyStorageOptions
+        {
+            Sync = world.Plan.Sync,
+            Follows = true,
+            SegmentBytes = world.Plan.SegmentBytes,
+            Background = Background,
+            PageCache = $"boot {_boots}",
+        };
         var opened = KeyStorage.Open(world.Sabotage.KeyDisk(node, Disk), options, keys, random.Fork(), _time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {
@@ -86,7 +94,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         world.Sabotage.Opened(storage.Log);
         world.Counts.Add(SimulationCounts.Progress.Replayed, storage.Recovery.Records);
         world.Note("keys", node.Index, -1, storage.Log.LastLsn, $"{storage.Recovery.Keys} keys, log to {storage.Log.LastLsn}, {storage.Recovery.TornBytes} bytes torn");
-        world.Oracles.Shards.Started(node, storage.Log.LastLsn);
+        world.Oracles.Shards.Started(node, storage.Log.LastLsn, storage.Mark.Mark);
         _cluster = new SimulatedCluster(node, first);
         _cluster.Fence(offered);
         _cluster.HandOver = token => node.Replica.Post(new ReplicaInput.HandOverAsked(token, node.Identity.Node));
@@ -122,8 +130,8 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
             return;
         }
 
-        // With copies that count once the kernel has them, only a loss of power at several machines at once could lose what was acknowledged.
-        Disk.Crash(random, world.Plan.AckDurable ? mode : CrashMode.KeepAll);
+        Disk.Crash(random, mode);
+        _boots += mode == CrashMode.KeepAll ? 0 : 1;
         node.Connections.Crashed();
     }
 
@@ -203,7 +211,8 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
             }
         }
 
-        After(random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(60)), () => Guarded(Run));
+        var delay = random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(60));
+        After(node.Hang.Left + delay, () => Guarded(Run));
         return Run;
     }
 
@@ -227,6 +236,12 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
     /// <summary>What the log's thread does until nothing is left: roll, sync, delete.</summary>
     private void Sync(bool isDue)
     {
+        if (node.Hang.IsOn && !_inWork)
+        {
+            SyncWanted();
+            return;
+        }
+
         for (var due = isDue && world.Plan.Sync == SyncPolicy.EverySecond; Storage.Log.Begin(due) is { } task; due = false)
         {
             task.Run();

@@ -21,6 +21,9 @@ internal sealed class ClusterLifecycle
     /// <summary>A standalone cluster is founded, and then its primaries are killed or replaced.</summary>
     public const string Standalone = "standalone";
 
+    /// <summary>A standalone cluster is founded, and then one machine after another fails.</summary>
+    public const string Outages = "outages";
+
     private const int OperatedNodes = 4;
     private static readonly TimeSpan StepLimit = TimeSpan.FromMinutes(10);
 
@@ -29,6 +32,7 @@ internal sealed class ClusterLifecycle
     private readonly bool _isScaling;
     private readonly bool _isOperated;
     private readonly bool _isStandalone;
+    private readonly bool _hasOutages;
     private readonly bool _isManaged;
     private readonly bool _isSharded;
     private readonly int _listed;
@@ -38,7 +42,7 @@ internal sealed class ClusterLifecycle
     {
         var (seed, nodes) = (world.Options.Seed, world.Nodes.Count);
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
-        (_isOperated, _isStandalone) = (kind == Operations, kind == Standalone);
+        (_isOperated, _isStandalone, _hasOutages) = (kind == Operations, kind is Standalone or Outages, kind == Outages);
         _isManaged = _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
         _isSharded = !_isStandalone && seed % 2 == 0;
         _listed = _isScaling ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
@@ -82,7 +86,14 @@ internal sealed class ClusterLifecycle
             _world.Queue.At(_random.Between(TimeSpan.Zero, spread), node.Start);
         }
 
-        _world.RunUntil(_world.Options.FaultPhase);
+        for (var outages = new Outages(_world, _random); _hasOutages && _world.Now < _world.Options.FaultPhase;)
+        {
+            AwaitLayout();
+            Await(_ => outages.Problem);
+            outages.RunOne(Leader!);
+        }
+
+        _world.RunUntil(_world.Now > _world.Options.FaultPhase ? _world.Now : _world.Options.FaultPhase);
         AwaitLayout();
     }
 
@@ -205,7 +216,7 @@ internal sealed class ClusterLifecycle
             : Leader!.Control.Raft!.Configuration is var voters
                 && (voters.IsJoint || voters.Incoming.Count < VoterController.TargetCount(nodes.Count))
                 ? "the voters are incomplete"
-            : _isOperated && LacksCopies(topology, RangeKind.Assertions) ? "claims lack copies"
+            : (_isOperated || _hasOutages) && LacksCopies(topology, RangeKind.Assertions) ? "claims lack copies"
             : _world.Points.FollowsTopology && LacksCopies(topology, RangeKind.TimeSeries) ? "points lack copies"
             : _isManaged ? PlacementOracle.Problem(topology, ShardsFor(topology))
             : null);

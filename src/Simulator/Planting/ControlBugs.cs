@@ -71,6 +71,21 @@ internal static class ControlBugs
         }
     }
 
+    /// <summary>A member that may have lost what it acknowledged counts in an election like any other.</summary>
+    internal sealed class EveryoneIsAWitness : Sabotage
+    {
+        public override ControlInput? Told(SimulatedNode node, ControlInput input) => input is ControlInput.LogFenced fenced
+            ? fenced with { Position = fenced.Position with { IsIncomplete = false } }
+            : input;
+    }
+
+    /// <summary>A primary whose disk hangs keeps its lease.</summary>
+    internal sealed class HangIgnored : Sabotage
+    {
+        public override ControlInput? Told(SimulatedNode node, ControlInput input) =>
+            input is ControlInput.DiskStalled ? null : input;
+    }
+
     /// <summary>An election takes the shortest log for the longest.</summary>
     internal sealed class ShortestLogWins : Sabotage
     {

@@ -76,6 +76,18 @@ public static class PlantedBugs
             Plant = _ => new KeyBugs.PartsLoggedApart(),
             Scenario = "standalone",
         },
+        new("no-witness-rule", "a member that lost unsynced records in a power failure counts in an election",
+            "inbox of the control plane, in scenario `outages`", "`ShardOracle`: an epoch begins with all that was acknowledged", 10, 1)
+        {
+            Plant = _ => new ControlBugs.EveryoneIsAWitness(),
+            Scenario = "outages",
+        },
+        new("hang-ignored", "a primary whose disk hangs keeps its lease", "inbox of the control plane, in scenario `outages`",
+            "`Outages`: keys are written again within 5 s", 10, 1)
+        {
+            Plant = _ => new ControlBugs.HangIgnored(),
+            Scenario = "outages",
+        },
         new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 42) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 

@@ -57,7 +57,7 @@ public sealed record Scenario
     /// <summary>Seeds that once failed under this scenario.</summary>
     public IReadOnlyList<Regression> Regressions { get; init; } = [];
 
-    /// <summary>founding, scaling, operations or standalone; null if operators build the cluster by hand.</summary>
+    /// <summary>founding, scaling, operations, standalone or outages; null if operators build the cluster by hand.</summary>
     internal string? Lifecycle { get; init; }
 
     internal IReadOnlyList<PlanSetting> Faults { get; init; } = [];

@@ -26,7 +26,10 @@ public sealed class ScenarioReader
     private static readonly string[] Acks = ["received", "durable"];
     private static readonly string[] Unnamed = ["drawn", "none"];
     private static readonly string[] Lifecycles =
-        [ClusterLifecycle.Founding, ClusterLifecycle.Scaling, ClusterLifecycle.Operations, ClusterLifecycle.Standalone];
+    [
+        ClusterLifecycle.Founding, ClusterLifecycle.Scaling, ClusterLifecycle.Operations, ClusterLifecycle.Standalone,
+        ClusterLifecycle.Outages,
+    ];
 
     private const long MostSeconds = 10_000 * 3600L;
 

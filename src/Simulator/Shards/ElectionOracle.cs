@@ -31,6 +31,11 @@ internal sealed class ElectionOracle(Simulation world)
         var words = detail.Split(' ', ',');
         var (winner, epoch) = (words[0], ulong.Parse(words[7], CultureInfo.InvariantCulture));
         var topology = leader.Control.Topology;
+        if (detail.EndsWith("may be lost", StringComparison.Ordinal) && NodeId.TryParse(words[4], out var id))
+        {
+            world.Oracles.Shards.ReportedLoss(topology.ClusterId, id, epoch);
+        }
+
         if (topology.Shards.FirstOrDefault(each => each.Id.ToString() == words[4]) is not { IsForced: false } shard
             || !_heard.TryGetValue((leader.Index, leader.Life, shard.Id, epoch), out var heard)
             || heard.FirstOrDefault(each => each.Key.ToString() == winner) is not { Key.IsNone: false } chosen)

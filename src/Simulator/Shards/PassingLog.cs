@@ -10,6 +10,12 @@ internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog
 
     public ulong LastLsn => log.LastLsn;
 
+    ulong IReplicatedLog.WrittenLsn => log.WrittenLsn;
+
+    bool IReplicatedLog.SyncsBeforeReplies => log.SyncsBeforeReplies;
+
+    AckMark IReplicatedLog.Mark { get => log.Mark; set => log.Mark = value; }
+
     public ulong DurableLsn => log.DurableLsn;
 
     public ulong ConsistentLsn => log.ConsistentLsn;

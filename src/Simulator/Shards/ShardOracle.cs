@@ -12,6 +12,8 @@ internal sealed class ShardOracle(Simulation world)
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard, ulong Epoch, ulong Lsn), ulong> _records = [];
     private readonly Dictionary<ClusterId, ulong> _newest = [];
     private readonly Dictionary<int, ulong> _said = [];
+    private readonly Dictionary<int, ulong> _saidAndLost = []; // its primary may still count that
+    private readonly Dictionary<(ClusterId Cluster, NodeId Shard), ulong> _mayHaveLost = [];
     private readonly Dictionary<int, (uint Life, ClusterId Cluster, ulong Epoch)> _fenced = [];
 
     /// <summary>Puts the oracle between the core of replication and a log.</summary>
@@ -84,7 +86,7 @@ internal sealed class ShardOracle(Simulation world)
         {
             if (node.Identity.Node == member)
             {
-                return _said.GetValueOrDefault(node.Index) >= lsn
+                return Math.Max(_said.GetValueOrDefault(node.Index), _saidAndLost.GetValueOrDefault(node.Index)) >= lsn
                     || (node.Up && node.Keys.Replica.LastLsn >= lsn && EpochAt(node.Keys.Replica.History, lsn) == epoch);
             }
         }
@@ -96,18 +98,34 @@ internal sealed class ShardOracle(Simulation world)
     public void Fenced(SimulatedNode node, ClusterId cluster, ulong epoch) => _fenced[node.Index] = (node.Life, cluster, epoch);
 
     /// <summary>A copy tells its primary how much it holds: after a crash it is still there.</summary>
-    public void Said(SimulatedNode node, ulong lsn) => _said[node.Index] = lsn;
+    public void Said(SimulatedNode node, ulong lsn)
+    {
+        _said[node.Index] = lsn;
+        _saidAndLost.Remove(node.Index);
+    }
+
+    /// <summary>A leader says that the winner of this election may lack acknowledged records. No other may.</summary>
+    public void ReportedLoss(ClusterId cluster, NodeId shard, ulong epoch)
+    {
+        world.Counts.Add(SimulationCounts.Progress.LossesReported);
+        _mayHaveLost[(cluster, shard)] = epoch;
+    }
 
     /// <summary>What it holds is no longer what it said: it is replaced, or its disk was damaged.</summary>
     public void Unsaid(SimulatedNode node) => _said.Remove(node.Index);
 
-    /// <summary>A process starts with a log up to here.</summary>
-    public void Started(SimulatedNode node, ulong lastLsn)
+    /// <summary>A process starts with a log up to here. It may lack what it said only if it knows that it may.</summary>
+    public void Started(SimulatedNode node, ulong lastLsn, AckMark mark)
     {
         if (_said.Remove(node.Index, out var said))
         {
             world.Counts.Add(SimulationCounts.Progress.RecoveriesJudged);
-            if (lastLsn < said)
+            if (lastLsn < said && mark == AckMark.Incomplete && !world.Plan.AckDurable)
+            {
+                world.Counts.Add(SimulationCounts.Progress.StartedIncomplete);
+                _saidAndLost[node.Index] = said;
+            }
+            else if (lastLsn < said)
             {
                 throw new OracleViolation($"n{node.Index} said that it holds the log up to {said}, and starts with it up to {lastLsn}");
             }
@@ -133,8 +151,18 @@ internal sealed class ShardOracle(Simulation world)
             return; // It was in another cluster meanwhile, and may have come back with other keys.
         }
 
+        var isReported = _mayHaveLost.TryGetValue((cluster, shard.Id), out var since) && since <= epoch
+            && _mayHaveLost.Remove((cluster, shard.Id));
         if (log.LastLsn < acknowledged.Lsn || EpochAt(log.History, acknowledged.Lsn) != acknowledged.Epoch)
         {
+            if (isReported)
+            {
+                world.Counts.Add(SimulationCounts.Progress.LossesExcused);
+                _acknowledged.Remove((cluster, shard.Id));
+                world.Traffic.Lost(node.Replica.Topology, shard);
+                return;
+            }
+
             throw new OracleViolation(
                 $"n{node.Index} begins epoch {epoch} of shard {Narrator.Short(shard.Id)} with a log that ends at {log.LastLsn} in epoch {log.History.LastEpoch(cluster)}; "
                 + $"record {acknowledged.Lsn} of epoch {acknowledged.Epoch} was acknowledged by n{acknowledged.Node}");

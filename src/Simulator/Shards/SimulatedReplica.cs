@@ -19,6 +19,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     private readonly Dictionary<ulong, ulong> _proposals = [];
     private ReplicaNode? _core;
     private ReplicaInput.ShardChanged? _view;
+    private ReplicaInput.Settings? _settings;
     private (ulong Epoch, LogPosition Position, TimeSpan At) _told;
     private ulong _lastToken = FirstToken;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
@@ -63,11 +64,10 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         }
 
         // As ShardReplication: the setting may come with no change of the shard at all.
-        var durable = topology.SettingOf("replication_ack") == "durable";
-        if (_view is null || node.Keys.Replica.SyncsAtOnce != durable)
+        if (ReplicaInput.Settings.Of(topology) is var settings && (_view is null || settings != _settings))
         {
-            node.Keys.Replica.SyncsAtOnce = durable;
-            Post(new ReplicaInput.Settings(durable ? AckKind.Durable : AckKind.Received));
+            node.Keys.Replica.SyncsAtOnce = settings.Ack == AckKind.Durable;
+            Post(_settings = settings);
         }
 
         var view = ShardView.Of(topology, self);
@@ -185,7 +185,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
             return;
         }
 
-        var position = new LogPosition(status.LastEpoch, status.LastLsn, status.Consistent);
+        var position = new LogPosition(status.LastEpoch, status.LastLsn, status.Consistent) { IsIncomplete = status.IsIncomplete };
         if (_told.Epoch != shard.Epoch || _told.Position != position || now - _told.At >= TellAgain)
         {
             _told = (shard.Epoch, position, now);

@@ -15,6 +15,7 @@ internal sealed class AtomicityOracle(Simulation world)
     private const int RecentItems = 16;
 
     private readonly List<Item> _items = [];
+    private int _forgotten; // the first items, whose writes a reported loss may have taken
 
     /// <summary>
     /// The database numbers of each area, which are also the physical ones before any swap. Only physical database 0
@@ -37,6 +38,9 @@ internal sealed class AtomicityOracle(Simulation world)
         _items.Add(item);
         return item;
     }
+
+    /// <summary>Acknowledged writes were lost. Those so far must still be whole or absent.</summary>
+    public void ForgetAcknowledgements() => _forgotten = _items.Count;
 
     /// <summary>A replica has applied one record.</summary>
     public void CheckRecord(SimulatedNode node)
@@ -68,7 +72,7 @@ internal sealed class AtomicityOracle(Simulation world)
         }
 
         var (balances, swaps) = (new long[Accounts], 0);
-        foreach (var item in _items.Where(item => StageOf(node, item, isServing ? item.Acknowledged : 0) > 0))
+        foreach (var item in _items.Where((item, i) => StageOf(node, item, isServing && i >= _forgotten ? item.Acknowledged : 0) > 0))
         {
             var (from, to, amount) = item.Transfer.GetValueOrDefault();
             balances[from] -= amount;

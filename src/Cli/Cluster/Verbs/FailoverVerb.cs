@@ -1,4 +1,5 @@
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Overview.Checking;
 using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Verbs;
@@ -26,7 +27,7 @@ internal static class FailoverVerb
             return CliFailure.Usage(problem!);
         }
 
-        var replica = named.IsPrimary ? BestReplica(view, named) : named;
+        var replica = named.IsPrimary && !(isForced && DurabilityChecks.AwaitsWitnesses(named)) ? BestReplica(view, named) : named;
         if (replica?.Report is null)
         {
             return CliFailure.Failed(named.IsPrimary

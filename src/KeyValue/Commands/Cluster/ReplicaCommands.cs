@@ -80,7 +80,7 @@ internal static class ReplicaCommands
         {
             context.SyntaxError();
         }
-        else if (!context.Server.View.IsReplica)
+        else if (!context.Server.View.IsReplica && !(isForced && AwaitsWitnesses(context)))
         {
             context.Reply.Error("ERR You should send CLUSTER FAILOVER to a replica"u8);
         }
@@ -97,6 +97,10 @@ internal static class ReplicaCommands
             context.Defer(ClusterChanges.AnswerAsync(context.Cluster.HandOverAsync(CancellationToken.None)));
         }
     }
+
+    /// <summary>Then the former primary may have the longest log that is left.</summary>
+    private static bool AwaitsWitnesses(CommandContext context) =>
+        context.Server.Replication.Status is { Role: Trefoil.Replication.ReplicaRole.Electing, IsIncomplete: true };
 
     /// <summary>An election whose only candidate is this node. TAKEOVER is the same while a majority exists, and without one it is refused.</summary>
     private static void Force(CommandContext context, bool isTakeover)

@@ -156,7 +156,7 @@ internal static class ConfigTable
     [
         ClusterWide("replication_mode", "Write acknowledgement mode for keys: the primary alone, a majority, or all in-sync replicas.",
             Modes, "asynchronous", topology => NameOf(topology.WantedMode)) with { ManagedDefault = "quorum" },
-        ClusterWide("replication_ack", "Whether a replica acknowledges a write on receipt or after syncing it to disk.",
+        ClusterWide("replication_ack", "Whether a copy of a key counts on receipt, or once it is synced (the default of trefoil start).",
             OneOf("received", "durable"), "received") with { Conflict = AckConflict },
         Text("repl-backlog-size", "Size of the in-memory backlog from which a reconnecting replica catches up.", Size(1),
             s => Format(s.ReplicationBacklogBytes), SetBacklog),

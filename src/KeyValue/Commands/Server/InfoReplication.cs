@@ -44,6 +44,11 @@ internal static class InfoReplication
         {
             ReplicaSet(text, topology, shard, status);
         }
+
+        if (PossibleLoss.In(topology) is { } loss && server.NowMs - loss.TimeMs < PossibleLoss.ShownForMs)
+        {
+            text.Add(PossibleLoss.Key, loss.TimeMs / 1000);
+        }
     }
 
     /// <summary>The same on every member of a shard, another one in every epoch: 40 hex digits.</summary>
@@ -117,6 +122,11 @@ internal static class InfoReplication
         text.Add("replication_dropped_records", status?.DroppedRecords ?? 0);
         text.Add("replica_set", string.Join(',', shard.ReplicaSet.Select(NodeRecord.RespIdOf)));
         text.Add("replica_set_size", shard.ReplicaSet.Count);
+        if (status is { IsIncomplete: true })
+        {
+            text.Add("replication_incomplete", shard.IsElecting ? "electing" : "catching-up");
+        }
+
         if (alone)
         {
             text.Add("replica_set_warning", "only one member holds acknowledged writes: if it dies, its slots are down until it returns");

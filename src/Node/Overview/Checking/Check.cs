@@ -12,6 +12,7 @@ internal static class Check
     public static IReadOnlyList<Finding> Of(ClusterView view) =>
     [
         .. Members(view).Concat(Agreement(view)).Concat(Slots(view)).Concat(MigrationChecks.Of(view)).Concat(RedundancyChecks.Of(view))
+            .Concat(DurabilityChecks.Of(view))
             .Concat(ModelChecks.Of(view)).Concat(ShardStateChecks.Of(view)).Concat(Versions(view)).OrderByDescending(finding => finding.Severity),
     ];
 
