@@ -238,17 +238,17 @@ internal sealed class WalReplay(IDisk disk, string directory, WalVisitor visitor
         return null;
     }
 
-    /// <summary>Behind the last byte from <paramref name="offset"/> on that is not zero.</summary>
+    /// <summary>Where the preallocated zeros begin. Fewer than a header's length may be part of a torn group.</summary>
     private static long EndOfData(WalReader reader, long offset)
     {
-        var end = offset;
+        var (start, end) = (offset, offset);
         while (reader.Peek(offset, 64 << 10) is { IsEmpty: false } bytes)
         {
             end = bytes.LastIndexOfAnyExcept((byte)0) is >= 0 and var last ? offset + last + 1 : end;
             offset += bytes.Length;
         }
 
-        return end;
+        return end == start || reader.Length - end >= GroupHeader.Size ? end : reader.Length;
     }
 
     private void Torn(string name, long offset, long bytes)

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;
 
@@ -13,13 +14,9 @@ internal sealed class AckMarkFile(IDisk disk, string pageCache)
 {
     public const string Path = KeyStorageOptions.LogDirectory + "/unsynced";
 
-    private AckMark _mark = AtomicFile.Read(disk, Path) switch
-    {
-        AtomicFileResult.Missing => AckMark.Synced,
-        AtomicFileResult.Found { Content: { IsEmpty: false } name } when Encoding.UTF8.GetString(name.Span) == pageCache =>
-            AckMark.Unsynced,
-        _ => AckMark.Incomplete,
-    };
+    private AckMark _mark = !disk.Exists(Path) ? AckMark.Synced
+        : pageCache.Length > 0 && NameIn(disk) == pageCache ? AckMark.Unsynced
+        : AckMark.Incomplete;
 
     /// <exception cref="IOException">The disk failed.</exception>
     public AckMark Mark
@@ -38,6 +35,18 @@ internal sealed class AckMarkFile(IDisk disk, string pageCache)
             }
 
             _mark = value;
+        }
+    }
+
+    private static string? NameIn(IDisk disk)
+    {
+        try
+        {
+            return AtomicFile.Read(disk, Path) is AtomicFileResult.Found found ? Encoding.UTF8.GetString(found.Content.Span) : null;
+        }
+        catch (UnknownFormat)
+        {
+            return null; // Whatever it says, to be no witness is safe.
         }
     }
 }

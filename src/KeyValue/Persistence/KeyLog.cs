@@ -141,14 +141,18 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     }
 
     /// <summary>
-    /// Writes what waits, and returns what the log's thread has to do next: roll a full segment, sync, or delete what a
-    /// snapshot covers; null: nothing.
+    /// Writes what is left to the log's thread, and returns what it has to do next: roll a full segment, sync, or delete
+    /// what a snapshot covers; null: nothing.
     /// </summary>
     /// <param name="syncIsDue">Whether the policy's time has come; under <see cref="SyncPolicy.Always"/> it always has.</param>
     /// <exception cref="IOException">The disk failed: the process must end.</exception>
     public WalTask? Begin(bool syncIsDue)
     {
-        TryWrite(isCommit: false);
+        if (DefersWrites || Math.Max(CommittedLsn, Volatile.Read(ref _syncTo)) > WrittenLsn || WaitingBytes > EarlyWriteBytes)
+        {
+            TryWrite(isCommit: false);
+        }
+
         lock (_gate)
         {
             _rolling = wal!.IsFull && !wal.WantsSyncBeforeRoll && !wal.IsWriting;
@@ -369,7 +373,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 
     private void AwaitRoom()
     {
-        for (; wal?.WaitingBytes > Math.Min(EarlyWriteBytes, MaxWaitingBytes); Monitor.Wait(_gate))
+        for (; wal?.WaitingBytes > EarlyWriteBytes; Monitor.Wait(_gate))
         {
             Wanted();
             if (wal.WaitingBytes <= MaxWaitingBytes)

@@ -73,6 +73,8 @@ internal sealed class ClientTraffic
             || topology.Migrations.Any(move => move.Contains(slot) && (move.Source == shard.Id || move.Target == shard.Id))));
     }
 
+    public bool LostMigrate(int slot) => _lost.Contains(slot) && Operators.MovedByKey.Contains(slot);
+
     /// <summary>Two keys of the slot that were written together can still be so.</summary>
     public bool KeepsPairs(int slot) => IsWhole(slot) && !Operators.Doubled.Contains(slot);
 

@@ -86,6 +86,7 @@ internal sealed class ClusterLifecycle
             _world.Queue.At(_random.Between(TimeSpan.Zero, spread), node.Start);
         }
 
+        _world.RunUntil(spread);
         for (var outages = new Outages(_world, _random); _hasOutages && _world.Now < _world.Options.FaultPhase;)
         {
             AwaitLayout();

@@ -127,7 +127,9 @@ internal sealed class CopyOracle(Simulation world)
             }
 
             // Where slots are given away without their keys, the keys stay behind.
+            // So they do if a reported loss took the deletions of MIGRATE back.
             if (!world.Churns && TestKeys.All.FirstOrDefault(slot => copy.Keys.Store.CountIn(slot) > 0 && !topology.Owns(shard.Primary, slot)
+                && !world.Traffic.LostMigrate(slot)
                 && !topology.Migrations.Any(record => !record.IsClean && record.Contains(slot)) && !topology.Marks.Any(mark => mark.Slot == slot), -1) is var slot and >= 0)
             {
                 throw new OracleViolation($"n{copy.Index} holds keys of slot {slot}, which another shard owns");

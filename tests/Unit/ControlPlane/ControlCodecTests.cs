@@ -30,6 +30,7 @@ public sealed class ControlCodecTests
         new ControlMessage.LeaseRequest(new NodeId(4, 5), 6, MayBegin: true, 7),
         new ControlMessage.LeaseGrant(7, new NodeId(4, 5), 6),
         new ControlMessage.ShardPosition(new NodeId(4, 5), 6, new LogPosition(5, 900, IsUsable: true)),
+        new ControlMessage.ShardPosition(new NodeId(4, 5), 6, new LogPosition(5, 900, true) { IsIncomplete = true }),
     ];
 
     [Fact]

@@ -129,6 +129,50 @@ public sealed class ElectionRulesTests
         Assert.NotNull(ElectionRules.Decide(shard, votes, true, _ => true, TimeSpan.FromMilliseconds(700)));
     }
 
+    [Fact]
+    public void A_member_that_may_have_lost_what_it_acknowledged_is_no_witness()
+    {
+        var (two, three) = (Shard(ReplicationMode.Quorum, 1, 2), Shard(ReplicationMode.Quorum, 1, 2, 3));
+
+        Assert.Null(Decide(two, true, (1, Incomplete(8))));
+        Assert.Null(Decide(three, true, (1, Incomplete(8)), (3, new(5, 7, true))));
+        var outcome = Decide(two, true, (1, Incomplete(8)), (2, new(5, 10, true)))!;
+        Assert.Equal((Id(2), false), (outcome.Winner, outcome.LacksWitnesses));
+    }
+
+    [Fact]
+    public void It_may_still_win()
+    {
+        var outcome = Decide(Shard(ReplicationMode.Quorum, 1, 2), true, (1, Incomplete(11)), (2, new(5, 10, true)))!;
+
+        Assert.Equal((Id(1), false), (outcome.Winner, outcome.LacksWitnesses));
+    }
+
+    [Fact]
+    public void With_too_few_witnesses_the_longest_log_of_the_whole_set_wins_and_writes_may_be_lost()
+    {
+        var shard = Shard(ReplicationMode.Quorum, 1, 2, 3);
+
+        Assert.Null(Decide(shard, true, (1, Incomplete(8)), (2, Incomplete(9))));
+        var outcome = Decide(shard, true, (1, Incomplete(8)), (2, Incomplete(9)), (3, new(5, 7, true)))!;
+        Assert.Equal((Id(2), true), (outcome.Winner, outcome.LacksWitnesses));
+        Assert.False(Decide(shard, true, (1, new(5, 9, true)), (2, Incomplete(9)), (3, Incomplete(7)))!.LacksWitnesses);
+    }
+
+    [Fact]
+    public void Without_a_witness_a_longer_log_of_the_same_epoch_wins_from_outside_the_set()
+    {
+        var votes = new ShardVotes(7, TimeSpan.Zero) { Positions = { [Id(1)] = Incomplete(8) } };
+        ElectionOutcome? Decide() => ElectionRules.Decide(
+            Shard(ReplicationMode.Quorum, 1), votes, true, _ => true, TimeSpan.Zero, members: [Id(1), Id(2), Id(3)]);
+
+        Assert.Null(Decide());
+        (votes.Positions[Id(2)], votes.Positions[Id(3)]) = (new(5, 9, true), new(6, 50, true));
+        Assert.Equal([Id(2)], Decide()!.ReplicaSet);
+    }
+
+    private static LogPosition Incomplete(ulong lsn) => new(5, lsn, true) { IsIncomplete = true };
+
     private static NodeId Id(int member) => ControlBench.IdOf(member);
 
     private static ShardRecord Shard(ReplicationMode mode, params int[] set) => new()

@@ -213,6 +213,32 @@ public sealed class FailoverTests
         Assert.Equal(ReplicationMode.Asynchronous, bench[0].Core.Topology.WantedMode);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_whose_disk_hangs_loses_its_lease_and_the_leadership(bool leaderIsPrimary)
+    {
+        var bench = WithReplica(out _, out var primary, out var replica, leaderIsPrimary);
+        var epoch = bench[replica].Core.Topology.ShardOf(ControlBench.IdOf(replica))!.Epoch;
+
+        bench.Handle(primary, new ControlInput.DiskStalled(true));
+        RunUntil(bench, () => bench[replica].Core.Topology.ShardOf(ControlBench.IdOf(replica))!.Epoch > epoch);
+
+        Assert.True(bench[primary].Lease.Until < bench.Now);
+        Assert.NotEqual(primary, LeaderOf(bench));
+    }
+
+    [Fact]
+    public void A_primary_without_a_successor_keeps_its_lease_while_its_disk_hangs()
+    {
+        var bench = ControlBench.Of(1);
+
+        bench.Handle(0, new ControlInput.DiskStalled(true));
+        bench.Run(TimeSpan.FromSeconds(5));
+
+        Assert.True(bench[0].Lease.Until > bench.Now);
+    }
+
     private static int MembersWith(ControlBench bench, int seenBy, int node)
     {
         var topology = bench[seenBy].Core.Topology;

@@ -54,6 +54,10 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
     /// <inheritdoc/>
     public EpochHistory History { get; private set; } = EpochHistory.Empty;
 
+    public AckMark Mark { get; set; }
+
+    AckMark IReplicatedLog.Mark { get => Mark; set => Mark = value; }
+
     /// <summary>Slow work that is waiting to be finished.</summary>
     public int Jobs => _jobs.Count;
 

@@ -37,6 +37,11 @@ public sealed class LifecycleSimulationTests
         Assert.All(inSomeSeed, name => Assert.Contains(runs, counts => counts[name] > 0));
     }
 
+    [Fact]
+    [Trait(Soak.Trait, "yes")]
+    public void While_one_machine_fails_in_any_way_all_three_models_take_writes_and_none_is_lost() =>
+        Assert.All(Run("outages", seeds: 2, layouts: 5), counts => Assert.True(counts[Progress.OutagesJudged] >= 5));
+
     private static List<SimulationCounts> Run(string scenario, int seeds, int layouts)
     {
         var runs = new List<SimulationCounts>();

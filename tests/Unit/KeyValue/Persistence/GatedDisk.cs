@@ -7,17 +7,21 @@ internal sealed class GatedDisk(MemoryDisk? disk = null) : IDisk
 {
     private readonly MemoryDisk _disk = disk ?? new();
     private bool _isShut;
+    private bool _isFrozen;
 
-    /// <summary>Syncs of files that wait now.</summary>
+    /// <summary>Calls that wait now.</summary>
     public int Waiting { get; private set; }
 
     /// <summary>From here on syncs wait.</summary>
     public void Shut() => Locked(() => { _isShut = true; });
 
+    /// <summary>From here on writes wait too, as on a frozen file system.</summary>
+    public void Freeze() => Locked(() => { _isShut = _isFrozen = true; });
+
     /// <summary>Lets all of them go on.</summary>
     public void Release() => Locked(() =>
     {
-        _isShut = false;
+        _isShut = _isFrozen = false;
         Monitor.PulseAll(_disk);
     });
 
@@ -67,6 +71,7 @@ internal sealed class GatedDisk(MemoryDisk? disk = null) : IDisk
         {
             lock (disk._disk)
             {
+                WaitWhile(() => disk._isFrozen);
                 file.Write(offset, source);
             }
         }
@@ -77,17 +82,22 @@ internal sealed class GatedDisk(MemoryDisk? disk = null) : IDisk
         {
             lock (disk._disk)
             {
-                disk.Waiting++;
-                while (disk._isShut)
-                {
-                    Monitor.Wait(disk._disk);
-                }
-
-                disk.Waiting--;
+                WaitWhile(() => disk._isShut);
                 file.Sync();
             }
         }
 
         public void Dispose() => file.Dispose();
+
+        private void WaitWhile(Func<bool> isHeld)
+        {
+            disk.Waiting++;
+            while (isHeld())
+            {
+                Monitor.Wait(disk._disk);
+            }
+
+            disk.Waiting--;
+        }
     }
 }

@@ -82,6 +82,65 @@ public class HeldReplyTests
         Assert.Equal($":{Count}", await client.CallAsync("DBSIZE"));
     }
 
+    /// <summary>Under everysec the I/O thread itself writes, and is replaced once the hang is noticed.</summary>
+    [Theory]
+    [InlineData(SyncPolicy.Always)]
+    [InlineData(SyncPolicy.EverySecond)]
+    public async Task While_a_write_hangs_other_clients_are_served_and_no_write_is_acknowledged(SyncPolicy policy)
+    {
+        var disk = new GatedDisk();
+        using var storage = Open(disk, policy, out var keys);
+        await using var service = await LoopbackServer.StartAsync(RespTransport.Epoll, keys: keys, storage: storage);
+        using var first = await service.ConnectAsync();
+        using var second = await service.ConnectAsync();
+        disk.Freeze();
+        try
+        {
+            await first.SendAsync("SET a 1\r\n");
+            await Eventually.True("the write hangs", () => disk.Waiting == 1, Deadline);
+            service.Server.SetDiskStalled(true);
+            await second.SendAsync("SET b 2\r\n");
+            using var third = await service.ConnectAsync();
+            Assert.Equal("+PONG", await third.CallAsync("PING"));
+            Assert.False(first.HasReply || second.HasReply);
+        }
+        finally
+        {
+            disk.Release();
+        }
+
+        service.Server.SetDiskStalled(false);
+        Assert.Equal(("+OK", "+OK"), (await first.ReplyAsync(), await second.ReplyAsync()));
+        Assert.Equal("+OK", await first.CallAsync("SET", "a", "3"));
+    }
+
+    [Fact]
+    public async Task Two_replicas_acknowledge_a_durable_write_that_the_primary_cannot_write()
+    {
+        var disk = new GatedDisk();
+        using var storage = Open(disk, SyncPolicy.EverySecond, out var keys);
+        (storage.Log.SyncsAtOnce, storage.Log.KeepsBacklog) = (true, true);
+        storage.Log.Acked(0);
+        await using var service = await LoopbackServer.StartAsync(RespTransport.Epoll, keys: keys, storage: storage);
+        using var client = await service.ConnectAsync();
+        disk.Freeze();
+        try
+        {
+            await client.SendAsync("SET a 1\r\n");
+            await Eventually.True("it can be shipped", () => storage.Log.CommittedLsn == 1, Deadline);
+            Assert.Equal(2UL, storage.Log.Read(new(1, 0), 1000, new ByteWriter()).Lsn);
+            Assert.False(client.HasReply);
+
+            storage.Log.Acked(1);
+            Assert.Equal("+OK", await client.ReplyAsync());
+            Assert.Equal(0UL, storage.Log.WrittenLsn);
+        }
+        finally
+        {
+            disk.Release();
+        }
+    }
+
     private static KeyStorage Open(GatedDisk disk, SyncPolicy policy, out Keyspace keys, long segmentBytes = 1 << 20)
     {
         keys = new Keyspace();

@@ -46,13 +46,14 @@ public class KeyDamageTests
     public void Every_bit_of_a_64_KiB_log_flipped_is_refused_or_a_torn_tail_and_never_another_store()
     {
         var disk = new MemoryDisk();
-        var book = KeyBook.Open(disk, SyncPolicy.Always, segmentBytes: 1 << 20);
+        var book = KeyBook.Open(disk, segmentBytes: 1 << 20); // not preallocated, so that every bit is the log's
         var contents = new HashSet<string>(StringComparer.Ordinal);
         var last = 0;
         while (disk.ReadAll(Segment).Length < 64 << 10)
         {
             last = disk.ReadAll(Segment).Length;
             Set(book, contents.Count, 2000);
+            book.Pump();
             contents.Add(KeyBook.ContentsOf(book.Keys));
         }
 
@@ -82,6 +83,58 @@ public class KeyDamageTests
 
         Assert.Equal(((log.Length * 8) - 1) / step, refused + torn - 1);
         Assert.InRange(torn, 1, (log.Length - last) * 8);
+    }
+
+    [Fact]
+    public void Preallocated_zeros_are_no_torn_tail_and_hide_neither_a_torn_group_nor_damage()
+    {
+        var disk = new MemoryDisk();
+        var book = KeyBook.Open(disk, SyncPolicy.Always, segmentBytes: 1 << 20);
+        Set(book, 0, 50);
+        var (first, length) = (KeyBook.ContentsOf(book.Keys), disk.ReadAll(Segment).Length);
+        Set(book, 1, 50);
+        var log = disk.ReadAll(Segment);
+        var end = log.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
+        Assert.Equal(length, log.Length);
+        Assert.True(end < length / 100, "a sync changes the file's length");
+
+        var whole = KeyBook.Open(disk.Clone());
+        Assert.Equal((2, 0, ""), (whole.Keys.Count, whole.Storage.Recovery.TornBytes, whole.Storage.Recovery.TornAt));
+
+        log.AsSpan(end - 10, 10).Clear();
+        disk.Replace(Segment, log);
+        var torn = KeyBook.Open(disk.Clone());
+        Assert.Equal(first, KeyBook.ContentsOf(torn.Keys));
+        Assert.InRange(torn.Storage.Recovery.TornBytes, 64, 150);
+
+        log[SegmentHeader.Size + GroupHeader.Size + 20] ^= 1;
+        disk.Replace(Segment, log);
+        Assert.IsType<KeyStorageResult.Refused>(KeyBook.TryOpen(disk, out _, SyncPolicy.Always));
+    }
+
+    /// <summary>Earlier releases take zeros for damage in any segment but the newest, and for a torn tail there.</summary>
+    [Fact]
+    public void Only_the_newest_segment_of_a_running_log_has_preallocated_zeros()
+    {
+        var disk = new MemoryDisk();
+        var book = KeyBook.Open(disk, SyncPolicy.Always, segmentBytes: 2000);
+        for (var i = 0; i < 40; i++)
+        {
+            Set(book, i, 50);
+        }
+
+        Assert.True(disk.List(KeyStorageOptions.LogDirectory).Count > 2);
+        Assert.Equal((41UL, true), ReadWithoutZeros(disk.Clone()));
+        book.Storage.Dispose();
+        disk.Crash(new Prng(1), CrashMode.LoseAll);
+        Assert.Equal((41UL, false), ReadWithoutZeros(disk));
+
+        static (ulong, bool) ReadWithoutZeros(MemoryDisk disk)
+        {
+            var opened = Wal.Open(disk, KeyStorageOptions.LogDirectory, new WalOptions(), static (_, _, _) => { });
+            var found = Assert.IsType<WalOpenResult.Opened>(opened).Recovery;
+            return (found.NextLsn, found.TornBytes > 0);
+        }
     }
 
     [Fact]
