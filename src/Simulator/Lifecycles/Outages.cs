@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Replication.Quorums;
 using Trefoil.Simulator.Clients;
 using Trefoil.Storage;
 
@@ -22,7 +23,8 @@ internal sealed class Outages(Simulation world, Prng random)
         : world.Nodes.Any(node => !node.Up || node.Replica.Core.Status().IsIncomplete) ? "a member has not caught up"
         : null;
 
-    private SimulatedNode? Primary => world.Nodes.FirstOrDefault(node => node.Keys.Answers && node.Replica.Topology.AssignedSlots > 0);
+    private SimulatedNode? Primary => world.Nodes.FirstOrDefault(
+        node => node.Keys.Answers && node.Replica.Topology.SlotCountOf(node.Identity.Node) > 0);
 
     public void RunOne(SimulatedNode leader)
     {
@@ -36,6 +38,7 @@ internal sealed class Outages(Simulation world, Prng random)
         what = $"n{victim.Index} {what}";
         Probe(Failover, longest, what);
         var before = Written();
+        world.Nodes.Where(node => node != victim).ToList().ForEach(node => world.Points.Write(node, Consistency.Quorum));
         Probe(Length - Failover, longest, what);
         if (Written() is var after && (after.Claims == before.Claims || after.Points == before.Points))
         {

@@ -45,6 +45,9 @@ internal sealed class PointTraffic
 
     public void Start() => Next();
 
+    public void Write(SimulatedNode node, Consistency level) =>
+        node.Points.After(TimeSpan.Zero, () => CoordinatedWrite.Begin(node, _world, Draw(), level));
+
     private void Next() => _world.Queue.At(_world.Now + _random.Between(ShortestPause, LongestPause), () =>
     {
         if (!_world.IsHealing)

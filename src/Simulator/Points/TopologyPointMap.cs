@@ -8,7 +8,9 @@ namespace Trefoil.Simulator.Points;
 /// <summary>The map that each node derives from its topology, as <c>AgreedShards</c> does in a real node.</summary>
 internal sealed class TopologyPointMap(Simulation world, Prng random) : PointMap(world, random)
 {
-    private readonly int _replicas = random.Chance(0.6) ? 3 : 2;
+    // A quorum of two copies outlives no outage.
+    private readonly int _replicas =
+        random.Chance(0.6) || world.Options.Scenario?.Lifecycle == Lifecycles.ClusterLifecycle.Outages ? 3 : 2;
     private readonly View?[] _views = new View?[world.Nodes.Count];
 
     /// <summary>The settings with which the cluster defines the drawn map.</summary>

@@ -36,7 +36,7 @@ public sealed class ControlCodecTests
     [Fact]
     public void Every_message_comes_back_as_it_was_and_no_beginning_of_one_is_read()
     {
-        Assert.Equal(typeof(ControlMessage).GetNestedTypes().Length, All.Length);
+        Assert.Equal(typeof(ControlMessage).GetNestedTypes().Length, All.DistinctBy(message => message.GetType()).Count());
         foreach (var message in All)
         {
             var bytes = Encode(message);
