@@ -26,7 +26,8 @@ SECTIONS = {
     "hashes": ("a million small hashes", kv_memory.hashes),
     "huge": ("one hash of a million fields", kv_memory.huge),
     "maxmemory": ("100 MiB, mixed sizes", kv_memory.maxmemory),
-    "replicated": ("two replicas, logs on", kv_cluster.replicated),
+    "durable": ("two replicas, every write synced", kv_cluster.durable),
+    "replicated": ("two replicas, synced every second", kv_cluster.replicated),
     "quorum": ("20 million keys into three nodes", kv_cluster.quorum),
     "idle": ("three nodes", kv_cluster.idle),
 }
@@ -80,6 +81,7 @@ def arguments() -> argparse.Namespace:
 
 def contenders(options: argparse.Namespace) -> set[str]:
     names = {"trefoil", *(kv_throughput.rivals(options) if "throughput" in options.only else [])}
+    names |= {"other"} if options.against else set()
     return names | ({"valkey"} if set(options.only) - {"throughput", "quorum", "idle"} else set())
 
 

@@ -1,5 +1,6 @@
 """Three managed nodes at quorum: replicated writes beside Valkey, a long fill, and the CPU of an idle node."""
 import itertools
+import sys
 import time
 from argparse import Namespace
 from collections import Counter
@@ -9,12 +10,13 @@ from threading import Event
 
 from kv_load import drive, in_order, many, scaled, sets
 from kv_programs import Programs
-from kv_report import Result, Row
-from kv_throughput import ROUNDS, compare, judge
+from kv_report import Result, Row, Runs, medians
+from kv_throughput import OVERHEAD_BAR, ROUNDS, against_best, compare, judge
 from servers import Server, Setup, call, cpu_seconds, expect, info, memory
 from sizing import MIB, Node, cluster, wait
 
 FILL_KEYS, FILL_SECONDS, CATCH_UP_SECONDS = 20_000_000, 180, 15
+P99_BAR = 1.5
 IDLE_BAR = 1  # Percent of a core.
 IDLE_WAIT, IDLE_SECONDS = 150, 30
 
@@ -32,19 +34,19 @@ def primary_port(nodes: list[Node]) -> int:
     return found[0]
 
 
-def as_server(nodes: list[Node]) -> Server:
-    return Server("trefoil", primary_port(nodes), [node.process.pid for node in nodes])
+def as_server(nodes: list[Node], name: str = "trefoil") -> Server:
+    return Server(name, primary_port(nodes), [node.process.pid for node in nodes])
 
 
 def online_replicas(server: Server) -> int:
     return call(server.port, "info", "replication").count("state=online")
 
 
-def valkey_with_replicas(programs: Programs, stack: ExitStack) -> Server:
-    primary = stack.enter_context(programs.start("valkey", Setup("everysec")))
+def valkey_with_replicas(programs: Programs, stack: ExitStack, log: str) -> Server:
+    primary = stack.enter_context(programs.start("valkey", Setup(log)))
     name = call(primary.port, "cluster", "myid")
     for _ in range(2):
-        replica = stack.enter_context(programs.start("valkey", Setup("everysec"), slots=False))
+        replica = stack.enter_context(programs.start("valkey", Setup(log), slots=False))
         expect("OK", replica.port, "cluster", "meet", "127.0.0.1", str(primary.port), str(primary.port + 1))
         wait("a replica of Valkey", lambda: call(replica.port, "cluster", "replicate", name) == "OK")
         primary.pids += replica.pids
@@ -52,15 +54,36 @@ def valkey_with_replicas(programs: Programs, stack: ExitStack) -> Server:
     return primary
 
 
-def replicated(options: Namespace, programs: Programs) -> Result:
+def beside_valkey(options: Namespace, programs: Programs, log: str, *flags: str) -> dict[int, Runs]:
+    """SET by the depth of the pipeline. With --against, the other build takes Valkey's place."""
     with ExitStack() as stack:
-        nodes = stack.enter_context(cluster(options.program))
-        for node in nodes:
-            expect("OK", node.ports["resp"], "config", "set", "save", "")
-        servers = [as_server(nodes), valkey_with_replicas(programs, stack)]
-        runs = compare(servers, [("SET", 16)], 64, options.rounds or ROUNDS, options.scale, 1.5)["SET", 16]
-        online = {server.name: online_replicas(server) for server in servers}
-    return Result([*judge("SET -P 16 -d 64", runs, 1.0), Row("  replicas online at the end", dict(online))], dict(runs))
+        servers = [as_server(stack.enter_context(cluster(program, "--save", "", *flags)), name)
+                   for name, program in (("trefoil", options.program), ("other", options.against)) if program]
+        servers += [] if options.against else [valkey_with_replicas(programs, stack, log)]
+        measured = compare(servers, [("SET", 1), ("SET", 16)], 64, options.rounds or ROUNDS, options.scale, 1.5)
+        if lonely := [server.name for server in servers if online_replicas(server) != 2]:
+            sys.exit(f"{lonely[0]} has lost a replica")
+    return {pipeline: runs for (_, pipeline), runs in measured.items()}
+
+
+def replicated(options: Namespace, programs: Programs) -> Result:
+    result = Result()
+    for pipeline, runs in beside_valkey(options, programs, "everysec", "--replication-ack", "received").items():
+        what = f"SET -P {pipeline} -d 64"
+        result.rows += judge(what, runs, OVERHEAD_BAR if options.against else 1.0 if pipeline > 1 else None)
+        result.runs[what] = runs
+    return result
+
+
+def durable(options: Namespace, programs: Programs) -> Result:
+    result = Result()
+    for pipeline, runs in beside_valkey(options, programs, "always").items():
+        what, p99 = f"SET -P {pipeline} -d 64", medians(runs, "p99_ms")
+        rival, ratio = against_best(p99, medians(runs, "rps"))
+        result.rows += judge(what, runs, 1.0)
+        result.rows.append(Row("  p99, ms", p99, ratio, f"<= {P99_BAR} x {rival}", ratio <= P99_BAR))
+        result.runs[what] = runs
+    return result
 
 
 def watch_elections(ports: list[int], done: Event) -> tuple[dict[int, int], dict[int, int]]:

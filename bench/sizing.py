@@ -38,10 +38,10 @@ def is_free(port: int) -> bool:
 
 
 class Node:
-    def __init__(self, program: str, folder: Path, base: int, seeds: str) -> None:
+    def __init__(self, program: str, folder: Path, base: int, seeds: str, *flags: str) -> None:
         self.folder = folder
         self.ports = {name: base + offset for offset, name in enumerate(PORTS)}
-        self.command = [program, "start", "--data-dir", str(folder), "--seeds", seeds]
+        self.command = [program, "start", "--data-dir", str(folder), "--seeds", seeds, *flags]
         self.command += [word for name, port in self.ports.items() for word in (f"--{name}-port", str(port))]
         self.start()
 
@@ -96,11 +96,12 @@ Loader = Callable[[list[Node], range], None]
 
 
 @contextmanager
-def cluster(program: str) -> Iterator[list[Node]]:
+def cluster(program: str, *flags: str) -> Iterator[list[Node]]:
     base = next(first for first in range(24000, 32000, 15) if all(map(is_free, range(first, first + 15))))
     bases = range(base, base + 15, 5)
     with tempfile.TemporaryDirectory(prefix="trefoil-bench-") as folder:
-        nodes = [Node(program, Path(folder, str(at)), at, ",".join(f"127.0.0.1:{b}" for b in bases)) for at in bases]
+        seeds = ",".join(f"127.0.0.1:{at}" for at in bases)
+        nodes = [Node(program, Path(folder, str(at)), at, seeds, *flags) for at in bases]
         try:
             wait("readiness", lambda: all(node.is_ready() for node in nodes))
             check = [program, "cluster", "check", "--node", f"127.0.0.1:{base}"]

@@ -16,7 +16,8 @@ internal sealed class OwnCopy(IReplicatedLog log, AckKind ack)
     /// <summary>The cluster's feature level allows the mark.</summary>
     public bool KeepsMark { get; set; }
 
-    public bool IsIncomplete => log.Mark == AckMark.Incomplete;
+    /// <summary>Never below that level: the mark may be from another cluster, and older nodes cannot read the report.</summary>
+    public bool IsIncomplete => KeepsMark && log.Mark == AckMark.Incomplete;
 
     /// <summary>False while only synced records count.</summary>
     public bool CountsUnsynced => _countsUnsynced;

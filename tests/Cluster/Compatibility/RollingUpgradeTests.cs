@@ -34,7 +34,7 @@ public sealed class RollingUpgradeTests
             }
         }
 
-        Assert.EndsWith("feature level 2\n", (await UpgradeAsync()).Ok().Output);
+        Assert.EndsWith("feature level 3\n", (await UpgradeAsync()).Ok().Output);
         await ReplaceAsync(nodes[0], Tool.Trefoil);
 
         Task<ToolResult> UpgradeAsync(params string[] flags) =>

@@ -59,6 +59,7 @@ public sealed class OwnCopyTests
     public void The_winner_of_an_election_is_complete()
     {
         _bench.Logs[0].Mark = AckMark.Incomplete;
+        Assert.False(_bench.Nodes[0].Status().IsIncomplete, "an older node could not read the report");
         Configure(AckKind.Received);
         Assert.True(_bench.Nodes[0].Status().IsIncomplete);
 
