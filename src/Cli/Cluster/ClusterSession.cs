@@ -23,27 +23,15 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
     public Task<(ClusterView? View, CliFailure? Failure)> LookAsync(CancellationToken cancellation) => ClusterLook.AtAsync(Calls, Seed, cancellation);
 
     /// <summary>A picture in which the nodes agree, or the last one if they do not in time.</summary>
-    public async Task<(ClusterView? View, CliFailure? Failure)> LookSettledAsync(CancellationToken cancellation)
-    {
-        var start = Calls.Time.GetTimestamp();
-        while (true)
-        {
-            var (view, failure) = await LookAsync(cancellation);
-            if (view is null || !Check.IsUnsettled(view) || Calls.Time.GetElapsedTime(start) > SettleWithin)
-            {
-                return (view, failure);
-            }
-
-            await PauseAsync(cancellation);
-        }
-    }
+    public Task<(ClusterView? View, CliFailure? Failure)> LookSettledAsync(CancellationToken cancellation) =>
+        SettleAsync(() => LookAsync(cancellation), cancellation);
 
     /// <summary>A settled picture that covers claims and points too.</summary>
-    public async Task<(ClusterView? View, CliFailure? Failure)> LookWholeAsync(CancellationToken cancellation)
-    {
-        var (view, failure) = await LookSettledAsync(cancellation);
-        return view is null ? (null, failure) : await ModelLook.CompleteAsync(Calls, view, cancellation);
-    }
+    public Task<(ClusterView? View, CliFailure? Failure)> LookWholeAsync(CancellationToken cancellation) => SettleAsync(
+        async () => await LookAsync(cancellation) is var look && look.View is { } view
+            ? await ModelLook.CompleteAsync(Calls, view, cancellation)
+            : look,
+        cancellation);
 
     /// <summary>Looks until <paramref name="missing"/> has nothing to name any more.</summary>
     public async Task<(ClusterView? View, CliFailure? Failure)> UntilAsync(
@@ -95,4 +83,20 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
     /// <summary>Sends a change that is safe to repeat and says what came of it.</summary>
     public async Task<CliFailure?> TellAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
         NodeCalls.FailureOf(await Calls.InsistAsync(node, command, cancellation), node, command.Take(3));
+
+    private async Task<(ClusterView? View, CliFailure? Failure)> SettleAsync(
+        Func<Task<(ClusterView? View, CliFailure? Failure)>> look, CancellationToken cancellation)
+    {
+        var start = Calls.Time.GetTimestamp();
+        while (true)
+        {
+            var (view, failure) = await look();
+            if (view is null || !Check.IsUnsettled(view) || Calls.Time.GetElapsedTime(start) > SettleWithin)
+            {
+                return (view, failure);
+            }
+
+            await PauseAsync(cancellation);
+        }
+    }
 }

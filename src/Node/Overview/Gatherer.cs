@@ -65,7 +65,12 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         return view with
         {
             Topology = now.Topology,
-            Members = [.. view.Members.Select(member => member with { Damage = byId.GetValueOrDefault(member.Id)?.Damage })],
+            Members =
+            [
+                .. view.Members.Select(member => byId.GetValueOrDefault(member.Id) is { } answer
+                    ? member.With(answer.Peer) with { Damage = answer.Damage }
+                    : member),
+            ],
         };
 
         NodeLine LineOf(NodeRecord member) => new(
@@ -111,6 +116,7 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         var holdsKeys = topology.ShardOf(id) is { } shard ? topology.HoldsKeys(shard) : topology.SlotCountOf(primary) > 0;
         List<string> notReady = report is null ? ["it does not answer"]
             : details is not null ? [.. details.NotReady]
+            : view.Find(member.RespId)?.Stall is { } stall ? [stall]
             : report.IsClusterOk ? [] : ["cluster_state is fail"];
         var raft = report?.Info.GetValueOrDefault("raft_role") is ("leader" or "learner") and var role ? role
             : view.Best.Voters.Contains(member.RespId) ? "voter" : "none";

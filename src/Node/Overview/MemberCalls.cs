@@ -19,6 +19,9 @@ internal sealed record MemberAnswer(NodeRecord Node, NodeReport? Report, string?
 {
     public string? Damage { get; init; }
 
+    /// <summary>Its reply to TREFOIL.PEER.</summary>
+    public RespReply? Peer { get; init; }
+
     public Details? Details { get; init; }
 
     public IReadOnlyList<VitalSample> Samples { get; init; } = [];
@@ -76,7 +79,8 @@ internal sealed class MemberCalls : IAsyncDisposable
             var answer = await report with { Details = await details };
             return answer with
             {
-                Damage = answer.Details?.Damage is { Length: > 0 } damage ? damage : answer.Damage,
+                Damage = answer.Details?.Damage is { Length: > 0 } damage ? damage
+                    : MemberView.PeerField(answer.Peer, Departures.DamageField),
                 Samples = _samples.GetValueOrDefault(member.Id, []),
             };
         }));
@@ -143,14 +147,12 @@ internal sealed class MemberCalls : IAsyncDisposable
                 return new(member, null, $"{address} cannot be reached: {failure}.");
             }
 
-            // On a primary without a lease, DBSIZE waits and holds up the other replies. INFO has the count too.
-            var replies = await Task.WhenAll(NodeReport.Questions.Append(["TREFOIL.PEER"]).Select(question =>
-                question is ["DBSIZE"] ? Task.FromResult(RespReply.Error("CLUSTERDOWN not asked"))
-                : connection.SendAsync(new RespCommand(question), deadline.Token)));
+            var replies = await Task.WhenAll(NodeReport.Questions.Append(["TREFOIL.PEER"])
+                .Select(question => connection.SendAsync(new RespCommand(question), deadline.Token)));
             var (report, problem) = NodeReport.Read(address, replies[..^1]);
             return report is null ? new(member, null, $"{address} gave no report: {problem?.TrimEnd('.')}.")
                 : report.Id != member.RespId ? new(member, null, $"{MemberView.OtherNode} {address}: {report.Id}.")
-                : new(member, report, null) { Damage = MemberView.PeerField(replies[^1], Departures.DamageField) };
+                : new(member, report, null) { Peer = replies[^1] };
         }
         catch (OperationCanceledException)
         {

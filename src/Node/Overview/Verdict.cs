@@ -18,7 +18,8 @@ internal static class Verdict
         ClusterView view, IReadOnlyList<ModelCopies> models, IReadOnlyList<Finding> findings, IReadOnlyList<string> asynchronous)
     {
         models = [.. models.Where(model => model.Enabled && model.Ranges > 0)];
-        List<string> faults = [.. Faults(view)], outages = [.. Outages(view, models), .. Texts(ShardStateChecks.Offline)];
+        List<string> faults = [.. Faults(view), .. Texts(FaultChecks.LinkDown).Take(MostNamed)];
+        List<string> outages = [.. Outages(view, models), .. Texts(ShardStateChecks.Offline)];
         List<string> risks = outages.Count > 0 ? [] : [.. Risks(view, models, asynchronous), .. Texts(ShardStateChecks.ReadOnly)];
         if (faults.Count + outages.Count == 0 && findings.FirstOrDefault(found => found.Severity == Severity.Error) is { } error)
         {
@@ -60,6 +61,7 @@ internal static class Verdict
             About(member => hasMajority && member.Line.IsDead, "is down", "are down"),
             About(member => member.Line.IsDead ? !hasMajority : member.Report is null, "does not answer", "do not answer"),
             About(member => member.Damage is not null, "has a damaged store", "have damaged stores"),
+            About(member => member.Stall is not null, "has a disk that hangs", "have disks that hang"),
         ];
         return sentences.OfType<string>();
 

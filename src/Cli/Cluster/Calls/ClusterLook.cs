@@ -20,8 +20,9 @@ internal static class ClusterLook
         var reports = new List<NodeReport> { first };
         var failures = new Dictionary<string, string>(StringComparer.Ordinal);
         var others = first.Nodes.Where(line => !line.IsMyself).ToList();
+        var patience = calls.LookPatience;
         var answers = await Task.WhenAll(others.Select(line =>
-            AskAsync(calls, line.Address, line.IsDead ? Patience.Glance : Patience.Reply, cancellation)));
+            AskAsync(calls, line.Address, line.IsDead && Patience.Glance < patience ? Patience.Glance : patience, cancellation)));
         foreach (var (line, answer) in others.Zip(answers))
         {
             if (answer.Report is { } report && report.Id == line.Id)
@@ -40,14 +41,14 @@ internal static class ClusterLook
     /// <summary>One node's words.</summary>
     public static Task<(NodeReport? Report, CliFailure? Failure)> AskAsync(
         NodeCalls calls, HostPort node, CancellationToken cancellation) =>
-        AskAsync(calls, node, Patience.Reply, cancellation);
+        AskAsync(calls, node, calls.LookPatience, cancellation);
 
     private static async Task<(NodeReport? Report, CliFailure? Failure)> AskAsync(
         NodeCalls calls, HostPort node, TimeSpan patience, CancellationToken cancellation)
     {
         var replies = await Task.WhenAll(
             NodeReport.Questions.Select(question => calls.LookAsync(node, patience, question, cancellation)));
-        if (Array.FindIndex(replies[..^1], NodeReport.IsRefusal) is >= 0 and var at)
+        if (Array.FindIndex(replies[..^1], reply => reply.IsError) is >= 0 and var at)
         {
             return (null, NodeCalls.FailureOf(replies[at], node, NodeReport.Questions[at]));
         }

@@ -29,9 +29,7 @@ internal static class ModelLook
             var fields = member.Report is null ? null : await calls.LookAsync(member.Report.Asked, cancellation, "TREFOIL.PEER");
             return fields is not null && NodeCalls.FailureOf(fields, member.Address, "TREFOIL.PEER") is { } failure
                 ? member with { Report = null, Failure = failure.Message }
-                : member with { Damage = Field(Departures.DamageField), Unsent = Field(Departures.UnsentField) };
-
-            string? Field(string name) => MemberView.PeerField(fields, name);
+                : member.With(fields);
         }));
         return (view with { Topology = topology, Members = members }, null);
     }

@@ -13,6 +13,9 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
     /// <summary>A change waits for a majority, perhaps through an election, before it is answered.</summary>
     private static readonly TimeSpan ToChange = 2 * Patience.Reply;
 
+    /// <summary>In a hurry, all questions together get the first, and a late one still gets the second.</summary>
+    private static readonly TimeSpan HurriedTotal = TimeSpan.FromSeconds(3), HurriedLeast = TimeSpan.FromSeconds(1);
+
     /// <summary>Begins the error reply of a node that was never asked.</summary>
     public const string UnreachableCode = "UNREACHABLE";
 
@@ -21,7 +24,17 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
     private readonly ConnectionPool _connections =
         new(access.Options with { ConnectTimeout = Patience.Reply, IsLocal = true }, time);
 
+    private long? _hurriedAt;
+
     public TimeProvider Time => time;
+
+    /// <summary>How long the reply to a question that is asked now may take.</summary>
+    public TimeSpan LookPatience => _hurriedAt is not { } began ? Patience.Reply
+        : HurriedTotal - time.GetElapsedTime(began) is var left && left > HurriedLeast ? left
+        : HurriedLeast;
+
+    /// <summary>For verbs that only report: they name a node that hangs, and do not wait for it.</summary>
+    public void Hurry() => _hurriedAt = time.GetTimestamp();
 
     /// <summary>Sends a change; an error reply if it was refused or not answered in time.</summary>
     public Task<RespReply> ChangeAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
@@ -48,7 +61,7 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
 
     /// <summary>Sends a question.</summary>
     public Task<RespReply> LookAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
-        LookAsync(node, Patience.Reply, command, cancellation);
+        LookAsync(node, LookPatience, command, cancellation);
 
     /// <summary>Sends a question. It changes nothing, so a lost reply only means that the node is unreachable.</summary>
     public async Task<RespReply> LookAsync(

@@ -23,6 +23,7 @@ internal static class LookVerbs
     /// <summary>Fails if there is an error among the findings; warnings alone are success.</summary>
     public static async Task<CliFailure?> CheckAsync(ClusterSession session, CancellationToken cancellation)
     {
+        session.Calls.Hurry();
         var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {
@@ -37,6 +38,7 @@ internal static class LookVerbs
 
     private static async Task<CliFailure?> ShowAsync(ClusterSession session, Func<ClusterView, string> show, CancellationToken cancellation)
     {
+        session.Calls.Hurry();
         var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {

@@ -11,6 +11,7 @@ internal static class Check
     /// <summary>All findings, the worst first.</summary>
     public static IReadOnlyList<Finding> Of(ClusterView view) =>
     [
+        .. FaultChecks.Of(view),
         .. Members(view).Concat(Agreement(view)).Concat(Slots(view)).Concat(MigrationChecks.Of(view)).Concat(RedundancyChecks.Of(view))
             .Concat(DurabilityChecks.Of(view))
             .Concat(ModelChecks.Of(view)).Concat(ShardStateChecks.Of(view)).Concat(Versions(view)).OrderByDescending(finding => finding.Severity),
@@ -18,8 +19,12 @@ internal static class Check
 
     /// <summary>True if what may only be under way differs between nodes: worth a second look before it is called wrong.</summary>
     public static bool IsUnsettled(ClusterView view) =>
-        view.Reports.Select(report => report.Signature).Distinct(StringComparer.Ordinal).Count() > 1
-        || view.Reports.Select(report => report.TopologyVersion).Distinct().Count() > 1;
+        Current(view).Select(report => report.Signature).Distinct(StringComparer.Ordinal).Count() > 1
+        || Current(view).Select(report => report.TopologyVersion).Distinct().Count() > 1;
+
+    /// <summary>A node whose disk hangs cannot follow the topology, which needs no finding of its own.</summary>
+    private static IEnumerable<NodeReport> Current(ClusterView view) =>
+        view.Members.Where(member => member.Stall is null).Select(member => member.Report).OfType<NodeReport>();
 
     private static IEnumerable<Finding> Members(ClusterView view)
     {
@@ -61,14 +66,14 @@ internal static class Check
 
     private static IEnumerable<Finding> Agreement(ClusterView view)
     {
-        foreach (var report in view.Reports.Where(report => report.Signature != view.Best.Signature))
+        foreach (var report in Current(view).Where(report => report.Signature != view.Best.Signature))
         {
             yield return new Finding(
                 Severity.Error, "map-differs", $"{report.Asked} has a different slot map (topology version {report.TopologyVersion}) than {view.Best.Asked} ({view.Best.TopologyVersion}).",
                 "If this persists, the node is partitioned from the cluster. Check its log.");
         }
 
-        foreach (var report in view.Reports.Where(report => report.TopologyVersion < view.Best.TopologyVersion && report.Signature == view.Best.Signature))
+        foreach (var report in Current(view).Where(report => report.TopologyVersion < view.Best.TopologyVersion && report.Signature == view.Best.Signature))
         {
             yield return new Finding(
                 Severity.Warning, "topology-lags", $"{report.Asked} shows topology version {report.TopologyVersion}, {view.Best.Asked} shows {view.Best.TopologyVersion}.");

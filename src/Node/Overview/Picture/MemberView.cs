@@ -13,6 +13,15 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     /// <summary>How <see cref="Failure"/> begins if the member's address now belongs to another node.</summary>
     public const string OtherNode = "another node answers at";
 
+    /// <summary>The fields of TREFOIL.PEER for <see cref="Stall"/> and <see cref="CutOffFrom"/>.</summary>
+    public const string StallField = "disk-stall", CutOffField = "cut-off-from";
+
+    /// <summary>What it says about its hung disk; null if the disk answers, or it was not asked.</summary>
+    public string? Stall { get; init; }
+
+    /// <summary>The ids of the members to which it cannot connect.</summary>
+    public IReadOnlyList<string> CutOffFrom { get; init; } = [];
+
     /// <summary>What it says about damage in its stores; null if there is none, or it was not asked.</summary>
     public string? Damage { get; init; }
 
@@ -49,6 +58,15 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     };
 
     public string Role => IsPrimary ? "primary" : "replica";
+
+    /// <summary>Adds what it said in reply to TREFOIL.PEER.</summary>
+    public MemberView With(RespReply? peer) => this with
+    {
+        Damage = PeerField(peer, Departures.DamageField),
+        Unsent = PeerField(peer, Departures.UnsentField),
+        Stall = PeerField(peer, StallField),
+        CutOffFrom = PeerField(peer, CutOffField)?.Split(',') ?? [],
+    };
 
     /// <summary>One field of a reply to TREFOIL.PEER.</summary>
     public static string? PeerField(RespReply? reply, string name) =>

@@ -8,7 +8,7 @@ namespace Trefoil.Node.Overview.Picture;
 
 /// <summary>Everything one node said, asked in one round trip.</summary>
 /// <param name="Asked">Where it was asked.</param>
-/// <param name="Keys">In all databases. Database 0 is counted by DBSIZE, or by INFO if that was refused.</param>
+/// <param name="Keys">In all databases, by INFO: a primary without a lease would hold back its reply to DBSIZE.</param>
 /// <param name="Nodes">Its CLUSTER NODES.</param>
 /// <param name="Cluster">Fields of CLUSTER INFO.</param>
 /// <param name="Info">Fields of the sections of INFO that were asked for; their names differ between sections.</param>
@@ -21,8 +21,7 @@ internal sealed record NodeReport(
     public static IReadOnlyList<string[]> Questions { get; } =
     [
         ["CLUSTER", "NODES"], ["CLUSTER", "INFO"],
-        ["INFO", "server", "memory", "replication", "cluster", "raft", "keyspace"], ["DBSIZE"],
-        ["CLUSTER", "GETSLOTMIGRATIONS"],
+        ["INFO", "server", "memory", "replication", "cluster", "raft", "keyspace"], ["CLUSTER", "GETSLOTMIGRATIONS"],
     ];
 
     /// <summary>Its own line.</summary>
@@ -74,25 +73,20 @@ internal sealed record NodeReport(
     public string Signature => string.Join('|', Nodes.Where(line => line.Ranges.Count > 0).OrderBy(line => line.Id, StringComparer.Ordinal)
         .Select(line => $"{line.Id}:{SlotRanges.Show(line.Ranges)}"));
 
-    /// <summary>A primary without a lease answers DBSIZE with CLUSTERDOWN. Its other replies matter all the more.</summary>
-    public static bool IsRefusal(RespReply reply) =>
-        reply.IsError && reply.Text?.StartsWith("CLUSTERDOWN", StringComparison.Ordinal) != true;
-
     /// <summary>Composes the replies to <see cref="Questions"/>; the text says what is wrong with them.</summary>
     public static (NodeReport? Report, string? Problem) Read(HostPort asked, IReadOnlyList<RespReply> replies)
     {
-        if (replies.Take(replies.Count - 1).FirstOrDefault(IsRefusal) is { } error)
+        if (replies.Take(replies.Count - 1).FirstOrDefault(reply => reply.IsError) is { } error)
         {
             return (null, error.Text);
         }
 
         var nodes = NodeLine.ReadAll(replies[0].Text ?? "", asked);
         var info = Fields(replies[2].Text);
-        var keys = (replies[3].IsError ? KeysIn(info.GetValueOrDefault("db0", "")) : replies[3].Integer)
-            + OtherDatabasesIn(info).Sum(database => database.Keys);
+        var keys = KeysIn(info.GetValueOrDefault("db0", "")) + OtherDatabasesIn(info).Sum(database => database.Keys);
         return nodes.Count(line => line.IsMyself) != 1
             ? (null, "its CLUSTER NODES has no line about itself")
-            : (new NodeReport(asked, keys, nodes, Fields(replies[1].Text), info, MigrationRow.ReadAll(replies[4])), null);
+            : (new NodeReport(asked, keys, nodes, Fields(replies[1].Text), info, MigrationRow.ReadAll(replies[3])), null);
     }
 
     private static IEnumerable<(int Index, long Keys)> OtherDatabasesIn(IReadOnlyDictionary<string, string> info) =>

@@ -4,6 +4,7 @@ using Trefoil.Cli.Cluster.Moving;
 using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Node.Overview.Picture;
 using Trefoil.Unit.Client;
+using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Cli.Cluster.Pictures;
 
@@ -21,6 +22,22 @@ public sealed class CallsTests
         Assert.Equal("PONG", (await right.LookAsync(node.Address, TestContext.Current.CancellationToken, "PING")).Text);
         Assert.Equal("UNREACHABLE WRONGPASS invalid", (await wrong.LookAsync(node.Address, TestContext.Current.CancellationToken, "PING")).Text);
         Assert.Equal(["AUTH right", "PING", "AUTH wrong"], node.Heard);
+    }
+
+    [Fact]
+    public async Task Questions_in_a_hurry_share_three_seconds_and_a_late_one_gets_one()
+    {
+        var clock = new FakeClock();
+        await using var calls = new NodeCalls(clock, new(new()));
+        List<double> seconds = [calls.LookPatience.TotalSeconds];
+
+        calls.Hurry();
+        for (var look = 0; look < 4; look++, clock.Advance(TimeSpan.FromSeconds(1)))
+        {
+            seconds.Add(calls.LookPatience.TotalSeconds);
+        }
+
+        Assert.Equal([15, 3, 2, 1, 1], seconds);
     }
 
     [Fact]

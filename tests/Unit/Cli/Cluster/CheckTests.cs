@@ -1,7 +1,9 @@
+using System.Text;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Node.Overview.Checking;
 using Trefoil.Node.Overview.Picture;
 using Trefoil.Unit.Testing;
+using Trefoil.Wire.Resp;
 using Xunit;
 using static Trefoil.Unit.Cli.Cluster.Pictures;
 
@@ -25,6 +27,31 @@ public sealed class CheckTests
 
     [Fact]
     public void A_whole_cluster_has_nothing_to_find() => Assert.Empty(Check.Of(Whole()));
+
+    [Fact]
+    public void A_hung_disk_is_named_and_the_old_topology_of_its_node_is_not()
+    {
+        var view = Saying(
+            Whole((node, report) => node == 4 ? report.With("topology_version", "56") : report),
+            (4, MemberView.StallField, "the disk hangs"));
+
+        Finds("disk-stalled", Severity.Error, "10.0.0.4:6379: the disk hangs.", view);
+        Assert.Single(Check.Of(view));
+        Assert.False(Check.IsUnsettled(view));
+    }
+
+    [Fact]
+    public void A_broken_link_is_named_once_with_both_ends_unless_one_of_them_is_down()
+    {
+        const string Field = MemberView.CutOffField;
+        string[] lines = [Line(1, "master", null, "0-16383"), Line(2, "slave", 1), Line(3, "slave,fail?", 1)];
+        var view = Of(lines, (node, report) => node == 3 ? null : report);
+
+        Finds("link-down", Severity.Error, "10.0.0.2:6379 cannot reach 10.0.0.1:6379.", Saying(view, (2, Field, Id(1))));
+        Finds(
+            "link-down", Severity.Error, "10.0.0.1:6379 and 10.0.0.2:6379 cannot reach each other.",
+            Saying(view, (1, Field, $"{Id(2)},{Id(3)}"), (2, Field, Id(1))));
+    }
 
     [Fact]
     public void Static_nodes_with_different_shard_states_are_an_error()
@@ -144,6 +171,17 @@ public sealed class CheckTests
         Golden.Check("Cli", "cluster-check", ClusterText.Check(view, findings));
         Golden.Check("Cli", "cluster-check-json", ClusterJson.Check(findings));
     }
+
+    /// <summary>These nodes reply to TREFOIL.PEER with one field each.</summary>
+    private static ClusterView Saying(ClusterView view, params (int Node, string Field, string Value)[] replies) => view with
+    {
+        Members =
+        [
+            .. view.Members.Select(member => member.With(replies.Where(reply => Id(reply.Node) == member.Id)
+                .Select(reply => RespReply.Parse(Encoding.ASCII.GetBytes($"*2\r\n+{reply.Field}\r\n+{reply.Value}\r\n")))
+                .FirstOrDefault())),
+        ],
+    };
 
     private static void Finds(string code, Severity severity, string text, ClusterView view)
     {

@@ -205,7 +205,7 @@ public sealed class MembershipVerbTests
     public async Task A_node_that_serves_no_keys_still_shows_its_cluster()
     {
         await using var cluster = ModelCluster.Formed("0-16383", ">1");
-        cluster.Instead = line => line == "DBSIZE" ? "-CLUSTERDOWN The cluster is down\r\n" : null;
+        cluster.Instead = line => line == "DBSIZE" ? "" : null; // no reply
         cluster.Hold(1, 7);
 
         var (code, output, error) = await cluster.RunAsync("status --node @1");

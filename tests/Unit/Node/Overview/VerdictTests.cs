@@ -27,6 +27,21 @@ public sealed class VerdictTests
     }
 
     [Fact]
+    public void A_hung_disk_and_a_broken_link_are_not_called_safe()
+    {
+        var view = _three.View();
+        var (first, second, third) = (view.Members[0], view.Members[1], view.Members[2]);
+
+        Assert.Equal(
+            $"degraded: Node {first.Address} has a disk that hangs. {second.Address} cannot reach {third.Address}. "
+            + "All data has 3 copies.",
+            _three.Judge(view with
+            {
+                Members = [first with { Stall = "the disk hangs" }, second with { CutOffFrom = [third.Id] }, third],
+            }));
+    }
+
+    [Fact]
     public void A_single_node_is_not_called_safe() => Assert.Equal(
         "degraded: All data is available, but it has only one copy. Losing this node's disk would lose it.",
         new Scene(1).Judge());
