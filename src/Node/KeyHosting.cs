@@ -1,5 +1,6 @@
 using Trefoil.Http;
 using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -18,10 +19,13 @@ namespace Trefoil.Node;
 /// <summary>The key-value leaf of a node: what was acknowledged is back before its port opens.</summary>
 internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IDataModel
 {
+    private Func<string?> _unwritable = static () => null;
+
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation) =>
         ModelStore.Keys.Blame(await ServeAsync(cancellation));
 
-    public string? Unready() => node.Cluster.AcceptsWrites ? null : node.Cluster.RefusalReason ?? "writes are refused";
+    public string? Unready() =>
+        node.Cluster.AcceptsWrites ? _unwritable() : node.Cluster.RefusalReason ?? "writes are refused";
 
     /// <summary>The control plane moves a leaving node's slots and replicas.</summary>
     public string? Drain() => null;
@@ -79,6 +83,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         if (node.Control is { } control)
         {
             StartShard(server, control);
+            WatchPrimary(server, control);
         }
 
         try
@@ -112,6 +117,22 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             NodeLog.CannotFollow(log, reason);
             Environment.FailFast($"trefoil: replication: {reason}");
         }
+    }
+
+    /// <summary>Tells the relay, the link tests and readiness what they need to know of each other.</summary>
+    private void WatchPrimary(KeyValueServer server, ControlHosting hosting)
+    {
+        server.Primary.Paths.DiskHangs = () => node.Status.Disk.Stall is not null;
+        server.Primary.Paths.Doubt = hosting.Links.Doubt;
+        hosting.Links.MissesPrimary = MissesPrimary;
+
+        // Without a Raft leader the primary loses its lease, and no topology says so.
+        var readiness = new KeyReadiness(server, () => MissesPrimary() || hosting.Control.Status.Leader.IsNone);
+        readiness.Start();
+        node.Stops.Push(readiness.DisposeAsync);
+        _unwritable = () => readiness.Problem;
+
+        bool MissesPrimary() => server.View.IsReplica && server.Replication.Status is { LinkUp: false };
     }
 
     private static ServerSettings SettingsOf(NodeConfig config, AccessControl access)

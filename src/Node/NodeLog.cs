@@ -193,6 +193,12 @@ internal static partial class NodeLog
         + "This node does not count in elections until it has caught up with a primary")]
     public static partial void KeysIncomplete(ILogger log);
 
+    [LoggerMessage(180, LogLevel.Warning, "cannot connect to {Address}: its machine is off, or the link to it is broken")]
+    public static partial void LinkDown(ILogger log, string address);
+
+    [LoggerMessage(181, LogLevel.Information, "the machine of {Address} answers again")]
+    public static partial void LinkUp(ILogger log, string address);
+
     [LoggerMessage(61, LogLevel.Warning, "{Note}")]
     public static partial void ConfigurationNote(ILogger log, string note);
 

@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
@@ -49,6 +50,16 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         if (Damage.Reasons is [_, ..] reasons)
         {
             yield return new(Departures.DamageField, string.Join(' ', reasons));
+        }
+
+        if (Disk.Stall is { } stall)
+        {
+            yield return new(MemberView.StallField, stall);
+        }
+
+        if (cluster.Topology.Nodes.Where(node => cluster.HealthOf(node.Id).IsCutOff).ToList() is [_, ..] unreachable)
+        {
+            yield return new(MemberView.CutOffField, string.Join(',', unreachable.Select(node => node.RespId)));
         }
 
         if (HandOver.Unsent is { } unsent)

@@ -78,7 +78,11 @@ public enum NodeLiveness
 /// <param name="PingSentMs">Milliseconds since 1970 of the probe still unanswered, else 0.</param>
 /// <param name="PongReceivedMs">Milliseconds since 1970 of the last answer, 0 if none.</param>
 /// <param name="LinkConnected">False shows <c>disconnected</c>.</param>
-public readonly record struct NodeHealth(NodeLiveness State, long PingSentMs = 0, long PongReceivedMs = 0, bool LinkConnected = true);
+public readonly record struct NodeHealth(NodeLiveness State, long PingSentMs = 0, long PongReceivedMs = 0, bool LinkConnected = true)
+{
+    /// <summary>This node cannot connect to the member's machine, whatever the other members say of it.</summary>
+    internal bool IsCutOff { get; init; }
+}
 
 /// <summary>Messages between nodes so far, by kind name (<c>ping</c>, <c>pong</c>, ...), and the links that are open.</summary>
 public sealed record ClusterStatistics(

@@ -47,6 +47,7 @@ internal sealed class ConnectionRoute(Connection client, KeyValueServer server)
     private PrimarySearch? _search;
     private RelayLink? _link;
     private long? _preambleAt;
+    private int _preambleBytes; // of a detour: they stay in the buffer until it is accepted
     private bool _inputEnded;
     private int _term;
 
@@ -95,7 +96,7 @@ internal sealed class ConnectionRoute(Connection client, KeyValueServer server)
         if (_state == RouteState.Outgoing)
         {
             // When the mode ends, the primary closes first, behind the reply to the command that ended it.
-            _isDismissed |= server.View.IsStandalone ? _watch.IsLost(_link!.Primary) : isOverdue;
+            _isDismissed |= server.View.IsStandalone ? _watch.Paths.IsBroken(_link!.Hop) : isOverdue;
         }
 
         if (!(_isDismissed |= IsMisplaced))
@@ -143,8 +144,14 @@ internal sealed class ConnectionRoute(Connection client, KeyValueServer server)
             return null;
         }
 
+        return Search();
+    }
+
+    private LoopState Search()
+    {
         _closed ??= new();
-        (_state, _search) = (RouteState.Waiting, new(client, server, _closed.Token));
+        _search = new(server, client.Address, client.LocalAddress, _closed.Token) { IsForNode = _preambleBytes > 0 };
+        _state = RouteState.Waiting;
         return Wait(_search.RunAsync());
     }
 
@@ -157,15 +164,22 @@ internal sealed class ConnectionRoute(Connection client, KeyValueServer server)
         }
 
         // The primary may have changed since it answered, and so far nothing was sent to it.
-        if (_search.Link is not { } link || _watch.IsLost(link.Primary))
+        if (_search.Found is not var (hop, socket) || _watch.Paths.IsBroken(hop))
         {
             Close();
             _closed = null;
-            return Place();
+            return _preambleBytes > 0 ? Accept(buffer, ref start, end) : Place();
+        }
+
+        if (_preambleBytes > 0)
+        {
+            start += _preambleBytes;
+            client.Output.Ok();
         }
 
         // Logins are the primary's business: this node must not close it when its users change.
         client.Authenticated = false;
+        var link = new RelayLink(client, hop, socket, _closed!.Token);
         link.Start();
         (_link, _search) = (link, null);
         _state = RouteState.Outgoing;
@@ -196,7 +210,7 @@ internal sealed class ConnectionRoute(Connection client, KeyValueServer server)
         return _inputEnded ? Wait(link.Ended) : LoopState.Hungry;
     }
 
-    /// <summary>Answers a preamble. A node that is not the primary refuses and never relays, so there are no chains.</summary>
+    /// <summary>Answers a preamble. Only a detour is passed on, and never as a detour, so there are no loops.</summary>
     private LoopState? Accept(byte[] buffer, ref int start, int end)
     {
         var input = buffer.AsSpan(start, Math.Min(end - start, Preamble.MaxBytes));
@@ -212,9 +226,10 @@ internal sealed class ConnectionRoute(Connection client, KeyValueServer server)
             return Refuse($"ERR {Preamble.Name} is only for nodes, and they must have the same cluster secret");
         }
 
-        var (changed, isMeant) = (_watch.Changed, preamble.Primary == server.Cluster.Self);
+        var (changed, isMeant) = (_watch.Changed, preamble.Receiver == server.Cluster.Self);
         _term = server.Gate.Term;
-        if (!isMeant || !_watch.IsServing)
+        var isServing = _watch.IsServing;
+        if (!isMeant || !(isServing || (preamble.IsDetour && _watch.IsStandalone)))
         {
             return isMeant && server.Time.GetElapsedTime(_preambleAt ??= server.Time.GetTimestamp()) < PreambleWait
                 ? Wait(changed)
@@ -224,6 +239,12 @@ internal sealed class ConnectionRoute(Connection client, KeyValueServer server)
         if (preamble.IsBelieved(server))
         {
             (client.Address, client.LocalAddress) = (preamble.Client, preamble.Dialed);
+        }
+
+        if (!isServing)
+        {
+            _preambleBytes = length;
+            return Search();
         }
 
         start += length;

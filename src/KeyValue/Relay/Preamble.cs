@@ -1,17 +1,17 @@
 using System.Net;
 using System.Text;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>The line with which a node opens a relayed connection. It names the client, and gives no rights.</summary>
-/// <param name="Primary">The node that the sender means to reach.</param>
+/// <param name="Receiver">The node that the sender means to reach.</param>
 /// <param name="Proof">Shows that the sender has the cluster's secret; <see cref="NoProof"/> if it has none.</param>
 /// <param name="Client">The client's address.</param>
 /// <param name="Dialed">The address that the client connected to.</param>
-internal sealed record Preamble(NodeId Primary, string Proof, string Client, string Dialed)
+/// <param name="IsDetour">A receiver that is not the primary is to pass the connection on.</param>
+internal sealed record Preamble(NodeId Receiver, string Proof, string Client, string Dialed, bool IsDetour)
 {
     public const string Name = "TREFOIL.RELAY";
     public const int MaxBytes = 256;
@@ -20,22 +20,25 @@ internal sealed record Preamble(NodeId Primary, string Proof, string Client, str
     public const string NotPrimary = "TRYAGAIN this node is not serving as the primary";
 
     private const string NoProof = "-";
+    private const string Detour = "DETOUR";
 
-    public static Preamble For(Connection client, NodeId primary)
+    public static Preamble For(KeyValueServer server, Hop hop, string client, string dialed)
     {
-        var access = client.Context.Server.Guard.Access;
-        return new(primary, access.NodePassword is null ? NoProof : access.ForwardProof, client.Address, client.LocalAddress);
+        var access = server.Guard.Access;
+        return new(hop.Node.Id, access.NodePassword is null ? NoProof : access.ForwardProof, client, dialed, hop.IsDetour);
     }
 
     /// <summary>Null if the line is malformed.</summary>
     public static Preamble? Parse(ReadOnlySpan<byte> line) =>
-        Encoding.Latin1.GetString(line.TrimEnd("\r\n"u8)).Split(' ') is [_, var id, var proof, var client, var dialed]
-        && NodeId.TryParse(id, out var primary)
+        Encoding.Latin1.GetString(line.TrimEnd("\r\n"u8)).Split(' ')
+            is [_, var id, var proof, var client, var dialed, .. ([] or [Detour]) and var rest]
+        && NodeId.TryParse(id, out var receiver)
         && IPEndPoint.TryParse(client, out var from) && IPEndPoint.TryParse(dialed, out var to)
-            ? new(primary, proof, from.ToString(), to.ToString())
+            ? new(receiver, proof, from.ToString(), to.ToString(), IsDetour: rest is [Detour])
             : null;
 
-    public byte[] Encode() => Encoding.ASCII.GetBytes($"{Name} {Primary} {Proof} {Client} {Dialed}\r\n");
+    public byte[] Encode() =>
+        Encoding.ASCII.GetBytes($"{Name} {Receiver} {Proof} {Client} {Dialed}{(IsDetour ? $" {Detour}" : "")}\r\n");
 
     public bool IsForged(KeyValueServer server) =>
         Proof != NoProof && server.Guard.Access is { NodePassword: not null } access && !access.IsForwardProof(Proof);

@@ -1,49 +1,70 @@
 using Trefoil.Client;
 using Trefoil.Http;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Waits for a primary on behalf of a new connection. It sends none of the client's bytes, so it may retry.</summary>
-internal sealed class PrimarySearch(Connection client, KeyValueServer server, CancellationToken closed)
+/// <param name="server">This node.</param>
+/// <param name="client">The client's address.</param>
+/// <param name="dialed">The address that it connected to.</param>
+/// <param name="closed">Ends the search, and closes the socket that it found.</param>
+internal sealed class PrimarySearch(KeyValueServer server, string client, string dialed, CancellationToken closed)
 {
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>Where no failover would help, and for a node that awaits the answer for one step only.</summary>
+    private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
 
     private readonly PrimaryWatch _watch = server.Primary;
     private readonly long _began = server.Time.GetTimestamp();
     private string? _failure;
 
-    /// <summary>The connection to a primary that has accepted the client.</summary>
-    public RelayLink? Link { get; private set; }
+    /// <summary>This node is the third node of another's detour, so it takes none itself.</summary>
+    public bool IsForNode { get; init; }
+
+    /// <summary>The connection on which the primary has accepted the client.</summary>
+    public (Hop Hop, RespSocket Socket)? Found { get; private set; }
 
     /// <summary>The error that ends the client's connection.</summary>
     public string? Refusal { get; private set; }
 
-    private bool IsOver => closed.IsCancellationRequested || server.Time.GetElapsedTime(_began) > _watch.Patience;
+    private TimeSpan Patience => IsForNode || _watch.Paths.IsStranded ? ShortPatience : _watch.Patience;
 
-    /// <summary>Ends with a link, with a refusal, or with neither if this node may now serve the client itself.</summary>
+    private bool IsOver => closed.IsCancellationRequested || server.Time.GetElapsedTime(_began) > Patience;
+
+    private bool HasEnded => Found is not null || Refusal is not null;
+
+    /// <summary>Ends with a connection, with a refusal, or with neither if this node may now serve the client itself.</summary>
     public async Task RunAsync()
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // off the I/O thread
-        while (_watch.Changed is var changed && _watch.IsStandalone && !_watch.IsServing)
+        var paths = _watch.Paths;
+        for (var turn = paths.Turn; _watch.Changed is var changed && _watch.IsStandalone && !_watch.IsServing; turn++)
         {
-            var primary = _watch.Primary is { } known && known.Id != server.Cluster.Self ? known : null;
-            if (IsOver)
+            var direct = paths.Direct;
+            if (IsOver || (IsForNode && paths.NeedsDetour && direct is null))
             {
-                var cause = (primary is null ? null : _failure) ?? _watch.Obstacle;
-                Refusal = $"CLUSTERDOWN No primary within {(int)_watch.Patience.TotalSeconds} s: {cause}. "
+                var cause = (direct is null ? null : _failure) ?? _watch.Obstacle;
+                Refusal = IsForNode ? Preamble.NotPrimary
+                    : $"CLUSTERDOWN No primary within {(int)Patience.TotalSeconds} s: {cause}. "
                     + "Try another node, or see 'trefoil cluster check'";
             }
-            else if (primary is not null)
+            else if (direct is not null)
             {
-                await DialAsync(primary);
+                await DialAsync(direct);
             }
 
-            if (Link is not null || Refusal is not null)
+            if (!HasEnded && !IsForNode && paths.Detour(turn) is { } detour)
+            {
+                await DialAsync(detour);
+                paths.Turn = Found is null ? paths.Turn : turn;
+            }
+
+            if (HasEnded)
             {
                 return;
             }
@@ -52,7 +73,7 @@ internal sealed class PrimarySearch(Connection client, KeyValueServer server, Ca
         }
     }
 
-    private async Task DialAsync(NodeRecord primary)
+    private async Task DialAsync(Hop hop)
     {
         if (!Descriptors.MayConnect())
         {
@@ -61,23 +82,29 @@ internal sealed class PrimarySearch(Connection client, KeyValueServer server, Ca
             return;
         }
 
-        var address = new HostPort(primary.Endpoints.Host, primary.Endpoints.RespPort);
+        var address = new HostPort(hop.Node.Endpoints.Host, hop.Node.Endpoints.RespPort);
         var socket = new RespSocket(server.Time, server.Tls?.Dialer);
         using var abandon = new CancellationTokenSource();
-        var asking = AskAsync(socket, address, Preamble.For(client, primary.Id), abandon.Token);
-        while (await Task.WhenAny(asking, _watch.Changed) != asking && !IsOver && !_watch.IsLost(primary))
+        var asking = AskAsync(socket, address, Preamble.For(server, hop, client, dialed), abandon.Token);
+        while (await Task.WhenAny(asking, _watch.Changed) != asking && !IsOver && !_watch.Paths.IsBroken(hop))
         {
+            if (server.Time.GetElapsedTime(_began) > Slow)
+            {
+                _watch.Paths.Doubt(hop.Node.Id);
+            }
         }
 
         await abandon.CancelAsync();
         var reply = await asking;
         if (reply is { IsError: false })
         {
-            Link = new(client, primary, socket, closed);
+            closed.UnsafeRegister(static socket => ((RespSocket)socket!).Dispose(), socket);
+            Found = (hop, socket);
             return;
         }
 
         socket.Dispose();
+        _watch.Paths.Doubt(hop.Node.Id);
         _failure = $"{address} did not take the connection ({reply?.Text ?? socket.Failure})";
         Refusal = reply?.Text == Preamble.NotPrimary ? null : reply?.Text;
     }

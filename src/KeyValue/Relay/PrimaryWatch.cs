@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
@@ -24,6 +25,8 @@ internal sealed class PrimaryWatch(KeyValueServer server)
     /// <summary>This node will found or join a cluster, which is standalone unless it turns out otherwise.</summary>
     public bool ExpectsStandalone { get; set; }
 
+    public RelayPaths Paths { get; } = new(server);
+
     /// <summary>How long a new connection waits for a primary.</summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(10);
 
@@ -47,12 +50,15 @@ internal sealed class PrimaryWatch(KeyValueServer server)
         ? pending
         : _changed = Task.WhenAny(server.Gate.Changed, Task.Delay(Poll, server.Time));
 
-    /// <summary>Why there is no <see cref="Primary"/>, or why this node does not serve as it.</summary>
+    /// <summary>Why there is no <see cref="Primary"/>, or why this node neither serves as it nor reaches it.</summary>
     public string Obstacle => server.View.Topology switch
     {
         var topology when topology.IsRemoved() => "this node was removed from its cluster",
         { AssignedSlots: 0 } => "the cluster has not formed yet",
-        _ when !server.Cluster.HasMajority => "this node cannot reach a majority of the cluster",
+        _ when !server.Cluster.HasMajority || Paths.IsIsolated => "this node cannot reach a majority of the cluster",
+        _ when Paths.CutOffPrimary is { Endpoints: var at } =>
+            $"this node cannot reach the primary at {new HostPort(at.Host, at.RespPort)}",
+        _ when Paths.DiskHangs() => "this node's disk hangs",
         _ => "a failover has not finished",
     };
 
@@ -72,7 +78,10 @@ internal sealed class PrimaryWatch(KeyValueServer server)
     {
         var (time, now) = (server.Time, server.Time.GetTimestamp());
         _shutAt = server.Gate.MayRun ? null : _shutAt ?? now;
-        _isCutOff = _shutAt is { } shutAt && time.GetElapsedTime(shutAt, now) > CutOffAfter;
+
+        // No lease will come back soon, and without one no reply can leave: such connections get no grace.
+        var isHopeless = _shutAt is not null && (Paths.DiskHangs() || (IsStandalone && Paths.IsIsolated));
+        _isCutOff = isHopeless || (_shutAt is { } shutAt && time.GetElapsedTime(shutAt, now) > CutOffAfter);
         var seen = (server.View, server.Gate.Term, _isCutOff);
         if (seen != _seen)
         {
@@ -84,7 +93,7 @@ internal sealed class PrimaryWatch(KeyValueServer server)
             var isLast = time.GetElapsedTime(_changedAt, now) > Grace;
             foreach (var client in server.Clients.All)
             {
-                client.Route.Sweep(isOverdue: isLast);
+                client.Route.Sweep(isOverdue: isLast || (isHopeless && client.Route.IsAtPrimary));
             }
 
             _changedAt = isLast ? 0 : _changedAt;

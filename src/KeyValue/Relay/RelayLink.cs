@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Net.Sockets;
 using Trefoil.Client;
 using Trefoil.KeyValue.Connections;
-using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
@@ -27,14 +26,11 @@ internal sealed class RelayLink
     private int _unsent;
     private bool _isShut;
 
-    /// <summary>Owns the socket, until the primary closes it or <paramref name="closed"/> is cancelled.</summary>
-    public RelayLink(Connection client, NodeRecord primary, RespSocket socket, CancellationToken closed)
-    {
-        (_client, Primary, _socket, _closed) = (client, primary, socket, closed);
-        closed.UnsafeRegister(static socket => ((RespSocket)socket!).Dispose(), socket);
-    }
+    /// <summary>Owns the socket, which <paramref name="closed"/> disposes unless the other end closes it first.</summary>
+    public RelayLink(Connection client, Hop hop, RespSocket socket, CancellationToken closed) =>
+        (_client, Hop, _socket, _closed) = (client, hop, socket, closed);
 
-    public NodeRecord Primary { get; }
+    public Hop Hop { get; }
 
     /// <summary>Completes once all that will ever come from the primary is in the client's inbox.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;

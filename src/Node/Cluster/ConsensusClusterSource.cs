@@ -28,6 +28,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     private readonly Keyspace _store;
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<NodeId, NodeLiveness> _health = new();
+    private readonly ConcurrentDictionary<NodeId, bool> _cutOff = new();
     private ControlDriver? _control;
     private Func<SwimCounters>? _swim;
     private SlotTaking? _taking;
@@ -123,7 +124,11 @@ public sealed class ConsensusClusterSource : IClusterSource
 
         var state = LivenessOf(id);
         var (ping, pong) = _contacts?.Invoke(id) ?? (0, 0);
-        return new NodeHealth(state, ping, pong, state is NodeLiveness.Alive or NodeLiveness.Suspect);
+        var isCutOff = IsCutOff(id);
+        return new(state, ping, pong, !isCutOff && state is NodeLiveness.Alive or NodeLiveness.Suspect)
+        {
+            IsCutOff = isCutOff,
+        };
     }
 
     /// <inheritdoc/>
@@ -234,6 +239,21 @@ public sealed class ConsensusClusterSource : IClusterSource
 
     /// <summary>SWIM's opinion of another member.</summary>
     internal NodeLiveness LivenessOf(NodeId id) => _health.GetValueOrDefault(id, NodeLiveness.Unknown);
+
+    /// <summary>Whether this node's link to a member is broken.</summary>
+    internal bool IsCutOff(NodeId id) => _cutOff.ContainsKey(id);
+
+    /// <summary>Records whether the link to a member is broken; true if that is news.</summary>
+    internal bool SetCutOff(NodeId id, bool isCutOff)
+    {
+        var isNews = isCutOff ? _cutOff.TryAdd(id, true) : _cutOff.TryRemove(id, out _);
+        if (isNews)
+        {
+            TopologyChanged?.Invoke();
+        }
+
+        return isNews;
+    }
 
     /// <summary>What this node answers when it is polled as a seed.</summary>
     internal SeedAnswer AsSeed()

@@ -48,12 +48,14 @@ internal sealed class ControlHosting(
     /// <summary>Where peers reach this node.</summary>
     public HostPort Address => new(Source.Endpoints.Host, Source.Endpoints.RpcPort);
 
-    /// <summary>Set by <see cref="Start"/>, as are the next two.</summary>
+    /// <summary>Set by <see cref="Start"/>, as are the next three.</summary>
     public ControlDriver Control { get; private set; } = null!;
 
     public PeerTransport Transport { get; private set; } = null!;
 
     public Departure Departure { get; private set; } = null!;
+
+    public LinkWatch Links { get; private set; } = null!;
 
     /// <summary>Whether a member said that it stops, as opposed to being found dead. Any thread.</summary>
     public Func<NodeId, bool> HasLeft { get; private set; } = static _ => false;
@@ -168,6 +170,9 @@ internal sealed class ControlHosting(
         control.Start();
         stops.Push(NodeHost.Stop(control.Dispose));
         (Control, Transport, Departure) = (control, transport, new(Source, control, time));
+        Links = new(Source, swim, swimCore.Config.ProbeTimeout, log, time);
+        Links.Start();
+        stops.Push(Links.DisposeAsync);
         return null;
 
         void Receive(PeerIdentity from, ControlMessage message)

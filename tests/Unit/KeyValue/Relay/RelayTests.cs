@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
-using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
@@ -27,7 +26,8 @@ public sealed class RelayTests : IDisposable
     [MemberData(nameof(WithAndWithoutTls))]
     public async Task A_pipeline_that_is_read_only_after_a_half_close_comes_back_whole(RespTransport transport, bool tls)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(transport, tls ? NewTls() : null);
+        await using var nodes = await StandaloneNodes.StartAsync(
+            transport, tls ? StandaloneNodes.NewTls(_directory) : null);
         using var client = await nodes[1].ConnectAsync();
         var values = Enumerable.Range(0, 50).Select(i => new string((char)('A' + i), 1 + (i * 9973))).ToList();
 
@@ -244,13 +244,5 @@ public sealed class RelayTests : IDisposable
     {
         node.Cluster.Health[node.Cluster.Ids[0]] = new(state);
         node.Cluster.Changed();
-    }
-
-    private Tls NewTls()
-    {
-        var (from, until) = (TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
-        using var authority = CertificateAuthority.Create(from.AddDays(-1), until.AddDays(1));
-        CertificateAuthority.WriteNode(_directory, authority, ["localhost", "127.0.0.1"], from, until);
-        return new(_directory, TlsMode.Require, Assert.Fail, TimeProvider.System);
     }
 }

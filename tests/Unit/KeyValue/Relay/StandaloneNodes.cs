@@ -7,6 +7,7 @@ using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
+using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Relay;
 
@@ -21,7 +22,8 @@ internal sealed class StandaloneNodes : IAsyncDisposable
 
     public LoopbackServer this[int index] => _nodes[index];
 
-    public static async Task<StandaloneNodes> StartAsync(RespTransport transport, Tls? tls = null, string secret = "")
+    public static async Task<StandaloneNodes> StartAsync(
+        RespTransport transport, Tls? tls = null, string secret = "", bool isUpgraded = false)
     {
         var nodes = new StandaloneNodes();
         for (var self = 0; self < 3; self++)
@@ -34,6 +36,7 @@ internal sealed class StandaloneNodes : IAsyncDisposable
                 cluster.Join(replica);
             }
 
+            cluster = isUpgraded ? cluster.Upgraded() : cluster;
             var access = new AccessControl([secret], nodes.Audit.Enqueue, TimeProvider.System);
             var node = await LoopbackServer.StartAsync(transport, cluster, gate: ServingGate.AlwaysOpen(), tls: tls, access: access);
             node.Server.Primary.Patience = Deadline;
@@ -51,6 +54,14 @@ internal sealed class StandaloneNodes : IAsyncDisposable
         }
 
         return nodes;
+    }
+
+    public static Tls NewTls(string directory)
+    {
+        var (from, until) = (TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
+        using var authority = CertificateAuthority.Create(from.AddDays(-1), until.AddDays(1));
+        CertificateAuthority.WriteNode(directory, authority, ["localhost", "127.0.0.1"], from, until);
+        return new(directory, TlsMode.Require, Assert.Fail, TimeProvider.System);
     }
 
     /// <summary>These nodes learn of a new primary.</summary>

@@ -1,0 +1,65 @@
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Server;
+using Trefoil.Sharding;
+
+namespace Trefoil.KeyValue.Relay;
+
+/// <summary>Whether a client of this node could write a key, known without waiting for one to try. Thread-safe.</summary>
+/// <param name="server">This node.</param>
+/// <param name="isInDoubt">Whether the topology's primary may not be serving. A trial connection then decides.</param>
+internal sealed class KeyReadiness(KeyValueServer server, Func<bool> isInDoubt) : IAsyncDisposable
+{
+    private const string NoClient = "0.0.0.0:0";
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly PrimaryWatch _watch = server.Primary;
+    private Task _running = Task.CompletedTask;
+    private long _servedAt = server.Time.GetTimestamp();
+
+    /// <summary>Longer than an ordinary failover, which would otherwise make all nodes unready at once.</summary>
+    public TimeSpan Tolerance { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Why no key can be written through this node; null if one can, or could a moment ago.</summary>
+    public string? Problem =>
+        IsServed || (server.Time.GetElapsedTime(Volatile.Read(ref _servedAt)) <= Tolerance && !_watch.Paths.IsStranded)
+            ? null
+            : $"no key can be written: {(_watch.IsStandalone ? _watch.Obstacle : "no shard has a primary")}";
+
+    /// <summary>Clients of other clusters go to the primaries themselves, so this node's links do not matter there.</summary>
+    private bool IsServed => _watch.IsStandalone
+        ? _watch.IsServing || (_watch.Paths.Direct is not null && !isInDoubt())
+        : server.View.Topology is var topology && (!topology.IsManaged() || topology.Shards.Any(shard =>
+            !shard.IsElecting && topology.HoldsKeys(shard)
+            && server.Cluster.HealthOf(shard.Primary).State != NodeLiveness.Dead));
+
+    public void Start() => _running = RunAsync();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private async Task RunAsync()
+    {
+        using var timer = new PeriodicTimer(Interval, server.Time);
+        while (await timer.WaitForNextTickAsync(_stop.Token))
+        {
+            if (IsServed || await ReachesPrimaryAsync())
+            {
+                Volatile.Write(ref _servedAt, server.Time.GetTimestamp());
+            }
+        }
+    }
+
+    private async Task<bool> ReachesPrimaryAsync()
+    {
+        using var closed = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        var search = new PrimarySearch(server, NoClient, NoClient, closed.Token);
+        await search.RunAsync();
+        await closed.CancelAsync();
+        return search.Found is not null || IsServed;
+    }
+}

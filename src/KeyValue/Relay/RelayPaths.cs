@@ -1,0 +1,63 @@
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Server;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.KeyValue.Relay;
+
+/// <summary>The node to which a relay connects: the primary, or on a detour a node that finds the primary itself.</summary>
+internal sealed record Hop(NodeRecord Node, bool IsDetour);
+
+/// <summary>The paths from this node to the primary, given broken links and a hung disk. Thread-safe.</summary>
+internal sealed class RelayPaths(KeyValueServer server)
+{
+    /// <summary>Whether this node's disk hangs. It then cannot store a new topology, and keeps an old one.</summary>
+    public Func<bool> DiskHangs { get; set; } = static () => false;
+
+    /// <summary>Told of a node that has not taken a connection at once, so that the link to it is tested.</summary>
+    public Action<NodeId> Doubt { get; set; } = static _ => { };
+
+    /// <summary>The turn of the last detour that worked, with which the next search begins.</summary>
+    public uint Turn { get; set; }
+
+    /// <summary>Null if no other node is known as the primary, or the link to it is broken.</summary>
+    public Hop? Direct => server.Primary.Primary is { } primary && primary.Id != server.Cluster.Self && !IsCutOff(primary)
+        ? new(primary, IsDetour: false)
+        : null;
+
+    /// <summary>The primary, if the link to it is broken.</summary>
+    public NodeRecord? CutOffPrimary => server.Primary.Primary is { } primary && IsCutOff(primary) ? primary : null;
+
+    public bool NeedsDetour => DiskHangs() || CutOffPrimary is not null;
+
+    /// <summary>It is cut off from at least as many members as it has on its side, itself included.</summary>
+    public bool IsIsolated => server.View.Topology.Nodes is var nodes && nodes.Count(IsCutOff) is > 0 and var cutOff
+        && cutOff >= nodes.Count(node => !IsCutOff(node) && StateOf(node) != NodeLiveness.Dead);
+
+    /// <summary>Waiting for a failover would not help. A primary that others suspect too is about to be replaced.</summary>
+    public bool IsStranded => IsIsolated
+        || ((DiskHangs() || (CutOffPrimary is { } primary && StateOf(primary) == NodeLiveness.Alive)) && Detour(0) is null);
+
+    /// <summary>Each turn gives the next third node; null if none is needed, allowed or within reach.</summary>
+    public Hop? Detour(uint turn)
+    {
+        var topology = server.View.Topology;
+        if (!NeedsDetour || FeatureLevel.Of(topology) < FeatureLevel.RelayDetours)
+        {
+            return null;
+        }
+
+        var thirds = topology.Nodes.Where(node => node.Id != server.Cluster.Self && !topology.Owns(node.Id, 0))
+            .Select(node => new Hop(node, IsDetour: true)).Where(hop => !IsBroken(hop)).ToList();
+        return thirds.Count == 0 ? null : thirds[(int)(turn % thirds.Count)];
+    }
+
+    /// <summary>Whether connections over a hop must end. A third node ends them itself when the primary changes.</summary>
+    public bool IsBroken(Hop hop) => IsCutOff(hop.Node) || (hop.IsDetour
+        ? StateOf(hop.Node) == NodeLiveness.Dead || server.View.Topology.IsRemoved()
+        : server.Primary.IsLost(hop.Node));
+
+    private bool IsCutOff(NodeRecord node) => server.Cluster.HealthOf(node.Id).IsCutOff;
+
+    private NodeLiveness StateOf(NodeRecord node) => server.Cluster.HealthOf(node.Id).State;
+}

@@ -1,0 +1,128 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
+using Trefoil.Drivers;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Cluster;
+
+/// <summary>Finds the members that this node cannot reach. It sends nothing while all of them answer.</summary>
+/// <remarks>SWIM alone hides a broken link, because it then probes through other members.</remarks>
+internal sealed class LinkWatch(
+    ConsensusClusterSource source, SwimDriver swim, TimeSpan probeTimeout, ILogger log, TimeProvider time)
+    : IAsyncDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Long enough for TCP to repeat a lost SYN, which it does after a second.</summary>
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1.5);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Dictionary<NodeId, (Link Link, Task<SocketError>? Test)> _links = [];
+    private readonly ConcurrentDictionary<NodeId, bool> _doubted = [];
+    private Task _running = Task.CompletedTask;
+
+    /// <summary>Whether this node is a replica that does not hear its primary, which shows sooner than SWIM's miss.</summary>
+    public Func<bool> MissesPrimary { get; set; } = static () => false;
+
+    /// <summary>Has the link to a member tested soon. Any thread.</summary>
+    public void Doubt(NodeId member) => _doubted.TryAdd(member, true);
+
+    public void Start() => _running = RunAsync();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private async Task RunAsync()
+    {
+        using var timer = new PeriodicTimer(Interval, time);
+        while (await timer.WaitForNextTickAsync(_stop.Token))
+        {
+            Look(source.Topology, swim.Elapsed);
+        }
+    }
+
+    private void Look(Topology topology, TimeSpan now)
+    {
+        foreach (var gone in _links.Keys.Where(id => topology.Find(id) is null).ToList())
+        {
+            _links.Remove(gone);
+            source.SetCutOff(gone, false);
+        }
+
+        var contacts = swim.Snapshot.Contacts.ToDictionary(contact => contact.Id);
+        var missesPrimary = MissesPrimary();
+        foreach (var member in topology.Nodes.Where(member => member.Id != source.Self))
+        {
+            var (link, test) = _links.TryGetValue(member.Id, out var known) ? known : (new(), null);
+            if (test is { IsCompleted: true })
+            {
+                link.EndTest(now, test.IsCompletedSuccessfully ? test.Result : SocketError.SocketError);
+                test = null;
+                Publish(member, link.IsBroken);
+            }
+
+            // An answer that took longer than the timeout may have come through another member.
+            var (_, sent, heard) = contacts.GetValueOrDefault(member.Id);
+            var isDoubted = _doubted.TryRemove(member.Id, out _) || (heard >= sent ? heard : now) - sent >= probeTimeout
+                || (missesPrimary && (topology.IsStandalone() || topology.Find(source.Self)?.PrimaryId == member.Id));
+            if (test is null && link.BeginTest(now, source.LivenessOf(member.Id), isDoubted, heard))
+            {
+                test = TestAsync(member.Endpoints);
+            }
+
+            _links[member.Id] = (link, test);
+        }
+    }
+
+    private void Publish(NodeRecord member, bool isBroken)
+    {
+        if (source.SetCutOff(member.Id, isBroken))
+        {
+            var address = new HostPort(member.Endpoints.Host, member.Endpoints.RpcPort).ToString();
+            (isBroken ? NodeLog.LinkDown : (Action<ILogger, string>)NodeLog.LinkUp)(log, address);
+        }
+    }
+
+    /// <summary>Uses <c>rpc_port</c>, where a thread does nothing but accept. Any address of a name may answer.</summary>
+    private async Task<SocketError> TestAsync(NodeEndpoints member)
+    {
+        try
+        {
+            var addresses = await Dns.GetHostAddressesAsync(member.Host, _stop.Token);
+            var outcomes = await Task.WhenAll(addresses.Select(address => ConnectAsync(new(address, member.RpcPort))));
+            return outcomes.OrderBy(outcome => (outcome != SocketError.Success, outcome != SocketError.ConnectionRefused))
+                .FirstOrDefault();
+        }
+        catch (SocketException error)
+        {
+            return error.SocketErrorCode;
+        }
+    }
+
+    private async Task<SocketError> ConnectAsync(IPEndPoint target)
+    {
+        using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var connecting = OutcomeAsync(socket.ConnectAsync(target));
+        await ((Task)connecting).WaitAsync(ConnectTimeout, time, _stop.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // If this process was the slow one, the kernel has the outcome already.
+        return connecting.IsCompleted || socket.Poll(0, SelectMode.SelectWrite) || socket.Poll(0, SelectMode.SelectError)
+            ? await connecting
+            : SocketError.TimedOut;
+
+        static async Task<SocketError> OutcomeAsync(Task connect)
+        {
+            await connect.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return connect.IsCompletedSuccessfully ? SocketError.Success
+                : (connect.Exception?.InnerException as SocketException)?.SocketErrorCode ?? SocketError.OperationAborted;
+        }
+    }
+}
