@@ -234,6 +234,7 @@ public sealed class NodeHost : IAsyncDisposable
     private static async Task<StartFailure?> ServeAsync(
         NodeContext node, Action stopRequested, CancellationToken cancellation)
     {
+        node.Status.Disk.Changed += _ => node.Status.FollowDisk();
         node.Status.Disk.Start((FileDisk)node.Disk, node.Config.DataDir, Timing.DiskStall(node.Config), node.Log);
         node.Stops.Push(Stop(node.Status.Disk.Dispose));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
@@ -285,10 +286,11 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         node.Calls = await PeerCalls.ServeAsync(node, transport ?? control!.Transport, cancellation);
+        node.Calls.Refusal = () => node.Status.Disk.Stall;
         if (control?.Source is { } source)
         {
             node.Status.Disk.Changed += isStalled => control.Control.Post(new ControlInput.DiskStalled(isStalled));
-            node.Calls.Refusal = () => Readiness.Removal(source.Topology, source.Self);
+            node.Calls.Refusal = () => Readiness.Removal(source.Topology, source.Self) ?? node.Status.Disk.Stall;
 
             // Until then the topology is empty or an old copy, and no client may see it.
             await control.Control.FirstRound.WaitAsync(cancellation);

@@ -1,3 +1,4 @@
+using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
@@ -17,6 +18,9 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     public DamageReports Damage { get; } = new(config);
 
     public DiskWatch Disk { get; } = new();
+
+    /// <summary>Admits the requests for claims and points.</summary>
+    public DiskGate Requests { get; } = new();
 
     public HandOverWatch HandOver { get; } = new(cluster);
 
@@ -71,6 +75,19 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     public bool IsStopping => _isStopping;
 
     public void Stop() => _isStopping = true;
+
+    /// <summary>To be called when the disk begins to hang, and when it answers again.</summary>
+    public void FollowDisk()
+    {
+        if (Disk.Stall is { } stall)
+        {
+            Requests.Shut(stall);
+        }
+        else
+        {
+            Requests.Open();
+        }
+    }
 
     /// <summary>Why a load balancer should send no requests for one data model, or for any; empty if it should.</summary>
     public IReadOnlyList<string> Unready(IDataModel? only = null)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
@@ -76,6 +77,8 @@ public sealed class AssertionCluster : IDisposable
 
     /// <summary>Why this node serves no claims, as before joining a cluster or after leaving it; null if it does.</summary>
     internal Func<string?> NotJoined { get; init; } = static () => null;
+
+    internal DiskGate Disk { get; init; } = new();
 
     /// <summary>Up to when all that other owners accepted is here too, ms since 1970.</summary>
     public long OthersThroughMs { set => _service.OthersThroughMs = value; }

@@ -23,8 +23,12 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         if (route.About == About.Node)
         {
             await route.Handle(exchange);
+            return;
         }
-        else if (cluster.NotJoined() is { } reason)
+
+        var stall = cluster.Disk.Enter(exchange.Context, out var entry);
+        using var entered = entry;
+        if ((stall ?? cluster.NotJoined()) is { } reason)
         {
             await exchange.RefuseAsync(new Invalid(ProblemCodes.Starting, "", reason));
         }

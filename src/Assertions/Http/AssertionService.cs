@@ -14,7 +14,8 @@ namespace Trefoil.Assertions.Http;
 /// <remarks>Closes what it is given when it is disposed: first the pump, which commits what waits, then the store.</remarks>
 public sealed class AssertionService : IDisposable
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _gate = new(); // held while the clock is read, which may wait for the disk
+    private readonly Lock _visibleGate = new(); // for readers of _visible that must not wait with it
     private readonly AssertionStore _store;
     private readonly AssertionPump _pump;
     private readonly Func<HybridTime> _clock;
@@ -46,6 +47,9 @@ public sealed class AssertionService : IDisposable
 
     /// <summary>The cluster's <see cref="FeatureLevel"/>.</summary>
     internal Func<int> Level { get; init; } = static () => FeatureLevel.Newest;
+
+    /// <summary>While it does, a reading of the clock would not return.</summary>
+    internal Func<bool> DiskHangs { get; init; } = static () => false;
 
     /// <summary>Why the cluster cannot have models; null if it can.</summary>
     internal Invalid? ModelProblem => Level() >= FeatureLevel.Models ? null : new(
@@ -79,7 +83,7 @@ public sealed class AssertionService : IDisposable
     {
         get
         {
-            lock (_gate)
+            lock (_visibleGate)
             {
                 return _visible;
             }
@@ -98,6 +102,11 @@ public sealed class AssertionService : IDisposable
     {
         get
         {
+            if (DiskHangs())
+            {
+                return Visible.PhysicalMs - 1;
+            }
+
             lock (_gate)
             {
                 return (_inFlight == 0 ? Next() : _visible).PhysicalMs - 1;
@@ -139,7 +148,10 @@ public sealed class AssertionService : IDisposable
                 _inFlight--;
                 if (stored.IsCompletedSuccessfully && stored.Result is PostResult.Stored && at > _visible)
                 {
-                    _visible = at;
+                    lock (_visibleGate)
+                    {
+                        _visible = at;
+                    }
                 }
             }
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using Trefoil.Http;
 using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Http;
@@ -26,6 +27,9 @@ internal sealed class Attempt(HostPort node, CancellationToken gone) : IDisposab
 
     /// <summary>The node is there and says that it cannot now: it is starting, stopping, or has too much to do.</summary>
     public bool IsRefusal => Answer?.StatusCode == HttpStatusCode.ServiceUnavailable;
+
+    /// <summary>It has done nothing, and will refuse the next request too.</summary>
+    public bool MetHungDisk => IsRefusal && Answer!.Headers.Contains(DiskGate.Header);
 
     /// <summary>Nobody waits for this node any more.</summary>
     public CancellationToken Ended => _ended.Token;

@@ -89,6 +89,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _service = new AssertionService(recovered, source.Self, clock.Read, time, node.DiskFailed)
         {
             Signatures = new(_config.Security.RequiresSignatures),
+            DiskHangs = () => node.Status.Disk.Stall is not null,
 
             // The nodes of a static cluster share no assertions.
             Level = () => source is StaticClusterSource ? FeatureLevel.Newest : FeatureLevel.Of(source.Topology),
@@ -99,6 +100,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
         {
             NotJoined = () => node.Status.Refusal,
+            Disk = node.Status.Requests,
         };
         _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;

@@ -135,6 +135,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         })
         {
             NotJoined = () => node.Status.Refusal,
+            Disk = node.Status.Requests,
             Unready = () => node.Status.Unready(this),
             Guard = node.Guard,
             Grace = QueryGrace,
@@ -230,6 +231,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private Gatherer NewGatherer(TimeSeriesStore store, Func<ShardRouter> shards) =>
         new(store, _config.PointLimits.Queries, shards, () => _syncer?.HasCaughtUp == true, _calls!, node.Time)
         {
+            IsCutOff = id => node.Control?.Source.IsCutOff(id) == true,
             StreamsPoints = () => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.PointsByTime,
 
             // A static cluster has no level to raise. An older node in it refuses these questions.

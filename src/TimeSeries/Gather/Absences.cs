@@ -10,7 +10,11 @@ internal sealed class Absences(TimeProvider time)
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<NodeId, long> _since = [];
 
-    public bool Has(NodeId node) => _since.TryGetValue(node, out var since) && time.GetElapsedTime(since) < Moment;
+    /// <summary>Whether the link to a node is known to be broken.</summary>
+    public Func<NodeId, bool> IsCutOff { get; set; } = static _ => false;
+
+    public bool Has(NodeId node) =>
+        IsCutOff(node) || (_since.TryGetValue(node, out var since) && time.GetElapsedTime(since) < Moment);
 
     public void Add(NodeId node) => _since[node] = time.GetTimestamp();
 }

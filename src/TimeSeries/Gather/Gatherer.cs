@@ -62,6 +62,9 @@ public sealed class Gatherer : IDisposable
     /// <summary>Whether other nodes may be sent time in a condition, and be asked about their queries.</summary>
     internal Func<bool> HasQueryControl { get; init; } = static () => false;
 
+    /// <inheritdoc cref="Absences.IsCutOff"/>
+    internal Func<NodeId, bool> IsCutOff { get => _absences.IsCutOff; init => _absences.IsCutOff = value; }
+
     /// <summary>The queries that this node coordinates.</summary>
     internal RunningQueries Running { get; }
 

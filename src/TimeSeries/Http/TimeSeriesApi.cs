@@ -51,6 +51,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <summary>Why this node serves no points, as before joining a cluster or after leaving it; null if it does.</summary>
     internal Func<string?> NotJoined { get; set; } = static () => null;
 
+    internal DiskGate Disk { get; init; } = new();
+
     /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
@@ -227,7 +229,9 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
             await held.Task.WaitAsync(Patience, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        if (Obstacle is { } obstacle)
+        var stall = Disk.Enter(context, out var entry);
+        using var entered = entry;
+        if ((stall ?? Obstacle) is { } obstacle)
         {
             return new Refusal(StatusCodes.Status503ServiceUnavailable, obstacle);
         }

@@ -43,6 +43,20 @@ public sealed class HttpGatewayTests
     }
 
     [Fact]
+    public async Task A_node_whose_disk_hangs_is_no_failure_while_another_is_there()
+    {
+        await using var node = new ScriptedApi(_ => "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+        await using var hung = new ScriptedApi(_ => "HTTP/1.1 503 No\r\nX-Trefoil-Disk-Stalled: 1\r\nContent-Length: 0\r\n\r\n");
+        await using var gateway = await ServedGateway.StartAsync([node.Port, hung.Port]);
+
+        for (var i = 0; i < 100; i++) // more than the budget of retries would cover
+        {
+            using var voted = await gateway.PostAsync("/v1/votes", "{}");
+            Assert.Equal(HttpStatusCode.OK, voted.StatusCode);
+        }
+    }
+
+    [Fact]
     public async Task A_node_that_is_gone_is_no_failure_while_another_is_there()
     {
         await using var node = new ScriptedApi(_ => "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok");
