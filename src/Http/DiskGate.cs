@@ -23,7 +23,7 @@ internal sealed class DiskGate
     public string? Enter(HttpContext context, out CancellationTokenRegistration entry)
     {
         var (interrupted, stall) = (_interrupt.Token, _stall); // in this order, so that one of them tells
-        entry = stall is null ? interrupted.UnsafeRegister(static each => ((HttpContext)each!).Abort(), context) : default;
+        entry = stall is null ? interrupted.UnsafeRegister(static it => ((HttpContext)it!).Abort(), context) : default;
         if (stall is not null)
         {
             context.Response.Headers[Header] = "1";

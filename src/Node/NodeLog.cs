@@ -193,7 +193,8 @@ internal static partial class NodeLog
         + "This node does not count in elections until it has caught up with a primary")]
     public static partial void KeysIncomplete(ILogger log);
 
-    [LoggerMessage(180, LogLevel.Warning, "cannot connect to {Address}: its machine is off, or the link to it is broken")]
+    [LoggerMessage(180, LogLevel.Warning,
+        "cannot connect to {Address}: its machine is off, or the link to it is broken")]
     public static partial void LinkDown(ILogger log, string address);
 
     [LoggerMessage(181, LogLevel.Information, "the machine of {Address} answers again")]

@@ -100,7 +100,8 @@ internal sealed class Forwarder(
             }
 
             // What surely did not reach a node may be sent to another; what may have, only if twice is as good as once.
-            if (last.WasSent && !last.MetHungDisk && !(mayRepeat ??= await route.IsRepeatableAsync(context.Request, body)))
+            if (last.WasSent && !last.MetHungDisk
+                && !(mayRepeat ??= await route.IsRepeatableAsync(context.Request, body)))
             {
                 break;
             }

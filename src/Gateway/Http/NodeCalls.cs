@@ -205,7 +205,8 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         {
             var message = request.To(attempt.Node, sent: () => late = deadlines.After(most, attempt.BeLate));
             attempt.Answer = await _http.SendAsync(message, attempt.Ended);
-            Note(attempt.Node, attempt.MetHungDisk ? circuit => circuit.Fail(deadlines.Now) : circuit => circuit.Succeed());
+            Note(
+                attempt.Node, attempt.MetHungDisk ? circuit => circuit.Fail(deadlines.Now) : circuit => circuit.Succeed());
             if (request.IsRead)
             {
                 Observe(began);

@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Whether a client of this node could write a key, known without waiting for one to try. Thread-safe.</summary>
+/// <summary>Whether a client of this node could write a key, known before one tries. Thread-safe.</summary>
 /// <param name="server">This node.</param>
 /// <param name="isInDoubt">Whether the topology's primary may not be serving. A trial connection then decides.</param>
 internal sealed class KeyReadiness(KeyValueServer server, Func<bool> isInDoubt) : IAsyncDisposable
@@ -26,7 +26,7 @@ internal sealed class KeyReadiness(KeyValueServer server, Func<bool> isInDoubt) 
             ? null
             : $"no key can be written: {(_watch.IsStandalone ? _watch.Obstacle : "no shard has a primary")}";
 
-    /// <summary>Clients of other clusters go to the primaries themselves, so this node's links do not matter there.</summary>
+    /// <summary>In other modes clients go to the primaries themselves, so this node's links do not matter.</summary>
     private bool IsServed => _watch.IsStandalone
         ? _watch.IsServing || (_watch.Paths.Direct is not null && !isInDoubt())
         : server.View.Topology is var topology && (!topology.IsManaged() || topology.Shards.Any(shard =>

@@ -25,7 +25,8 @@ internal sealed record Preamble(NodeId Receiver, string Proof, string Client, st
     public static Preamble For(KeyValueServer server, Hop hop, string client, string dialed)
     {
         var access = server.Guard.Access;
-        return new(hop.Node.Id, access.NodePassword is null ? NoProof : access.ForwardProof, client, dialed, hop.IsDetour);
+        return new(
+            hop.Node.Id, access.NodePassword is null ? NoProof : access.ForwardProof, client, dialed, hop.IsDetour);
     }
 
     /// <summary>Null if the line is malformed.</summary>

@@ -38,7 +38,7 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
 
     private bool HasEnded => Found is not null || Refusal is not null;
 
-    /// <summary>Ends with a connection, with a refusal, or with neither if this node may now serve the client itself.</summary>
+    /// <summary>Ends with a connection, a refusal, or neither if this node may now serve the client itself.</summary>
     public async Task RunAsync()
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // off the I/O thread

@@ -26,7 +26,7 @@ internal sealed class RelayLink
     private int _unsent;
     private bool _isShut;
 
-    /// <summary>Owns the socket, which <paramref name="closed"/> disposes unless the other end closes it first.</summary>
+    /// <summary>Owns the socket, which <paramref name="closed"/> disposes unless the other end closes first.</summary>
     public RelayLink(Connection client, Hop hop, RespSocket socket, CancellationToken closed) =>
         (_client, Hop, _socket, _closed) = (client, hop, socket, closed);
 

@@ -5,7 +5,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>The node to which a relay connects: the primary, or on a detour a node that finds the primary itself.</summary>
+/// <summary>Where a relay connects: the primary, or on a detour a node that finds the primary itself.</summary>
 internal sealed record Hop(NodeRecord Node, bool IsDetour);
 
 /// <summary>The paths from this node to the primary, given broken links and a hung disk. Thread-safe.</summary>
@@ -21,9 +21,10 @@ internal sealed class RelayPaths(KeyValueServer server)
     public uint Turn { get; set; }
 
     /// <summary>Null if no other node is known as the primary, or the link to it is broken.</summary>
-    public Hop? Direct => server.Primary.Primary is { } primary && primary.Id != server.Cluster.Self && !IsCutOff(primary)
-        ? new(primary, IsDetour: false)
-        : null;
+    public Hop? Direct =>
+        server.Primary.Primary is { } primary && primary.Id != server.Cluster.Self && !IsCutOff(primary)
+            ? new(primary, IsDetour: false)
+            : null;
 
     /// <summary>The primary, if the link to it is broken.</summary>
     public NodeRecord? CutOffPrimary => server.Primary.Primary is { } primary && IsCutOff(primary) ? primary : null;
@@ -34,9 +35,10 @@ internal sealed class RelayPaths(KeyValueServer server)
     public bool IsIsolated => server.View.Topology.Nodes is var nodes && nodes.Count(IsCutOff) is > 0 and var cutOff
         && cutOff >= nodes.Count(node => !IsCutOff(node) && StateOf(node) != NodeLiveness.Dead);
 
-    /// <summary>Waiting for a failover would not help. A primary that others suspect too is about to be replaced.</summary>
+    /// <summary>Waiting for a failover would not help. A primary that others suspect too will be replaced.</summary>
     public bool IsStranded => IsIsolated
-        || ((DiskHangs() || (CutOffPrimary is { } primary && StateOf(primary) == NodeLiveness.Alive)) && Detour(0) is null);
+        || ((DiskHangs() || (CutOffPrimary is { } primary && StateOf(primary) == NodeLiveness.Alive))
+            && Detour(0) is null);
 
     /// <summary>Each turn gives the next third node; null if none is needed, allowed or within reach.</summary>
     public Hop? Detour(uint turn)
@@ -52,7 +54,7 @@ internal sealed class RelayPaths(KeyValueServer server)
         return thirds.Count == 0 ? null : thirds[(int)(turn % thirds.Count)];
     }
 
-    /// <summary>Whether connections over a hop must end. A third node ends them itself when the primary changes.</summary>
+    /// <summary>Whether connections over a hop must end. A third node itself ends them at a failover.</summary>
     public bool IsBroken(Hop hop) => IsCutOff(hop.Node) || (hop.IsDetour
         ? StateOf(hop.Node) == NodeLiveness.Dead || server.View.Topology.IsRemoved()
         : server.Primary.IsLost(hop.Node));

@@ -24,7 +24,7 @@ internal sealed class LinkWatch(
     private readonly ConcurrentDictionary<NodeId, bool> _doubted = [];
     private Task _running = Task.CompletedTask;
 
-    /// <summary>Whether this node is a replica that does not hear its primary, which shows sooner than SWIM's miss.</summary>
+    /// <summary>Whether this is a replica that does not hear its primary. SWIM would notice later.</summary>
     public Func<bool> MissesPrimary { get; set; } = static () => false;
 
     /// <summary>Has the link to a member tested soon. Any thread.</summary>
@@ -90,14 +90,15 @@ internal sealed class LinkWatch(
         }
     }
 
-    /// <summary>Uses <c>rpc_port</c>, where a thread does nothing but accept. Any address of a name may answer.</summary>
+    /// <summary>Uses <c>rpc_port</c>, where a thread only accepts. Any address of a name may answer.</summary>
     private async Task<SocketError> TestAsync(NodeEndpoints member)
     {
         try
         {
             var addresses = await Dns.GetHostAddressesAsync(member.Host, _stop.Token);
             var outcomes = await Task.WhenAll(addresses.Select(address => ConnectAsync(new(address, member.RpcPort))));
-            return outcomes.OrderBy(outcome => (outcome != SocketError.Success, outcome != SocketError.ConnectionRefused))
+            return outcomes
+                .OrderBy(outcome => (outcome != SocketError.Success, outcome != SocketError.ConnectionRefused))
                 .FirstOrDefault();
         }
         catch (SocketException error)
@@ -114,7 +115,8 @@ internal sealed class LinkWatch(
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // If this process was the slow one, the kernel has the outcome already.
-        return connecting.IsCompleted || socket.Poll(0, SelectMode.SelectWrite) || socket.Poll(0, SelectMode.SelectError)
+        return connecting.IsCompleted || socket.Poll(0, SelectMode.SelectWrite)
+            || socket.Poll(0, SelectMode.SelectError)
             ? await connecting
             : SocketError.TimedOut;
 
@@ -122,7 +124,8 @@ internal sealed class LinkWatch(
         {
             await connect.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return connect.IsCompletedSuccessfully ? SocketError.Success
-                : (connect.Exception?.InnerException as SocketException)?.SocketErrorCode ?? SocketError.OperationAborted;
+                : (connect.Exception?.InnerException as SocketException)?.SocketErrorCode
+                    ?? SocketError.OperationAborted;
         }
     }
 }

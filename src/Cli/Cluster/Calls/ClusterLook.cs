@@ -21,8 +21,9 @@ internal static class ClusterLook
         var failures = new Dictionary<string, string>(StringComparer.Ordinal);
         var others = first.Nodes.Where(line => !line.IsMyself).ToList();
         var patience = calls.LookPatience;
+        var glance = Patience.Glance < patience ? Patience.Glance : patience;
         var answers = await Task.WhenAll(others.Select(line =>
-            AskAsync(calls, line.Address, line.IsDead && Patience.Glance < patience ? Patience.Glance : patience, cancellation)));
+            AskAsync(calls, line.Address, line.IsDead ? glance : patience, cancellation)));
         foreach (var (line, answer) in others.Zip(answers))
         {
             if (answer.Report is { } report && report.Id == line.Id)

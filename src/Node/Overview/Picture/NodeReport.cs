@@ -86,7 +86,8 @@ internal sealed record NodeReport(
         var keys = KeysIn(info.GetValueOrDefault("db0", "")) + OtherDatabasesIn(info).Sum(database => database.Keys);
         return nodes.Count(line => line.IsMyself) != 1
             ? (null, "its CLUSTER NODES has no line about itself")
-            : (new NodeReport(asked, keys, nodes, Fields(replies[1].Text), info, MigrationRow.ReadAll(replies[3])), null);
+            : (new NodeReport(
+                asked, keys, nodes, Fields(replies[1].Text), info, MigrationRow.ReadAll(replies[3])), null);
     }
 
     private static IEnumerable<(int Index, long Keys)> OtherDatabasesIn(IReadOnlyDictionary<string, string> info) =>

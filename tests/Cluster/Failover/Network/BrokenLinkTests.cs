@@ -32,7 +32,8 @@ public sealed class BrokenLinkTests(ITestOutputHelper output)
 
         await cluster.Lab.CutAsync([replica], [third]);
         _sinceCut.Restart();
-        await SeeAsync("a refusal", () => WriteAsync(cluster, replica), "CLUSTERDOWN No primary within 2 s: this node cannot");
+        await SeeAsync(
+            "a refusal", () => WriteAsync(cluster, replica), "CLUSTERDOWN No primary within 2 s: this node cannot");
         await SeeAsync("unready", () => ReadinessAsync(cluster, replica), "503");
         await HealsAsync(cluster);
     }
@@ -65,7 +66,8 @@ public sealed class BrokenLinkTests(ITestOutputHelper output)
 
         await Tool.SignalAsync(cluster.Pid(3), "STOP");
         var check = await Eventually.See(
-            "the paused node", "given up", () => CheckAsync(cluster), seen => seen.Output.Contains("marked as failed"), Deadline);
+            "the paused node", "given up", () => CheckAsync(cluster),
+                seen => seen.Output.Contains("marked as failed"), Deadline);
         Assert.DoesNotContain("cannot reach", check.Output);
         Assert.DoesNotContain("cut-off-from", cluster.Say(1, "TREFOIL.PEER"));
     }
@@ -75,9 +77,11 @@ public sealed class BrokenLinkTests(ITestOutputHelper output)
     {
         await Eventually.See(
             "the cluster forms", "three copies",
-            () => Task.FromResult(Nodes.Select(node => cluster.Field(node, "replication", "replica_set_size")).ToList()),
+            () => Task.FromResult(Nodes.Select(node => cluster.Field(node, "replication", "replica_set_size"))
+                .ToList()),
             sizes => sizes.All(size => size == "3"), Deadline);
-        var (primary, leader) = (Nodes.Single(node => cluster.Field(node, "replication", "role") == "master"), cluster.Leader());
+        var (primary, leader) =
+            (Nodes.Single(node => cluster.Field(node, "replication", "role") == "master"), cluster.Leader());
         var replica = Nodes.First(node => node != primary && node != leader);
         return (primary, replica, Nodes.Single(node => node != primary && node != replica));
     }

@@ -47,7 +47,8 @@ public sealed class CheckTests
         string[] lines = [Line(1, "master", null, "0-16383"), Line(2, "slave", 1), Line(3, "slave,fail?", 1)];
         var view = Of(lines, (node, report) => node == 3 ? null : report);
 
-        Finds("link-down", Severity.Error, "10.0.0.2:6379 cannot reach 10.0.0.1:6379.", Saying(view, (2, Field, Id(1))));
+        Finds(
+            "link-down", Severity.Error, "10.0.0.2:6379 cannot reach 10.0.0.1:6379.", Saying(view, (2, Field, Id(1))));
         Finds(
             "link-down", Severity.Error, "10.0.0.1:6379 and 10.0.0.2:6379 cannot reach each other.",
             Saying(view, (1, Field, $"{Id(2)},{Id(3)}"), (2, Field, Id(1))));
@@ -173,12 +174,14 @@ public sealed class CheckTests
     }
 
     /// <summary>These nodes reply to TREFOIL.PEER with one field each.</summary>
-    private static ClusterView Saying(ClusterView view, params (int Node, string Field, string Value)[] replies) => view with
+    private static ClusterView Saying(
+        ClusterView view, params (int Node, string Field, string Value)[] replies) => view with
     {
         Members =
         [
             .. view.Members.Select(member => member.With(replies.Where(reply => Id(reply.Node) == member.Id)
-                .Select(reply => RespReply.Parse(Encoding.ASCII.GetBytes($"*2\r\n+{reply.Field}\r\n+{reply.Value}\r\n")))
+                .Select(reply => RespReply.Parse(
+                    Encoding.ASCII.GetBytes($"*2\r\n+{reply.Field}\r\n+{reply.Value}\r\n")))
                 .FirstOrDefault())),
         ],
     };

@@ -46,7 +46,8 @@ public sealed class HttpGatewayTests
     public async Task A_node_whose_disk_hangs_is_no_failure_while_another_is_there()
     {
         await using var node = new ScriptedApi(_ => "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
-        await using var hung = new ScriptedApi(_ => "HTTP/1.1 503 No\r\nX-Trefoil-Disk-Stalled: 1\r\nContent-Length: 0\r\n\r\n");
+        await using var hung = new ScriptedApi(
+            _ => "HTTP/1.1 503 No\r\nX-Trefoil-Disk-Stalled: 1\r\nContent-Length: 0\r\n\r\n");
         await using var gateway = await ServedGateway.StartAsync([node.Port, hung.Port]);
 
         for (var i = 0; i < 100; i++) // more than the budget of retries would cover

@@ -21,7 +21,8 @@ public sealed class DetourTests : IDisposable
     [InlineData(RespTransport.Epoll, false)]
     [InlineData(RespTransport.Epoll, true)]
     [InlineData(RespTransport.Kestrel, true)]
-    public async Task A_broken_link_closes_its_clients_and_new_ones_go_through_a_third_node(RespTransport transport, bool tls)
+    public async Task A_broken_link_closes_its_clients_and_new_ones_go_through_a_third_node(
+        RespTransport transport, bool tls)
     {
         await using var nodes = await StandaloneNodes.StartAsync(
             transport, tls ? StandaloneNodes.NewTls(_directory) : null, secret: "shared", isUpgraded: true);
@@ -59,7 +60,8 @@ public sealed class DetourTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_primary_whose_disk_hangs_closes_its_clients_and_relays_to_a_successor_that_it_does_not_know(int next)
+    public async Task A_primary_whose_disk_hangs_closes_its_clients_and_relays_to_a_successor_that_it_does_not_know(
+        int next)
     {
         await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
         using var before = await nodes[0].ConnectAsync();
@@ -123,7 +125,8 @@ public sealed class DetourTests : IDisposable
 
         await client.SendAsync("PING\r\n");
 
-        Assert.Equal(nodes[0].Cluster.Self, await doubted.Task.WaitAsync(Deadline, TestContext.Current.CancellationToken));
+        Assert.Equal(
+            nodes[0].Cluster.Self, await doubted.Task.WaitAsync(Deadline, TestContext.Current.CancellationToken));
         Cut(nodes[1], from: 0);
         Assert.False(paths.IsIsolated);
         nodes[1].Cluster.Health[nodes[2].Cluster.Self] = new(NodeLiveness.Dead);
@@ -135,7 +138,8 @@ public sealed class DetourTests : IDisposable
     {
         await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
         await using var patient = new KeyReadiness(nodes[1].Server, () => true) { Tolerance = 2 * Deadline };
-        await using var readiness = new KeyReadiness(nodes[1].Server, () => true) { Tolerance = TimeSpan.FromSeconds(1) };
+        await using var readiness =
+            new KeyReadiness(nodes[1].Server, () => true) { Tolerance = TimeSpan.FromSeconds(1) };
         Cut(nodes[1], from: 0);
         nodes[0].Server.Gate.Close();
         readiness.Start();
@@ -149,7 +153,8 @@ public sealed class DetourTests : IDisposable
 
     private static void Cut(LoopbackServer node, params int[] from)
     {
-        Array.ForEach(from, other => node.Cluster.Health[node.Cluster.Ids[other]] = new(NodeLiveness.Alive) { IsCutOff = true });
+        Array.ForEach(
+            from, other => node.Cluster.Health[node.Cluster.Ids[other]] = new(NodeLiveness.Alive) { IsCutOff = true });
         node.Cluster.Changed();
     }
 }
