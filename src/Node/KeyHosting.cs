@@ -6,6 +6,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Browsing;
+using Trefoil.Node.Clocks;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Migrations;
@@ -55,6 +56,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
 
         var server = new KeyValueServer(keys, source, time, settings, random.Fork(), storage)
         {
+            HasSystemTimestamps = SteadyClock.WallOf(time) == TimeProvider.System,
             Tls = node.Security.Tls,
             DiskFailed = node.DiskFailed,
             Gate = node.Control?.Gate ?? ServingGate.AlwaysOpen(),

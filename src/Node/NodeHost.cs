@@ -4,6 +4,7 @@ using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Assertions;
+using Trefoil.Node.Clocks;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Overview;
@@ -44,6 +45,7 @@ public sealed class NodeHost : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(config);
         ArgumentNullException.ThrowIfNull(logs);
+        time = time == TimeProvider.System ? new SteadyClock(time, static () => Environment.TickCount64) : time;
         var (host, failure) = await CheckAndStartAsync(config, logs, time, cancellation);
         return (host, failure is { ExitCode: 2, HasPlace: false }
             ? failure with { Message = config.Places.Locate(failure.Message) }

@@ -97,6 +97,9 @@ internal static partial class NodeLog
     [LoggerMessage(46, LogLevel.Warning, "assertions: {Verdict}")]
     public static partial void ClockJudged(ILogger log, string verdict);
 
+    [LoggerMessage(146, LogLevel.Warning, "{Verdict}")]
+    public static partial void ClockJumped(ILogger log, string verdict);
+
     [LoggerMessage(47, LogLevel.Error, "assertions: internal error in anti-entropy repair; retrying")]
     public static partial void ComparingFaulted(ILogger log, Exception fault);
 

@@ -35,7 +35,7 @@ public sealed class AssertionService : IDisposable
     public AssertionService(AssertionStore store, NodeId self, Func<HybridTime> clock, TimeProvider time, Action<IOException> diskFailed)
     {
         ArgumentNullException.ThrowIfNull(clock);
-        (_store, _clock, _time, Self) = (store, clock, time, self);
+        (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
         _pump = new AssertionPump(store, new AssertionPumpOptions(), diskFailed) { Committed = _ => Announce() };
     }
@@ -64,6 +64,9 @@ public sealed class AssertionService : IDisposable
     public long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public TimeProvider Time => _time;
+
+    /// <summary>What nodes compare: the machine's clock, even while <see cref="Time"/> ignores a jump of it.</summary>
+    internal TimeProvider WallClock { get; init; }
 
     public AssertionPump Pump => _pump;
 

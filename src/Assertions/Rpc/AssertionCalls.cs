@@ -136,7 +136,13 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
     }
 
     public Task<RpcAnswer<PingResponse>> PingAsync(PingRequest request, CancellationToken ended) => Task.FromResult<RpcAnswer<PingResponse>>(
-        new PingResponse { NodeId = SyncMessages.Write(service.Self), AssertionCount = (ulong)service.Counts.Claims, ClockMs = (ulong)service.NowMs, AcceptedThroughMs = (ulong)service.AcceptedThroughMs });
+        new PingResponse
+        {
+            NodeId = SyncMessages.Write(service.Self),
+            AssertionCount = (ulong)service.Counts.Claims,
+            ClockMs = (ulong)service.WallClock.GetUtcNow().ToUnixTimeMilliseconds(),
+            AcceptedThroughMs = (ulong)service.AcceptedThroughMs,
+        });
 
     public Task<RpcAnswer<GetLeavesResponse>> GetLeavesAsync(GetLeavesRequest request, CancellationToken ended)
     {

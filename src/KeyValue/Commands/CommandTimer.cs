@@ -23,7 +23,7 @@ internal sealed class CommandTimer(CommandContext context, KeyValueServer server
     private readonly long _maxShare = server.Time.TimestampFrequency * MaxShareMicros / 1_000_000;
 
     /// <summary>The lowest slow threshold at which runs share a reading; null with a virtual clock.</summary>
-    private readonly long? _sharesFrom = OperatingSystem.IsLinux() && server.Time == TimeProvider.System
+    private readonly long? _sharesFrom = OperatingSystem.IsLinux() && server.HasSystemTimestamps
         ? server.Time.TimestampFrequency * CoarseStepMs / 1000
         : null;
 

@@ -39,7 +39,7 @@ public sealed class KeyValueServer : IDisposable
         ArgumentNullException.ThrowIfNull(random);
         Store = store;
         Cluster = cluster;
-        Time = time;
+        (Time, HasSystemTimestamps) = (time, time == TimeProvider.System);
         Settings = settings;
         Storage = storage;
         Schedule = storage is null ? null : new SnapshotSchedule(storage, settings);
@@ -86,6 +86,9 @@ public sealed class KeyValueServer : IDisposable
     public IClusterSource Cluster { get; }
 
     public TimeProvider Time { get; }
+
+    /// <summary>False if <see cref="Time"/> is a virtual clock.</summary>
+    internal bool HasSystemTimestamps { get; init; }
 
     public ServerSettings Settings { get; }
 

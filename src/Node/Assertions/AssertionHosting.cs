@@ -7,6 +7,7 @@ using Trefoil.Assertions.Store;
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Backup;
+using Trefoil.Node.Clocks;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Hints;
@@ -43,8 +44,9 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private ClockFile? _clock;
     private RangeSyncer? _syncer;
 
-    public Task<StartFailure?> StartAsync(CancellationToken cancellation)
+    public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
+        await JumpWatch.StartAsync(node, cancellation);
         var (ordered, failure) =
             node.OpenStore(ModelStore.Claims, "assertions", _config.Assertions, NodeLog.AssertionsOff);
         if (ordered is not null)
@@ -61,7 +63,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             node.Control?.Control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, ordered is not null));
         }
 
-        return Task.FromResult(failure);
+        return failure;
     }
 
     public string? Unready() => _service is null ? null : node.Status.Unwritable(RangeKind.Assertions);
@@ -90,6 +92,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         {
             Signatures = new(_config.Security.RequiresSignatures),
             DiskHangs = () => node.Status.Disk.Stall is not null,
+            WallClock = SteadyClock.WallOf(time),
 
             // The nodes of a static cluster share no assertions.
             Level = () => source is StaticClusterSource ? FeatureLevel.Newest : FeatureLevel.Of(source.Topology),
@@ -137,7 +140,9 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             _cluster!, _service!.Ranges, new SyncSides(turns, _service.AnswerAsync, AskAsync),
             random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(_syncer.DisposeAsync);
-        var clocks = new ClockWatch(_cluster!, (peer, ended) => _records!.ReadClockAsync(peer, time, ClockTimeout, ended), time, problem => NodeLog.ClockJudged(_log, problem ?? "this node's clock is in sync again"));
+        var clocks = new ClockWatch(
+            _cluster!, (peer, ended) => _records!.ReadClockAsync(peer, _service.WallClock, ClockTimeout, ended), time,
+            problem => NodeLog.ClockJudged(_log, problem ?? "this node's clock is in sync again"));
         stops.Push(clocks.DisposeAsync);
         source.OnPeerLost(() =>
         {

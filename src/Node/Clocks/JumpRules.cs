@@ -1,0 +1,21 @@
+using Trefoil.Assertions.Cluster;
+
+namespace Trefoil.Node.Clocks;
+
+/// <summary>What the wall clocks of its peers say about a node's own. Pure.</summary>
+internal static class JumpRules
+{
+    /// <summary>Whether to follow a jump: there is nobody to ask, or at least half of the answers agree.</summary>
+    public static bool IsConfirmed(int asked, IReadOnlyList<ClockReading> answers) =>
+        asked == 0 || (answers.Count > 0 && 2 * answers.Count(answer => IsNear(answer, 0)) >= answers.Count);
+
+    /// <summary>What a starting node adds to its wall clock: 0, unless several peers agree on another time.</summary>
+    public static long CorrectionMs(IReadOnlyList<ClockReading> answers) =>
+        answers.Count >= ClockComparison.FewestPeers && answers.MinBy(answer => answer.WithinMs) is var best
+        && answers.All(answer => !IsNear(answer, 0) && IsNear(answer, best.AheadMs))
+            ? best.AheadMs
+            : 0;
+
+    private static bool IsNear(ClockReading answer, long aheadMs) =>
+        Math.Abs(answer.AheadMs - aheadMs) <= SteadyClock.JumpMs + Math.Min(answer.WithinMs, SteadyClock.JumpMs);
+}

@@ -1,0 +1,80 @@
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Rpc;
+using Trefoil.Node.Cluster;
+using Trefoil.Rpc;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Clocks;
+
+/// <summary>Lets a <see cref="SteadyClock"/> follow a jump of the wall clock once the other nodes confirm it.</summary>
+internal sealed class JumpWatch : IAsyncDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly NodeContext _node;
+    private readonly SteadyClock _clock;
+    private readonly RpcClient _calls;
+    private Task _running = Task.CompletedTask;
+
+    private JumpWatch(NodeContext node, SteadyClock clock) =>
+        (_node, _clock, _calls) = (node, clock, PeerCalls.NewClient(node));
+
+    /// <summary>Only nodes that keep assertions tell their time.</summary>
+    private List<NodeRecord> Peers =>
+        [.. _node.Cluster.Topology.Nodes.Where(peer => peer.Id != _node.Cluster.Self && peer.KeepsAssertions)];
+
+    /// <summary>Await it before a hybrid clock is read: the wall clock may have jumped since the last run.</summary>
+    public static async Task StartAsync(NodeContext node, CancellationToken cancellation)
+    {
+        if (node is { Time: SteadyClock clock, Control: not null })
+        {
+            var watch = new JumpWatch(node, clock);
+            node.Stops.Push(watch.DisposeAsync);
+            var (offset, peers) = (clock.OffsetMs, watch.Peers);
+            var answers = await watch.AskAsync(peers.Count < ClockComparison.FewestPeers ? [] : peers, cancellation);
+            clock.Trust(offset + JumpRules.CorrectionMs(answers));
+            watch._running = watch.RunAsync();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _calls.Dispose();
+        _stop.Dispose();
+    }
+
+    private async Task RunAsync()
+    {
+        using var timer = new PeriodicTimer(Interval, _clock);
+        for (var wasHeld = false; await timer.WaitForNextTickAsync(_stop.Token);)
+        {
+            var offset = _clock.OffsetMs;
+            var jump = _clock.JumpOf(offset);
+            var peers = jump == 0 ? [] : Peers.FindAll(peer => _node.Cluster.IsUp(peer.Id));
+            var isHeld = !JumpRules.IsConfirmed(peers.Count, await AskAsync(peers, _stop.Token));
+            if (!isHeld)
+            {
+                _clock.Trust(offset);
+            }
+
+            if (isHeld != wasHeld)
+            {
+                NodeLog.ClockJumped(_node.Log, !isHeld ? "the wall clock is followed again"
+                    : $"the wall clock is {Math.Abs(jump) / 1000} s {(jump > 0 ? "fast" : "slow")}, and is ignored "
+                        + "until other nodes agree with it: set it");
+            }
+
+            wasHeld = isHeld;
+        }
+    }
+
+    private async Task<List<ClockReading>> AskAsync(List<NodeRecord> peers, CancellationToken cancellation) =>
+    [
+        .. (await Task.WhenAll(peers.Select(peer => new SyncClient(_calls).ReadClockAsync(
+            new(peer.Endpoints.Host, peer.Endpoints.RpcPort), _clock.Wall, Interval, cancellation))))
+            .OfType<ClockReading>(),
+    ];
+}
