@@ -72,7 +72,7 @@ public static class AtomicFile
         {
             return new AtomicFileResult.Corrupt(
                 $"The file '{path}' is corrupt ({count} bytes; its length or checksum is wrong). "
-                + "It is replaced atomically, so no crash explains this: suspect the disk and restore it from a copy.");
+                + "It is replaced atomically, so no crash explains this: suspect the disk.");
         }
 
         return new AtomicFileResult.Found(bytes.AsMemory(HeaderSize, count - HeaderSize));

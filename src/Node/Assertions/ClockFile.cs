@@ -31,7 +31,8 @@ internal sealed class ClockFile
         switch (AtomicFile.Read(disk, path))
         {
             case AtomicFileResult.Corrupt corrupt:
-                refusal = corrupt.Refusal;
+                refusal = $"{corrupt.Refusal} It only bounds the times that this node has issued: "
+                    + "make sure that the wall clock is right, wait 10 s, delete it and start again.";
                 return null;
             case AtomicFileResult.Found found:
                 var reader = new ByteReader(found.Content.Span);

@@ -25,6 +25,10 @@ namespace Trefoil.Node.Cluster;
 internal sealed class ControlHosting(
     NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, ControlNode core, ControlStore store)
 {
+    private const string LostIdentityAdvice =
+        " Keep the data directory, which may hold the only copy of some data. If 'trefoil cluster check' on another "
+        + "node finds nothing unavailable, start this node with a new, empty data_dir.";
+
     public required IDisk Disk { get; init; }
 
     public required NodeSecurity Security { get; init; }
@@ -74,7 +78,8 @@ internal sealed class ControlHosting(
         var opened = ControlStore.Open(directory.Disk, config.ClusterName, random);
         if (opened is not ControlOpenResult.Opened { Store: var store, Restore: var restore })
         {
-            return (null, StartFailure.Failed(((ControlOpenResult.Refused)opened).Refusal));
+            return (null, StartFailure.Failed(((ControlOpenResult.Refused)opened).Refusal
+                + (AtomicFile.Read(directory.Disk, "identity") is AtomicFileResult.Corrupt ? LostIdentityAdvice : "")));
         }
 
         var endpoints = Announcement.Of(config);

@@ -27,6 +27,16 @@ internal sealed class PointReplication : IAsyncDisposable
     /// <summary>Takes writes of clients.</summary>
     public WriteCoordinator Coordinator { get; }
 
+    /// <summary>Why the stored hints cannot be used; null if they can.</summary>
+    /// <remarks>A member opens them only once it is placed, which is too late to refuse the start.</remarks>
+    public static string? HintProblem(NodeContext node)
+    {
+        var opened = node.Disk.List(Hints).Count == 0 ? null
+            : HintStore.Open(node.Disk, Hints, node.Config.Hints, node.Random.Fork());
+        (opened as HintOpenResult.Opened)?.Store.Dispose();
+        return opened is HintOpenResult.Refused refused ? HintKeeper.Refusal(refused, Hints) : null;
+    }
+
     /// <summary>Opens the hints and begins to deliver them; null, and why, if they are damaged.</summary>
     public static PointReplication? Start(
         TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, NodeConfig config, ILogger log,

@@ -172,6 +172,11 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             return StartFailure.Failed(refusal);
         }
 
+        if (PointReplication.HintProblem(node) is { } problem)
+        {
+            return StartFailure.Failed(problem);
+        }
+
         var options = _config.PointLimits.Store with
         {
             Placement = _staticPeers?.Router.Placement,
