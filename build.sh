@@ -5,7 +5,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
-readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb python3-celery python3-django-redis python3-rq influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl nginx libnginx-mod-stream haproxy) # what the interop tests drive
+readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb python3-celery python3-django-redis python3-rq influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl nginx libnginx-mod-stream haproxy e2fsprogs mount libfaketime) # what the interop tests drive
 readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose weed:seaweedfs valkey-server:valkey-server=9.1.0) # PROGRAM:PACKAGE, from conda-forge
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=20m               # a project that hangs is killed after this long and counts as failed
@@ -16,7 +16,7 @@ usage: ./build.sh COMMAND
 
   check                 formatting, linters, the build with every analyzer as an error, architecture and tidy tests
   test [PROJECT]...     the tests that need only the SDK (PROJECT: Unit, Cluster); ends with 'N passed, N failed, N skipped'
-  interop [PROJECT]...  the tests that need outside programs, public test data or network namespaces; ends the same way
+  interop [PROJECT]...  the tests that need outside programs, public test data, network namespaces or loop mounts; ends the same way
   all [PROJECT]...      'test' and 'interop' in one run, which is shorter than both
   tools                 installs now what 'check' and 'interop' would install
   format                puts the formatting right
@@ -81,6 +81,9 @@ missing_packages() {
             nginx | haproxy) PATH=$PATH:/usr/sbin command -v "$package" ;;
             libnginx-mod-stream) grep -qs ngx_stream_module /etc/nginx/modules-enabled/*.conf ||
                 PATH=$PATH:/usr/sbin nginx -V 2>&1 | grep -E -- '--with-stream( |$)' ;;
+            e2fsprogs) [[ -x /usr/sbin/mkfs.ext4 ]] ;;
+            mount) command -v mount && [[ -x /usr/sbin/losetup ]] ;;
+            libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' ;;
             systemd) command -v systemd-analyze ;;
             *) false ;; # Without a line here it counts as missing even when it was installed, which nobody overlooks.
         esac >/dev/null 2>&1 || printf '%s\n' "$package"

@@ -13,7 +13,7 @@ public sealed class FailoverBench
 {
     private static readonly TimeSpan Isolation = TimeSpan.FromSeconds(10);
 
-    private static int Rounds => int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_BENCH_ROUNDS"), out var rounds) ? rounds : 6;
+    internal static int Rounds => int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_BENCH_ROUNDS"), out var rounds) ? rounds : 6;
 
     [Theory(Explicit = true)]
     [InlineData("kill -9")]
@@ -70,11 +70,11 @@ public sealed class FailoverBench
             cluster.Name, Ms(figure.Outage), Ms(figure.Others), figure.OthersFailures.Length > 0 ? "yes" : "none", Text(found.Acknowledged), Text(found.Lost.Count));
     }
 
-    private static string Ms(TimeSpan time) => time.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture);
+    internal static string Ms(TimeSpan time) => time.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture);
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static void Row(params string[] cells)
+    internal static void Row(params string[] cells)
     {
         var row = "| " + string.Join(" | ", cells) + " |";
         Judgement.Print(row);

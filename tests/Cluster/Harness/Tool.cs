@@ -81,7 +81,10 @@ internal static class Tool
     }
 
     /// <summary>Starts a program with its streams redirected; the caller owns it.</summary>
-    public static Process Start(string program, params string[] arguments)
+    public static Process Start(string program, params string[] arguments) => StartWith([], program, arguments);
+
+    /// <summary>As <see cref="Start"/>, with further environment variables.</summary>
+    public static Process StartWith(Dictionary<string, string> variables, string program, string[] arguments)
     {
         Assert.True(
             InteropAttribute.IsCurrent || program == Trefoil || Basics.Contains(Path.GetFileName(program)),
@@ -101,6 +104,11 @@ internal static class Tool
         foreach (var name in start.Environment.Keys.Where(n => n.StartsWith("TREFOIL_", StringComparison.Ordinal)).ToList())
         {
             start.Environment.Remove(name);
+        }
+
+        foreach (var (name, value) in variables)
+        {
+            start.Environment[name] = value;
         }
 
         // Nodes in tests live for seconds, too short for profile-guided compilation to repay its cost.

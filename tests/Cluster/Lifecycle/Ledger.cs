@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Trefoil.Client;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 using static Trefoil.Cluster.Lifecycle.NodeCalls;
@@ -31,13 +32,24 @@ internal sealed class Ledger
     public async Task<string> WriteAsync(SeededNode node)
     {
         var name = NextName();
-        var claim = $$"""{"subject":"c/{{name}}","predicate":"is","object":{"Text":"here"},"confidence":0.9}""";
-        var (key, posted, point) = (
-            node.CallAsync("SET", "{k}" + name, name), PostAsync($"{node.Api}/v1/assertions", claim),
-            WritePointAsync(node, "quorum"));
+        var (key, claim, point) = (
+            node.CallAsync("SET", "{k}" + name, name), WriteClaimAsync(node), WritePointAsync(node, "quorum"));
         return (Record(_keys, name, await key == "OK") ? "" : $"takes no key: {await key}; ")
-            + (Record(_claims, name, (await posted).Status == 201) ? "" : "takes no claim; ")
+            + (await claim ? "" : "takes no claim; ")
             + (await point ? "" : "takes no point; ");
+    }
+
+    public async Task<bool> WriteKeyAsync(RespConnection connection)
+    {
+        var name = NextName();
+        return Record(_keys, name, (await connection.SendAsync("SET", "{k}" + name, name)).Text == "OK");
+    }
+
+    public async Task<bool> WriteClaimAsync(SeededNode node)
+    {
+        var name = NextName();
+        var claim = $$"""{"subject":"c/{{name}}","predicate":"is","object":{"Text":"here"},"confidence":0.9}""";
+        return Record(_claims, name, (await PostAsync($"{node.Api}/v1/assertions", claim)).Status == 201);
     }
 
     public async Task<bool> WritePointAsync(SeededNode node, string consistency)

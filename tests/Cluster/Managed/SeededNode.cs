@@ -23,6 +23,9 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     /// <summary>Further flags of the next start.</summary>
     public string[] Flags { get; set; } = [];
 
+    /// <summary>Further environment variables of the next start.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public string Api => $"http://127.0.0.1:{_ports[0]}";
 
     public string Influx => $"http://127.0.0.1:{_ports[1]}";
@@ -49,7 +52,7 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     public void Start()
     {
         _log.Clear();
-        _process = Tool.Start(Program,
+        _process = Tool.StartWith(Variables, Program,
         [
             .. arguments, .. Flags, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
             "--line-protocol-port", $"{_ports[1]}", "--rpc-port", $"{_ports[2]}", "--swim-port", $"{_ports[3]}",

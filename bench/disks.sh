@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# The pause of key writes while one disk of three hangs or is slow. Needs root; see bench/README.md.
+# Usage: bench/disks.sh [ROUNDS]
+set -euo pipefail
+cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
+table=bench/results/disks-$(date +%Y%m%d-%H%M%S).md
+export TREFOIL_BENCH_ROUNDS=${1:-3} TREFOIL_BENCH_OUT=$PWD/$table
+./trefoil --version >/dev/null # builds it as it is shipped, if need be
+export TREFOIL_PROGRAM=$PWD/artifacts/launcher/current/trefoil
+dotnet build tests/Cluster --verbosity quiet --nologo
+code=0
+artifacts/bin/Cluster/debug/Trefoil.Cluster -noLogo -noColor -explicit only -class '*.DiskBench' || code=$?
+cat "$table"
+exit "$code"

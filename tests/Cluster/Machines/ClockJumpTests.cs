@@ -1,0 +1,123 @@
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
+using Trefoil.Cluster.Managed;
+using Xunit;
+using static Trefoil.Cluster.Machines.Health;
+using static Trefoil.Cluster.Managed.SeededNodes;
+
+namespace Trefoil.Cluster.Machines;
+
+/// <summary>The wall clock of a process jumps, through libfaketime. Its monotonic clocks are left alone.</summary>
+[Interop]
+public sealed class ClockJumpTests : IDisposable
+{
+    private readonly string _offsets = Directory.CreateTempSubdirectory("trefoil-clocks-").FullName;
+
+    /// <summary>Within a retention of an hour, unless a clock is an hour fast.</summary>
+    private readonly long _pointTime = DateTimeOffset.UtcNow.AddMinutes(-30).ToUnixTimeSeconds();
+
+    public static TheoryData<string, string> Jumps => Soak.IsOn
+        ? new MatrixTheoryData<string, string>([AckModes.Default, AckModes.Received], ["+1h", "-1h"])
+        : new TheoryData<string, string> { { AckModes.Default, "+1h" } };
+
+    public void Dispose() => Directory.Delete(_offsets, recursive: true);
+
+    [Theory]
+    [MemberData(nameof(Jumps))]
+    public async Task A_clock_that_jumps_and_is_corrected_leaves_no_trace(string ack, string offset)
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));
+        nodes.All.ForEach(FakeClock);
+        var ledger = await FoundAsync(nodes, nodes.All);
+        var shard = (await nodes.ShardsAsync(1))[0];
+        var (wrong, right) = (shard[0], shard[1..]);
+        Assert.Equal("OK", await wrong.CallAsync("SET", "before", "1", "EX", "1800"));
+        await wrong.QueryAsync("CREATE RETENTION POLICY brief ON d DURATION 1h REPLICATION 3");
+        await OverwriteAsync(wrong, 1);
+        await using (var load = new MachineLoad(ledger, nodes.All))
+        {
+            await load.AwaitWritesAsync(nodes.All);
+
+            SetClock(wrong, offset);
+
+            Assert.Contains("clock", (await AwaitReadinessAsync(wrong, 503)).Body);
+            await load.AwaitWritesAsync(right);
+            await load.AwaitKeysAsync(20, wrong);
+            Assert.Equal("OK", await wrong.CallAsync("SET", "during", "1", "EX", "1800"));
+            await OverwriteAsync(right[0], 2);
+
+            SetClock(wrong, "+0");
+
+            await load.AwaitWritesAsync(nodes.All);
+        }
+
+        await AwaitWellAsync(nodes, ledger);
+        Assert.Equal("2", await wrong.CallAsync("EXISTS", "before", "during"));
+        await OverwriteAsync(wrong, 3);
+        await OverwriteAsync(right[1], 4);
+
+        async Task OverwriteAsync(SeededNode node, int value)
+        {
+            await Eventually.See("a point", "204", () => NodeCalls.PostAsync(
+                    $"{node.Influx}/write?db=d&rp=brief&precision=s", $"one v={value} {_pointTime}"),
+                answer => answer.Status == 204, Deadline);
+            await Task.WhenAll(nodes.All.Select(each => Eventually.See(
+                $"the point on {each.Port}", $"{value}", () => each.QueryAsync("SELECT v FROM brief.one"),
+                answer => answer.Body.Contains($",{value}]]"), Deadline)));
+        }
+    }
+
+    [Theory]
+    [InlineData("+1h")]
+    [InlineData("-1h")]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task A_node_that_starts_with_a_wrong_clock_recovers_when_it_is_set(string offset)
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
+        FakeClock(nodes[0]);
+        var ledger = await FoundAsync(nodes, nodes.All);
+        await nodes[0].StopAsync();
+        SetClock(nodes[0], offset);
+        await StartAsync(nodes[0]);
+        await nodes[0].LogsAsync("this node's clock is");
+
+        SetClock(nodes[0], "+0");
+
+        await AwaitWellAsync(nodes, ledger);
+    }
+
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task A_jump_of_all_clocks_is_followed()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
+        nodes.All.ForEach(FakeClock);
+        var ledger = await FoundAsync(nodes, nodes.All);
+        Assert.Equal("OK", await nodes[0].CallAsync("SET", "brief", "1", "EX", "1800"));
+
+        nodes.All.ForEach(node => SetClock(node, "+1h"));
+
+        await Eventually.Equals("the expiry", "0", () => nodes[0].CallAsync("EXISTS", "brief"), Deadline);
+        await AwaitWellAsync(nodes, ledger);
+    }
+
+    private void FakeClock(SeededNode node)
+    {
+        var library = Directory.GetDirectories("/usr/lib").Select(path => $"{path}/faketime/libfaketimeMT.so.1")
+            .FirstOrDefault(File.Exists);
+        Assert.True(library is not null, "needs the Debian package libfaketime; ./build.sh interop installs it");
+        SetClock(node, "+0");
+        node.Variables["LD_PRELOAD"] = library;
+        node.Variables["FAKETIME_TIMESTAMP_FILE"] = Path.Combine(_offsets, $"{node.Port}");
+        node.Variables["FAKETIME_CACHE_DURATION"] = "1";
+        node.Variables["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
+        node.Variables["FAKETIME_FORCE_MONOTONIC_FIX"] = "0";
+        node.Variables["NO_FAKE_STAT"] = "1";
+    }
+
+    private void SetClock(SeededNode node, string offset)
+    {
+        File.WriteAllText(Path.Combine(_offsets, "next"), offset + "\n");
+        File.Move(Path.Combine(_offsets, "next"), Path.Combine(_offsets, $"{node.Port}"), overwrite: true);
+    }
+}

@@ -1,0 +1,88 @@
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
+using Trefoil.Cluster.Managed;
+using Xunit;
+using static Trefoil.Cluster.Managed.SeededNodes;
+
+namespace Trefoil.Cluster.Machines;
+
+/// <summary>Three <c>trefoil start</c> nodes, each on its own disk, and a ledger of what they acknowledged.</summary>
+internal sealed class MachineRoom : IAsyncDisposable
+{
+    private readonly Dictionary<SeededNode, LoopDisk> _disks = [];
+
+    private MachineRoom(string ack) => Nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));
+
+    public SeededNodes Nodes { get; }
+
+    public Ledger Ledger { get; private set; } = null!;
+
+    public static async Task<MachineRoom> OpenAsync(string ack)
+    {
+        var room = new MachineRoom(ack);
+        try
+        {
+            foreach (var node in room.Nodes.All)
+            {
+                room._disks[node] = await LoopDisk.CreateAsync(node.Data);
+            }
+
+            await LoopDisk.RemoveAbandonedAsync();
+            room.Ledger = await Health.FoundAsync(room.Nodes, room.Nodes.All);
+            return room;
+        }
+        catch
+        {
+            await room.DisposeAsync();
+            throw;
+        }
+    }
+
+    public LoopDisk DiskOf(SeededNode node) => _disks[node];
+
+    /// <summary>The nodes end at one instant, and their disks keep only what was synced. They stay down.</summary>
+    public async Task CutPowerAsync(params IReadOnlyList<SeededNode> victims)
+    {
+        (await Tool.RunAsync("bash", "-c", $"kill -STOP {string.Join(' ', victims.Select(node => node.Pid))}")).Ok();
+        foreach (var node in victims)
+        {
+            // A thread that still ran would see its disk fail, which a machine without power does not.
+            await Eventually.See(
+                "SIGSTOP", "no running thread", () => Task.FromResult(IsStopped(node)), isSo => isSo, Deadline);
+            _disks[node].CutPower();
+        }
+
+        foreach (var node in victims)
+        {
+            node.Dispose();
+        }
+
+        await Task.WhenAll(victims.Select(node => _disks[node].RemountAsync()));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var (node, disk) in _disks)
+        {
+            disk.Thaw();
+            node.Dispose();
+        }
+
+        await Task.WhenAll(_disks.Values.Select(disk => disk.DisposeAsync().AsTask()));
+        Nodes.Dispose();
+    }
+
+    private static bool IsStopped(SeededNode node)
+    {
+        Assert.False(node.HasExited, $"{node.Port} ended by itself: {node.Log}");
+        try
+        {
+            return Directory.GetDirectories($"/proc/{node.Pid}/task").All(thread =>
+                File.ReadAllText($"{thread}/status").Contains("State:\tT", StringComparison.Ordinal));
+        }
+        catch (IOException)
+        {
+            return false; // A thread was ending.
+        }
+    }
+}
