@@ -31,7 +31,9 @@ internal static class KeyBugs
             if (disk.List(directory) is [.., var last])
             {
                 using var file = disk.Open($"{directory}/{last}", create: false);
-                file.Truncate(Math.Max(0, file.Length - 1));
+                var bytes = new byte[file.Length];
+                file.Read(0, bytes);
+                file.Truncate(Math.Max(0, bytes.AsSpan().LastIndexOfAnyExcept((byte)0))); // not just preallocated zeros
             }
 
             return disk;

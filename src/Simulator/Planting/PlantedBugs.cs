@@ -10,10 +10,10 @@ public static class PlantedBugs
         new("rename-without-directory-fsync", "a file is renamed and its directory not synced", "disk of the control plane", "`Oracles`: a member knows that it is one", 10, 2) { Plant = _ => new DiskBugs.NoDirectorySync() },
         new("ballot-not-saved", "a vote leaves before it is on the disk", "disk of Raft", "`SimulatedNode`: a start refuses a log that is ahead of its ballot", 10, 1) { Plant = _ => new ConsensusBugs.BallotNotSaved() },
         new("vote-twice", "a vote is forgotten by a restart, and can be given twice in a term", "start of a process", "`ClusterHistory`: votes outlive a process", 10, 2) { Plant = _ => new ConsensusBugs.VotesAgain() },
-        new("refused-votes-count", "an election is won by refusals: a quorum less than a majority", "messages of Raft", "`ClusterHistory`: one vote per term, leader completeness", 30, 4) { Plant = _ => new ConsensusBugs.RefusedVotesCount() },
+        new("refused-votes-count", "an election is won by refusals: a quorum less than a majority", "messages of Raft", "`ClusterHistory`: one vote per term, leader completeness", 30, 2) { Plant = _ => new ConsensusBugs.RefusedVotesCount() },
         new("entries-not-saved", "entries are acknowledged and never written", "disk of Raft", "`ClusterHistory`: leader completeness", 10, 2) { Plant = _ => new ConsensusBugs.EntriesNotSaved() },
         new("answer-before-write", "messages leave before what they acknowledge is written", "control driver", "`ClusterHistory`, `Oracles`: absorption", 10, 2) { Plant = _ => new ConsensusBugs.AnswersBeforeWriting() },
-        new("old-term-by-counting", "a leader commits an entry of an earlier term because a majority holds it", "messages of Raft", "`ClusterHistory`: the commit index rises to an entry of the leader's term", 40, 20) { Plant = world => new ConsensusBugs.EarlierTermsByCounting(world) },
+        new("old-term-by-counting", "a leader commits an entry of an earlier term because a majority holds it", "messages of Raft", "`ClusterHistory`: the commit index rises to an entry of the leader's term", 40, 11) { Plant = world => new ConsensusBugs.EarlierTermsByCounting(world) },
         new("offer-not-saved", "a node offers itself to a cluster and does not write it down", "disk of the control plane", "`Oracles`: absorption", 10, 1) { Plant = _ => new ControlBugs.OfferNotSaved() },
         new("member-id-again", "a join is given a Raft member id that was used before", "answer to a join", "`Oracles`: a member id is taken up once", 10, 1) { Plant = _ => new ControlBugs.MemberIdAgain() },
         new("delta-lost", "a command that comes as a delta only advances the version", "inbox of the control plane", "`ClusterHistory`: one topology per version", 10, 1) { Plant = _ => new ControlBugs.DeltaLost() },
@@ -38,21 +38,45 @@ public static class PlantedBugs
         new("raft-snapshot-cut", "the last chunk of Raft's snapshot is cut short", "messages of Raft", "`Healing`: every cluster converges", 40, 26) { Plant = _ => new ConsensusBugs.SnapshotCutShort() },
         new("answer-at-once", "a primary's own copy of a record is enough", "replica driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 10, 4) { Plant = world => new ReplicationBugs.AnswersAtOnce(world) },
         new("quorum-less-one", "one copy less than a quorum is enough", "replica driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 10, 4) { Plant = world => new ReplicationBugs.OneLess(world) },
-        new("counts-the-living", "a quorum of those members is enough that were heard of lately", "replica driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 30, 16) { Plant = world => new ReplicationBugs.CountsTheLiving(world) },
+        new("counts-the-living", "a quorum of those members is enough that were heard of lately",
+            "replica driver, in scenario `partitions`",
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 30, 1)
+        {
+            Plant = world => new ReplicationBugs.CountsTheLiving(world),
+            Scenario = "partitions",
+        },
         new("lower-epoch", "a member that is fenced goes on to take records of the lower epoch", "replica driver", "`Healing`: every primary answers after healing", 10, 10) { Plant = _ => new ReplicationBugs.NotFenced() },
-        new("deposed-answers", "replies of a term that is over leave all the same", "connections", "`RegisterHistory`, `Collection`", 260, 258) { Plant = _ => new KeyBugs.AnswersWhenDeposed() },
+        new("deposed-answers", "replies of a term that is over leave all the same",
+            "connections, in scenario `partitions`",
+            "`RegisterHistory`, `Collection`", 260, 1)
+        {
+            Plant = _ => new KeyBugs.AnswersWhenDeposed(),
+            Scenario = "partitions",
+        },
         new("copied-unlocked", "a slot is copied while commands run in it", "slots, in scenario `moves`",
-            "`RegisterHistory`, `Collection`", 200, 74)
+            "`RegisterHistory`, `Collection`", 200, 11)
         {
             Plant = _ => new MigrationBugs.CopiedUnlocked(),
             Scenario = "moves",
         },
-        new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 112) { Plant = _ => new KeyBugs.LeaseNotAsked() },
+        new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 12) { Plant = _ => new KeyBugs.LeaseNotAsked() },
         new("split-off-by-one", "who hears of a split of a range puts the border one key too far", "inbox of the control plane", "`ClusterHistory`: one topology per version", 40, 3) { Plant = _ => new RangeBugs.SplitOffByOne() },
-        new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose", "disk of the assertions", "`SimulatedClaims`: what an owner said it keeps is there after a crash", 40, 39) { Plant = _ => new RangeBugs.ClaimsNotSynced() },
-        new("hint-before-sync", "a member says that it keeps a write for another one, and its disk can still lose it", "disk of the hints", "`SimulatedNode`: a start refuses the disk, or `SimulatedHints`", 40, 15) { Plant = _ => new RangeBugs.HintsNotSynced() },
+        new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose",
+            "disk of the assertions, in scenario `ranges`",
+            "`SimulatedClaims`: what an owner said it keeps is there after a crash", 40, 1)
+        {
+            Plant = _ => new RangeBugs.ClaimsNotSynced(),
+            Scenario = "ranges",
+        },
+        new("hint-before-sync", "a member says that it keeps a write for another one, and its disk can still lose it",
+            "disk of the hints, in scenario `ranges`",
+            "`SimulatedNode`: a start refuses the disk, or `SimulatedHints`", 40, 1)
+        {
+            Plant = _ => new RangeBugs.HintsNotSynced(),
+            Scenario = "ranges",
+        },
         new("hint-thrown-away", "a write that was kept for a member is thrown away when the call that brings it times out", "driver of the hints", "`SimulatedHints`: a kept write is given up once its member has it", 40, 15) { Plant = _ => new RangeBugs.HintsThrownAway() },
-        new("point-before-sync", "an owner acknowledges points that its disk can still lose", "disk of the points", "`PointOracle`: what a node keeps is there after a crash", 40, 7) { Plant = _ => new PointBugs.PointsNotSynced() },
+        new("point-before-sync", "an owner acknowledges points that its disk can still lose", "disk of the points", "`PointOracle`: what a node keeps is there after a crash", 40, 37) { Plant = _ => new PointBugs.PointsNotSynced() },
         new("point-hint-as-copy", "points that are kept for an owner count as its copy, where a quorum or all is asked for", "driver of writes", "`PointOracle`: an acknowledged point is with as many owners as its level asks for", 40, 7) { Plant = _ => new PointBugs.HintsAreCopies() },
         new("point-hint-dropped", "points that were kept for a node are dropped when the call that brings them fails", "driver of the hints", "`PointOracle`: a hint is given up once its node has the points", 40, 2) { Plant = _ => new PointBugs.HintsDropped() },
         new("point-version-of-receiver", "points count from when they came to a node", "store of the points", "`PointOracle`: what a node keeps is there after a crash, owners are equal", 40, 2) { Plant = _ => new PointBugs.VersionOfTheReceiver() },
@@ -83,7 +107,7 @@ public static class PlantedBugs
             Scenario = "outages",
         },
         new("hang-ignored", "a primary whose disk hangs keeps its lease", "inbox of the control plane, in scenario `outages`",
-            "`Outages`: keys are written again within 5 s", 10, 1)
+            "`Outages`: keys are written again within 5 s", 10, 5)
         {
             Plant = _ => new ControlBugs.HangIgnored(),
             Scenario = "outages",

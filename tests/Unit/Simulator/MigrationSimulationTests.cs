@@ -10,7 +10,7 @@ namespace Trefoil.Unit.Simulator;
 public sealed class MigrationSimulationTests
 {
     /// <summary>Effects of the scripted migration; the crash behind a later one would come when all is over.</summary>
-    private const int Steps = 21;
+    private const int Steps = 22;
 
     /// <summary>Each step under soak; otherwise every fourth, others for each role.</summary>
     [Theory]

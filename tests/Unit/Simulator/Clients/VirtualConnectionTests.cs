@@ -48,7 +48,7 @@ public sealed class VirtualConnectionTests
         Call(client, "SET", "a", "1");
         rig.Pass(1);
         Assert.Empty(_heard);
-        Assert.Equal(1UL, rig.Log.WrittenLsn);
+        Assert.Equal((1UL, 0UL), (rig.Log.CommittedLsn, rig.Log.DurableLsn));
 
         rig.Sync();
         rig.Pass(1);
