@@ -80,6 +80,9 @@ internal sealed partial record FaultPlan
     /// <summary>A cut is mended after this time at most.</summary>
     public TimeSpan MaxCut { get; init; } = TimeSpan.FromSeconds(8);
 
+    /// <summary>How long a key-value client waits for a reply. One that outlasts a cut hears a deposed primary.</summary>
+    public TimeSpan ClientTimeout { get; init; } = TimeSpan.FromSeconds(4);
+
     /// <summary>Every: a connection between two nodes is reset, and what is on its way lost.</summary>
     public TimeSpan? Resets { get; init; }
 

@@ -296,11 +296,14 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     private void Commit(bool defers, bool mustCommit)
     {
         var hasGrown = !defers && TryWrite(isCommit: true);
-        if ((defers || mustCommit || wal is null) && CommittedLsn != LastLsn)
+        var commitsAll = defers || mustCommit || wal is null;
+
+        // Records that were recovered or written earlier are released here too: no write is left to do it.
+        if ((commitsAll || !hasGrown) && CommittedLsn != LastLsn)
         {
             lock (_gate)
             {
-                hasGrown |= Release(LastLsn);
+                hasGrown |= Release(commitsAll ? LastLsn : 0);
             }
         }
 

@@ -135,7 +135,9 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
             }
 
             // Impatient ones give up on a connection now and then, and leave it open what becomes of their request.
-            var limit = client.Random.Chance(0.01) ? client.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)) : AnswerLimit;
+            var limit = client.Random.Chance(0.01)
+                ? client.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5))
+                : _world.Plan.ClientTimeout;
             _world.Queue.At(_world.Now + limit, () =>
             {
                 if (attempt == _attempt)

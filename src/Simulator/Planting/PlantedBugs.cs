@@ -40,7 +40,7 @@ public static class PlantedBugs
         new("quorum-less-one", "one copy less than a quorum is enough", "replica driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 10, 4) { Plant = world => new ReplicationBugs.OneLess(world) },
         new("counts-the-living", "a quorum of those members is enough that were heard of lately",
             "replica driver, in scenario `partitions`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 30, 1)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 30, 7)
         {
             Plant = world => new ReplicationBugs.CountsTheLiving(world),
             Scenario = "partitions",
@@ -63,14 +63,14 @@ public static class PlantedBugs
         new("split-off-by-one", "who hears of a split of a range puts the border one key too far", "inbox of the control plane", "`ClusterHistory`: one topology per version", 40, 3) { Plant = _ => new RangeBugs.SplitOffByOne() },
         new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose",
             "disk of the assertions, in scenario `ranges`",
-            "`SimulatedClaims`: what an owner said it keeps is there after a crash", 40, 1)
+            "`SimulatedClaims`: what an owner said it keeps is there after a crash", 40, 35)
         {
             Plant = _ => new RangeBugs.ClaimsNotSynced(),
             Scenario = "ranges",
         },
         new("hint-before-sync", "a member says that it keeps a write for another one, and its disk can still lose it",
             "disk of the hints, in scenario `ranges`",
-            "`SimulatedNode`: a start refuses the disk, or `SimulatedHints`", 40, 1)
+            "`SimulatedNode`: a start refuses the disk, or `SimulatedHints`", 40, 37)
         {
             Plant = _ => new RangeBugs.HintsNotSynced(),
             Scenario = "ranges",

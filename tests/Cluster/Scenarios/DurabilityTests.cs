@@ -85,7 +85,7 @@ public sealed class DurabilityTests
         await node.KillAsync();
         var log = Directory.GetFiles(Path.Combine(node.DataDirectory, "wal", "kv")).Single();
         var bytes = await File.ReadAllBytesAsync(log, TestContext.Current.CancellationToken);
-        bytes[bytes.Length / 2] ^= 1;
+        bytes[bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / 2] ^= 1; // preallocated zeros follow the records
         await File.WriteAllBytesAsync(log, bytes, TestContext.Current.CancellationToken);
 
         var (code, said) = await node.StartRefusedAsync();

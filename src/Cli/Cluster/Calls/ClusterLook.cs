@@ -9,7 +9,7 @@ internal static class ClusterLook
     /// <summary>A picture; a failure only if <paramref name="seed"/> itself does not answer.</summary>
     public static async Task<(ClusterView? View, CliFailure? Failure)> AtAsync(NodeCalls calls, HostPort seed, CancellationToken cancellation)
     {
-        var (first, failure) = await AskAsync(calls, seed, cancellation);
+        var (first, failure) = await AskAsync(calls, seed, Patience.Reply, cancellation);
         if (first is null)
         {
             return (null, failure!.ExitCode == ExitCodes.Unreachable

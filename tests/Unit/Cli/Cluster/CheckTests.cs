@@ -175,16 +175,13 @@ public sealed class CheckTests
 
     /// <summary>These nodes reply to TREFOIL.PEER with one field each.</summary>
     private static ClusterView Saying(
-        ClusterView view, params (int Node, string Field, string Value)[] replies) => view with
+        ClusterView view, params (int Node, string Field, string Value)[] replies)
     {
-        Members =
-        [
-            .. view.Members.Select(member => member.With(replies.Where(reply => Id(reply.Node) == member.Id)
-                .Select(reply => RespReply.Parse(
-                    Encoding.ASCII.GetBytes($"*2\r\n+{reply.Field}\r\n+{reply.Value}\r\n")))
-                .FirstOrDefault())),
-        ],
-    };
+        var members = view.Members.Select(member => member.With(replies.Where(reply => Id(reply.Node) == member.Id)
+            .Select(reply => RespReply.Parse(Encoding.ASCII.GetBytes($"*2\r\n+{reply.Field}\r\n+{reply.Value}\r\n")))
+            .FirstOrDefault()));
+        return view with { Members = [.. members] };
+    }
 
     private static void Finds(string code, Severity severity, string text, ClusterView view)
     {
