@@ -14,7 +14,7 @@ public sealed class ClockJumpTests : IDisposable
     private readonly string _offsets = Directory.CreateTempSubdirectory("trefoil-clocks-").FullName;
 
     /// <summary>Within a retention of an hour, unless a clock is an hour fast.</summary>
-    private readonly long _pointTime = DateTimeOffset.UtcNow.AddMinutes(-30).ToUnixTimeSeconds();
+    private readonly long _pointTime = TimeProvider.System.GetUtcNow().AddMinutes(-30).ToUnixTimeSeconds();
 
     public static TheoryData<string, string> Jumps => Soak.IsOn
         ? new MatrixTheoryData<string, string>([AckModes.Default, AckModes.Received], ["+1h", "-1h"])

@@ -132,7 +132,7 @@ public sealed class FlippedByteTests(ITestOutputHelper output)
             Assert.True(remedy.File is not null, $"{file} stops the node: {node.Log}");
             Assert.True(node.Log.Contains(file) && node.Log.Contains(remedy.Advice), $"{file}: {node.Log}");
             Assert.DoesNotContain("from a copy", node.Log, StringComparison.Ordinal);
-            Directory.Move(Path.Combine(node.Data, remedy.Aside), $"{node.Data}-{Guid.NewGuid():N}");
+            Directory.Move(Path.Combine(node.Data, remedy.Aside), $"{node.Data}-{Path.GetRandomFileName()}");
             await StartAsync(node);
             return $"refused, {remedy.Advice}";
         }

@@ -31,7 +31,7 @@ internal sealed partial class LoopDisk : IAsyncDisposable
         Assert.SkipUnless(
             Environment.IsPrivilegedProcess, $"loop mounts need root, and the tests run as {Environment.UserName}");
         Assert.SkipUnless(File.Exists("/dev/loop-control"), "there are no loop devices here");
-        var name = $"{Prefix}-{Environment.ProcessId}-{Guid.NewGuid():N}";
+        var name = $"{Prefix}-{Environment.ProcessId}-{Path.GetRandomFileName()}";
         var disk = new LoopDisk(Path.Combine(Path.GetTempPath(), name), path);
         try
         {

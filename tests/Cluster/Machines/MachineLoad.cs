@@ -71,7 +71,7 @@ internal sealed class MachineLoad : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private Task AwaitAsync(Model model, int count, IEnumerable<SeededNode> nodes) => Task.WhenAll(nodes.Select(node =>
+    private Task<int[]> AwaitAsync(Model model, int count, IEnumerable<SeededNode> nodes) => Task.WhenAll(nodes.Select(node =>
     {
         var before = Written(node, model);
         return Eventually.See(
