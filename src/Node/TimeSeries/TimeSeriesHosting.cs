@@ -177,12 +177,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             return StartFailure.Failed(problem);
         }
 
-        var options = _config.PointLimits.Store with
-        {
-            Placement = _staticPeers?.Router.Placement,
-            KeepsPlacement = _staticPeers is null,
-            Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
-        };
+        var options = NewStoreOptions();
         var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(node.Disk, Log, _ordered, options), out var failure);
         if (opened is not StoreOpenResult.Opened { Store: var store, Report: var report })
         {
@@ -232,6 +227,13 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             _log, new HostPort(_config.Bind, _config.LineProtocolPort).ToString(), (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
         return null;
     }
+
+    private TimeSeriesOptions NewStoreOptions() => _config.PointLimits.Store with
+    {
+        Placement = _staticPeers?.Router.Placement,
+        KeepsPlacement = _staticPeers is null,
+        Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
+    };
 
     private Gatherer NewGatherer(TimeSeriesStore store, Func<ShardRouter> shards) =>
         new(store, _config.PointLimits.Queries, shards, () => _syncer?.HasCaughtUp == true, _calls!, node.Time)

@@ -48,7 +48,7 @@ public static class PlantedBugs
         new("lower-epoch", "a member that is fenced goes on to take records of the lower epoch", "replica driver", "`Healing`: every primary answers after healing", 10, 10) { Plant = _ => new ReplicationBugs.NotFenced() },
         new("deposed-answers", "replies of a term that is over leave all the same",
             "connections, in scenario `partitions`",
-            "`RegisterHistory`, `Collection`", 260, 1)
+            "`RegisterHistory`, `Collection`", 260, 14)
         {
             Plant = _ => new KeyBugs.AnswersWhenDeposed(),
             Scenario = "partitions",
