@@ -15,13 +15,14 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
     private volatile bool _cancelled;
     private volatile bool _excluded;
     private volatile bool _calledOff;
+    private volatile bool _inProgress;
     private volatile SnapshotWriter? _writer;
     private Action? _join;
     private long _startedTicks;
     private ulong _covered;
 
     /// <summary>True from the start of a snapshot to its end.</summary>
-    public bool InProgress => _writer is not null;
+    public bool InProgress => _inProgress;
 
     /// <summary>Ends with the one that was started last: true if it is durable.</summary>
     public Task<bool> Current { get; private set; } = Task.FromResult(false);
@@ -72,7 +73,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
 
             var finished = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
             Current = done = finished.Task;
-            (IsRewrite, _calledOff) = (isRewrite, false);
+            (IsRewrite, _calledOff, _inProgress) = (isRewrite, false, true);
             _startedTicks = time.GetTimestamp();
             LastTriedAt = time.GetUtcNow().ToUnixTimeSeconds();
             _join = Begin(finished);
@@ -190,5 +191,6 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         LastSeconds = (long)time.GetElapsedTime(_startedTicks).TotalSeconds;
         _writer?.Dispose();
         _writer = null;
+        _inProgress = false;
     }
 }
