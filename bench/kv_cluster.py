@@ -27,7 +27,7 @@ def primary_port(nodes: list[Node]) -> int:
 
     def is_found() -> bool:
         found.extend(node.ports["resp"] for node in nodes
-                     if info(node.ports["resp"], "replication").get("role") == "master")
+                     if info(node.ports["resp"], "replication", local=True).get("role") == "master")
         return bool(found)
 
     wait("a primary", is_found)
@@ -95,7 +95,7 @@ def watch_elections(ports: list[int], done: Event) -> tuple[dict[int, int], dict
         is_last = done.is_set()
         for port in ports:
             for seen, section, name in ((terms, "raft", "raft_term"), (epochs, "replication", "replication_epoch")):
-                if value := info(port, section).get(name):
+                if value := info(port, section, local=True).get(name):
                     seen.setdefault(int(value), round(time.monotonic() - began))
         if is_last:
             return terms, epochs
@@ -105,7 +105,8 @@ def watch_elections(ports: list[int], done: Event) -> tuple[dict[int, int], dict
 def keys_on_all(ports: list[int], expected: int) -> int:
     until = time.monotonic() + CATCH_UP_SECONDS
     while True:
-        least = min(int(size) if size.isdigit() else 0 for size in (call(port, "dbsize") for port in ports))
+        sizes = (call(port, "dbsize", local=True) for port in ports)
+        least = min(int(size) if size.isdigit() else 0 for size in sizes)
         if least >= expected or time.monotonic() > until:
             return least
         time.sleep(0.2)

@@ -48,9 +48,14 @@ def encode(*words: str) -> bytes:
     return b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in map(str.encode, words))
 
 
-def call(port: int, *words: str, certs: str = "") -> str:
-    """The text of a reply that is not an array; empty if the server does not answer."""
+def call(port: int, *words: str, certs: str = "", local: bool = False) -> str:
+    """The text of a reply that is not an array; empty if the server does not answer.
+
+    Without `local`, a Trefoil node that is not the primary relays the command."""
     with suppress(OSError), connect(port, certs) as link, link.makefile("rb") as replies:
+        if local:
+            link.sendall(encode("TREFOIL.LOCAL"))
+            replies.readline()
         link.sendall(encode(*words))
         line = replies.readline()
         return (replies.read(max(0, int(line[1:]))) if line.startswith(b"$") else line[1:]).decode().strip()
@@ -62,8 +67,8 @@ def expect(expected: str, port: int, *words: str, certs: str = "") -> None:
         sys.exit(f"{' '.join(words[:3])} at port {port}: {answer[:200]!r} instead of {expected[:50]!r}")
 
 
-def info(port: int, section: str, certs: str = "") -> dict[str, str]:
-    lines = call(port, "info", section, certs=certs).splitlines()
+def info(port: int, section: str, certs: str = "", local: bool = False) -> dict[str, str]:
+    lines = call(port, "info", section, certs=certs, local=local).splitlines()
     return {name: value for name, _, value in (line.partition(":") for line in lines)}
 
 
