@@ -16,6 +16,10 @@ internal static class JumpRules
             ? best.AheadMs
             : 0;
 
+    /// <summary>Whether so many further answers could still make <see cref="CorrectionMs"/> other than 0.</summary>
+    public static bool MayCorrect(IReadOnlyList<ClockReading> answers, int awaited) =>
+        answers.Count + awaited >= ClockComparison.FewestPeers && !answers.Any(answer => IsNear(answer, 0));
+
     private static bool IsNear(ClockReading answer, long aheadMs) =>
         Math.Abs(answer.AheadMs - aheadMs) <= SteadyClock.JumpMs + Math.Min(answer.WithinMs, SteadyClock.JumpMs);
 }

@@ -11,6 +11,9 @@ internal sealed class JumpWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
+    /// <summary>A start asks only once, and its first calls are slow.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly NodeContext _node;
     private readonly SteadyClock _clock;
@@ -31,9 +34,7 @@ internal sealed class JumpWatch : IAsyncDisposable
         {
             var watch = new JumpWatch(node, clock);
             node.Stops.Push(watch.DisposeAsync);
-            var (offset, peers) = (clock.OffsetMs, watch.Peers);
-            var answers = await watch.AskAsync(peers.Count < ClockComparison.FewestPeers ? [] : peers, cancellation);
-            clock.Trust(offset + JumpRules.CorrectionMs(answers));
+            clock.Trust(clock.OffsetMs + await watch.CorrectionMsAsync(cancellation));
             watch._running = watch.RunAsync();
         }
     }
@@ -44,6 +45,29 @@ internal sealed class JumpWatch : IAsyncDisposable
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _calls.Dispose();
         _stop.Dispose();
+    }
+
+    /// <summary>Waits for slow peers only as long as their answers could lead to a correction.</summary>
+    private async Task<long> CorrectionMsAsync(CancellationToken cancellation)
+    {
+        var (peers, answers) = (Peers, new List<ClockReading>());
+        var asking = peers.Count < ClockComparison.FewestPeers ? []
+            : peers.ConvertAll(peer => ReadAsync(peer, StartTimeout, _stop.Token));
+        var awaited = asking.Count;
+        await foreach (var asked in Task.WhenEach(asking).WithCancellation(cancellation))
+        {
+            if (await asked is { } answer)
+            {
+                answers.Add(answer);
+            }
+
+            if (!JumpRules.MayCorrect(answers, --awaited))
+            {
+                break;
+            }
+        }
+
+        return JumpRules.CorrectionMs(answers);
     }
 
     private async Task RunAsync()
@@ -72,9 +96,9 @@ internal sealed class JumpWatch : IAsyncDisposable
     }
 
     private async Task<List<ClockReading>> AskAsync(List<NodeRecord> peers, CancellationToken cancellation) =>
-    [
-        .. (await Task.WhenAll(peers.Select(peer => new SyncClient(_calls).ReadClockAsync(
-            new(peer.Endpoints.Host, peer.Endpoints.RpcPort), _clock.Wall, Interval, cancellation))))
-            .OfType<ClockReading>(),
-    ];
+        [.. (await Task.WhenAll(peers.Select(peer => ReadAsync(peer, Interval, cancellation)))).OfType<ClockReading>()];
+
+    private Task<ClockReading?> ReadAsync(NodeRecord peer, TimeSpan within, CancellationToken cancellation) =>
+        new SyncClient(_calls).ReadClockAsync(
+            new(peer.Endpoints.Host, peer.Endpoints.RpcPort), _clock.Wall, within, cancellation);
 }

@@ -78,7 +78,13 @@ public sealed class ClockJumpTests : IDisposable
         var ledger = await FoundAsync(nodes, nodes.All);
         await nodes[0].StopAsync();
         SetClock(nodes[0], offset);
-        await StartAsync(nodes[0]);
+        await nodes[1].SignalAsync("-STOP"); // a peer that is slow to tell its time
+        var starting = StartAsync(nodes[0]);
+        await nodes[0].LogsAsync(" keys in ");
+        await starting.WaitAsync(TimeSpan.FromSeconds(3), TestContext.Current.CancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await nodes[1].SignalAsync("-CONT");
+        await starting;
         await nodes[0].LogsAsync("this node's clock is");
 
         SetClock(nodes[0], "+0");

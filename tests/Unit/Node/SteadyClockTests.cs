@@ -59,6 +59,13 @@ public sealed class SteadyClockTests
     public void A_start_takes_the_time_on_which_several_peers_agree(long correctionMs, params long[] aheadMs) =>
         Assert.Equal(correctionMs, JumpRules.CorrectionMs(Readings(aheadMs)));
 
+    [Theory]
+    [InlineData(new long[] { 3_600_000 }, 1, true)]
+    [InlineData(new long[] { 3_600_000 }, 0, false)]
+    [InlineData(new long[] { 5 }, 3, false)]
+    public void A_start_waits_for_slow_peers_only_if_they_could_correct_it(long[] aheadMs, int awaited, bool waits) =>
+        Assert.Equal(waits, JumpRules.MayCorrect(Readings(aheadMs), awaited));
+
     private static ClockReading[] Readings(long[] aheadMs) => [.. aheadMs.Select(ms => new ClockReading(ms, 1))];
 
     private void Pass(long wallMs, long uptimeMs)
