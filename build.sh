@@ -270,15 +270,18 @@ use_launcher() {
 
 simulate() { ./trefoil sim "$@"; }
 
-# Release 0.1.0, from the history of this clone, for the rolling upgrade. It loads Debian 12's RocksDB.
-build_release() {
-    local folder=$PWD/artifacts/release-0.1.0
-    if [[ ! -d $folder ]]; then
-        mkdir -p "$folder"
-        git archive a30b49f4 | tar -x -C "$folder"
-    fi
-    "$folder/trefoil" --version
-    export TREFOIL_RELEASE=$folder/artifacts/launcher/current/trefoil
+# Every release, from the history of this clone, for the rolling upgrades. 0.1.0 loads Debian 12's RocksDB.
+build_releases() {
+    local version commit folder
+    export TREFOIL_RELEASES=$PWD/artifacts/releases
+    while read -r version commit _; do
+        folder=$TREFOIL_RELEASES/$version
+        if [[ ! -d $folder ]]; then
+            mkdir -p "$folder"
+            git archive "$commit" | tar -x -C "$folder"
+        fi
+        "$folder/trefoil" --version </dev/null
+    done < <(grep -v '^#' tests/Cluster/Compatibility/releases.txt)
 }
 
 # First every test, with all repetitions and all data models; then seeds nobody has seen, until the time is up.
@@ -288,7 +291,7 @@ soak() {
     need_deploy_tools
     need_redis8
     check_install
-    build_release
+    build_releases
     build
     for project in "${test_projects[@]}"; do
         if [[ $project == Cluster ]]; then use_launcher; fi

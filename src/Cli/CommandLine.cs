@@ -140,8 +140,8 @@ internal static class CommandLine
     {
         public override int Invoke(ParseResult parseResult)
         {
-            var version = typeof(CommandLine).Assembly.GetName().Version!;
-            parseResult.InvocationConfiguration.Output.WriteLine($"trefoil {version.ToString(3)}");
+            parseResult.InvocationConfiguration.Output.WriteLine($"trefoil {Sharding.Build.Version} "
+                + $"(commit {Sharding.Build.Commit}, feature levels up to {Sharding.FeatureLevel.Newest})");
             return ExitCodes.Ok;
         }
     }

@@ -330,6 +330,4 @@ public sealed class NodeHost : IAsyncDisposable
     };
 
     private static string At(NodeConfig config, int port) => new HostPort(config.Bind, port).ToString();
-
-    internal static string Version => typeof(NodeHost).Assembly.GetName().Version?.ToString(3) ?? "0.0.0";
 }

@@ -49,7 +49,7 @@ internal static class StaticNode
         }
 
         stops.Push(NodeHost.Stop(directory.Dispose));
-        NodeLog.Starting(log, NodeHost.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
+        NodeLog.Starting(log, Build.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         var source = new StaticClusterSource(map.Self.Record.Id, map.Topology) { File = map };
         var shards = new WatchedClusterFile(source, load, log);

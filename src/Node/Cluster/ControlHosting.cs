@@ -90,7 +90,7 @@ internal sealed class ControlHosting(
             return (null, StartFailure.Configuration(problem));
         }
 
-        NodeLog.Starting(log, NodeHost.Version, restore.Identity.Node.ToString(), config.ClusterName, config.DataDir);
+        NodeLog.Starting(log, Build.Version, restore.Identity.Node.ToString(), config.ClusterName, config.DataDir);
         NodeLog.Recovered(log, core.Topology.Version, restore.Log?.Entries.Count ?? 0, restore.Log?.TornBytes ?? 0);
         var keys = new Keyspace();
         var source = new ConsensusClusterSource(core.Identity.Node, core.Topology, endpoints, keys, time)

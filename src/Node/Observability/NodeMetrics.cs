@@ -1,6 +1,7 @@
 using Trefoil.Http;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Recovery;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Observability;
 
@@ -12,7 +13,7 @@ internal static class NodeMetrics
     {
         metrics.Gauge(
             "trefoil_node_info", "Always 1. The labels describe the node.", ["node_id", "version", "zone"],
-            () => [new(1, node.Cluster.Self.ToString(), NodeHost.Version, node.Config.Zone)]);
+            () => [new(1, node.Cluster.Self.ToString(), Build.Version, node.Config.Zone)]);
         metrics.Gauge("trefoil_node_ready", "1 while /readyz returns 200.", () => node.Api.NotReady().Count == 0 ? 1 : 0);
         ClusterMetrics.Register(metrics, node);
         metrics.Gauge(

@@ -36,7 +36,7 @@ internal sealed record NodeRow(
     string Id, string Address, string? Api, string Zone, string? Version, string State, bool Reachable, bool Ready,
     IReadOnlyList<string> NotReady, string KeyRole, string? Primary, string Raft, IReadOnlyList<int[]> Slots,
     int AssertionRanges, int TimeseriesRanges, long? UptimeSeconds, long? Keys, long? Claims,
-    IReadOnlyList<VitalSample> Samples);
+    IReadOnlyList<VitalSample> Samples, string? Commit = null, int? MaxFeatureLevel = null);
 
 /// <summary>Slots that move, or a copy that is being made.</summary>
 internal sealed record Transfer(string Model, string? From, string To, string What, string Phase, double? Progress);

@@ -130,6 +130,7 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
             [.. topology.RangesOf(primary).Select(range => new[] { range.Start, range.End })],
             topology.Ranges.Ranges.Count(range => range.IsOwnedBy(id)),
             _staticPoints?.ShardsOf(id).Count() ?? topology.TimeSeries.Ranges.Count(range => range.IsOwnedBy(id)),
-            report?.UptimeSeconds, report?.Keys, details is { HasClaims: true } ? details.Claims : null, answer.Samples);
+            report?.UptimeSeconds, report?.Keys, details is { HasClaims: true } ? details.Claims : null, answer.Samples,
+            report?.Commit, report?.MaxLevel);
     }
 }

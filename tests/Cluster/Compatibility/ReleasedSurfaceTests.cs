@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.IO.Compression;
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using System.Text.Json;
 using Trefoil.Cluster.Harness;
@@ -13,21 +12,26 @@ namespace Trefoil.Cluster.Compatibility;
 /// <remarks>To record a release, run this test on its build with <c>TREFOIL_RECORD_RELEASE=version</c>.</remarks>
 public sealed class ReleasedSurfaceTests
 {
-    private static readonly string[] OtherPaths = ["/ping", "/health", "/metrics", "/query", "/write", "/api/v2/write"];
+    private static readonly string[] OtherPaths =
+    [
+        "/ping", "/health", "/healthz", "/readyz", "/primary", "/metrics", "/query", "/write", "/api/v2/write",
+        "/api/v1/prom/read", "/api/v1/prom/write", "/v1/keys", "/v1/overview",
+    ];
 
     [Fact]
-    public async Task No_type_member_flag_setting_command_or_route_of_a_release_is_gone()
+    public async Task No_type_member_flag_setting_command_route_or_metric_of_a_release_is_gone()
     {
-        SortedSet<string> surface = new([.. OfAssemblies(), .. await OfNodeAsync()], StringComparer.Ordinal);
+        SortedSet<string> surface = new([.. OfAssemblies(), .. await OfNodeAsync(), .. Metrics()], StringComparer.Ordinal);
         if (Environment.GetEnvironmentVariable("TREFOIL_RECORD_RELEASE") is { } version)
         {
-            await using var file = File.Create(Path.Combine(Folder(), $"surface-{version}.txt.gz"));
+            await using var file = File.Create(SurfaceOf(version));
             await using var writer = new StreamWriter(new GZipStream(file, CompressionLevel.SmallestSize));
             await writer.WriteAsync(string.Join('\n', surface));
         }
 
-        var released = Directory.GetFiles(Folder(), "surface-*.txt.gz").SelectMany(Lines).ToList();
-        Assert.Equal(["api", "command", "config", "flag", "key", "route"], released.Select(Kind).Distinct().Order());
+        var released = Release.All.SelectMany(release => Lines(SurfaceOf(release.Version))).ToList();
+        Assert.Equal(
+            ["api", "command", "config", "flag", "key", "metric", "route"], released.Select(Kind).Distinct().Order());
         var missing = released.Except(surface).ToList();
         Assert.True(missing.Count == 0, $"released, and now missing:\n{string.Join('\n', missing.Take(100))}");
 
@@ -75,7 +79,7 @@ public sealed class ReleasedSurfaceTests
             .. description.RootElement.GetProperty("paths").EnumerateObject().SelectMany(path =>
                 path.Value.EnumerateObject().Select(method => $"route api {method.Name} {path.Name}")),
         ];
-        foreach (var (name, port) in new[] { ("gateway", gateway), ("points", points) })
+        foreach (var (name, port) in new[] { ("api", api), ("gateway", gateway), ("points", points) })
         {
             foreach (var (method, path) in OtherPaths.SelectMany(path => new[] { ("GET", path), ("POST", path) }))
             {
@@ -105,11 +109,19 @@ public sealed class ReleasedSurfaceTests
         }
     }
 
+    /// <summary>A node shows only metrics that have a value. The reference is generated from the code, and has all.</summary>
+    private static IEnumerable<string> Metrics() =>
+        from line in File.ReadLines(Release.PathOf("../../../docs/reference/metrics.md"))
+        where line.StartsWith("| `", StringComparison.Ordinal)
+        let cells = line.Replace("`", "", StringComparison.Ordinal).Split('|', StringSplitOptions.TrimEntries)
+        from label in cells[3].Split(", ").Append("").Distinct()
+        select $"metric {cells[1]} {cells[2]} {label}";
+
     private static string[] Lines(string path)
     {
         using var reader = new StreamReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));
         return reader.ReadToEnd().Split('\n');
     }
 
-    private static string Folder([CallerFilePath] string here = "") => Path.GetDirectoryName(here)!;
+    private static string SurfaceOf(string version) => Release.PathOf($"surface-{version}.txt.gz");
 }

@@ -1,25 +1,36 @@
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
 using Xunit;
 using static Trefoil.Cluster.Managed.SeededNodes;
 
 namespace Trefoil.Cluster.Compatibility;
 
-/// <summary>Runs against the build of release 0.1.0 that <c>./build.sh soak</c> names in TREFOIL_RELEASE.</summary>
+/// <summary>Runs against the build of each release.</summary>
 [Interop]
 [Trait(Soak.Trait, Soak.Only)]
 public sealed class RollingUpgradeTests
 {
-    [Fact]
-    public async Task An_upgrade_a_rollback_and_a_final_upgrade_under_load_lose_nothing()
+    [Theory]
+    [MemberData(nameof(Release.Versions), MemberType = typeof(Release))]
+    public async Task An_upgrade_a_rollback_and_a_final_upgrade_under_load_lose_nothing(string version)
     {
-        var release = Environment.GetEnvironmentVariable("TREFOIL_RELEASE");
-        Assert.SkipWhen(release is null, "TREFOIL_RELEASE names no executable of release 0.1.0");
-        using var nodes = new SeededNodes("serve", 3, seeds: 0, "--replication-mode", "quorum");
+        var (release, isManaged) = (Release.Of(version).Program, Release.Of(version).Level > 1);
+        Assert.SkipWhen(release is null, "TREFOIL_RELEASES names no folder with the builds of the releases");
+        using var nodes = isManaged ? new SeededNodes("start", 3, seeds: 3)
+            : new SeededNodes("serve", 3, seeds: 0, "--replication-mode", "quorum");
         nodes.All.ForEach(node => node.Program = release);
         await StartAsync(nodes.All);
         string[] addresses = [.. nodes.All.Select(node => $"127.0.0.1:{node.Port}")];
-        (await Tool.RunAsync(release, ["cluster", "create", .. addresses, "--replicas", "2"])).Ok();
+        if (isManaged)
+        {
+            await RestartTests.AwaitCopiesAsync(nodes);
+        }
+        else
+        {
+            (await Tool.RunAsync(release, ["cluster", "create", .. addresses, "--replicas", "2"])).Ok();
+        }
+
         (await nodes[0].InfluxAsync("CREATE DATABASE d")).Ok();
         await using var redis = await WriteLedger.ConnectAsync(nodes.All);
         var ledger = new WriteLedger(redis.GetDatabase());

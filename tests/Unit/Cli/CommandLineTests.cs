@@ -86,7 +86,9 @@ public sealed class CommandLineTests
     public Task Help_of_backup_is_kept_word_for_word(string command) => Help_is_kept_word_for_word(command);
 
     [Fact]
-    public async Task Version_is_one_line() => Assert.Matches(@"^trefoil \d+\.\d+\.\d+\n$", (await RunAsync(["--version"])).Output);
+    public async Task Version_is_one_line() => Assert.Matches(
+        @"^trefoil \d+\.\d+\.\d+ \(commit ([0-9a-f]{8}|unknown), feature levels up to 3\)\n$",
+        (await RunAsync(["--version"])).Output);
 
     [Theory]
     [InlineData("locla", "unknown command 'locla'. Did you mean 'local'? See `trefoil --help`.")]

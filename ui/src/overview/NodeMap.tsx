@@ -95,7 +95,8 @@ function NodeCard({ node, isSelf, isChosen }: { node: ClusterNode; isSelf: boole
   const [tone, state] = stateOf(node);
   const about = [
     node.zone && `zone ${node.zone}`,
-    node.version && `v${node.version}`,
+    node.version && `v${node.version}${node.commit ? ` (${node.commit})` : ""}`,
+    node.maxFeatureLevel && `levels up to ${node.maxFeatureLevel}`,
     node.uptimeSeconds !== null && `up ${duration(node.uptimeSeconds)}`,
     isSelf && "this node",
   ];

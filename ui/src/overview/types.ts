@@ -28,6 +28,8 @@ export interface ClusterNode {
   api: string | null;
   zone: string;
   version: string | null;
+  commit?: string | null;
+  maxFeatureLevel?: number | null;
   state: "alive" | "suspect" | "dead" | "left";
   reachable: boolean;
   ready: boolean;

@@ -64,6 +64,8 @@ internal static class ClusterJson
         json.WriteString("zone", member.Zone);
         Tags(json, view, member);
         json.WriteString("version", member.Report?.Version ?? "");
+        json.WriteString("commit", member.Report?.Commit ?? "");
+        json.WriteNumber("max_feature_level", member.Report?.MaxLevel ?? 0);
         json.WriteNumber("topology_version", member.Report?.TopologyVersion ?? 0);
         json.WriteNumber("memory_bytes", member.Report?.MemoryBytes ?? 0);
         json.WriteBoolean("voter", view.Best.Voters.Contains(member.Id));

@@ -70,7 +70,10 @@ internal static class ClusterText
     };
 
     public static string Nodes(ClusterView view) => TextTable.Format(
-        ["ADDRESS", "ROLE", "OF", "HEALTH", "SLOTS", "KEYS", "MEMORY", "ZONE", "RAFT", "TOPOLOGY", "VERSION", "ID"],
+        [
+            "ADDRESS", "ROLE", "OF", "HEALTH", "SLOTS", "KEYS", "MEMORY", "ZONE", "RAFT", "TOPOLOGY", "VERSION", "ID",
+            "COMMIT", "MAX-LEVEL",
+        ],
         [
             .. view.Members.Select(member => new[]
             {
@@ -81,6 +84,7 @@ internal static class ClusterText
                 member.Zone.Length > 0 ? member.Zone : "-",
                 view.Best.RaftLeader == member.Id ? "leader" : view.Best.Voters.Contains(member.Id) ? "voter" : "-",
                 Known(member.Report?.TopologyVersion), member.Report?.Version is { Length: > 0 } version ? version : "-", member.Id,
+                member.Report?.Commit ?? "-", Known(member.Report?.MaxLevel),
             }),
         ]);
 

@@ -21,7 +21,9 @@ internal static class InfoSections
         text.Add("redis_version", CommandTable.RedisVersion);
         text.Add("server_name", ServerVersion.Name);
         text.Add("valkey_version", ServerVersion.Valkey);
-        text.Add("trefoil_version", ServerVersion.Own);
+        text.Add("trefoil_version", Build.Version);
+        text.Add(Build.CommitField, Build.Commit);
+        text.Add(Build.LevelField, FeatureLevel.Newest);
         text.Add("redis_mode", text.IsStandalone ? "standalone" : "cluster");
         text.Add("server_mode", text.IsStandalone ? "standalone" : "cluster");
         text.Add("os", RuntimeInformation.OSDescription);

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Commands.Data;
+using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Commands.Server;
 
@@ -12,8 +13,6 @@ internal static class ServerVersion
 
     private const int Columns = 49;
     private const int Rows = 22;
-
-    public static string Own { get; } = typeof(ServerVersion).Assembly.GetName().Version?.ToString(3) ?? "";
 
     /// <summary>Every VERSION draws the same knot.</summary>
     public static void Lolwut(CommandContext context)
@@ -31,6 +30,6 @@ internal static class ServerVersion
         }
 
         context.Reply.Verbatim("txt", string.Concat(rows.Select(row => new string(row).TrimEnd() + "\n"))
-            + $"Trefoil {Own}, for clients of Redis ver. {CommandTable.RedisVersion} and Valkey ver. {Valkey}\n");
+            + $"Trefoil {Build.Version}, for clients of Redis ver. {CommandTable.RedisVersion} and Valkey ver. {Valkey}\n");
     }
 }

@@ -39,6 +39,12 @@ internal sealed record NodeReport(
 
     public string Version => Info.GetValueOrDefault("trefoil_version") ?? Info.GetValueOrDefault("redis_version", "");
 
+    /// <summary>Null for releases before 0.3.0, as is <see cref="MaxLevel"/>.</summary>
+    public string? Commit => Info.GetValueOrDefault(Build.CommitField);
+
+    public int? MaxLevel =>
+        int.TryParse(Info.GetValueOrDefault(Build.LevelField), CultureInfo.InvariantCulture, out var level) ? level : null;
+
     public bool IsClusterOk => Cluster.GetValueOrDefault("cluster_state") == "ok";
 
     public bool IsManaged => Info.GetValueOrDefault("cluster_placement") == "auto";

@@ -64,6 +64,8 @@ internal static class Pictures
             {
                 ["topology_version"] = "57",
                 ["trefoil_version"] = "0.2.0",
+                ["trefoil_commit"] = "0123abcd",
+                ["trefoil_max_feature_level"] = "2",
                 ["cluster_zone"] = $"{"abcbca"[(node - 1) % 6]}",
                 ["used_memory"] = "1048576",
                 ["replica_set"] = string.Join(',', set),

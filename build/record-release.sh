@@ -1,0 +1,85 @@
+#!/usr/bin/env bash
+# Writes the data that later builds must open: three nodes' directories and a backup repository, by a release's own build.
+# Usage: build/record-release.sh PROGRAM VERSION. Needs redis-cli and curl. ReleasedDataTests lists what is in it.
+set -euo pipefail
+program=$(readlink -f "${1:?the executable of the release}")
+archive=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../tests/Cluster/Compatibility/data-${2:?its version}.tar.gz
+work=$(mktemp -d)
+cd "$work"
+pids=()
+trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; rm -rf "$work"' EXIT
+
+# The nodes will dial these addresses in tests too, so no test uses them.
+net=127.84.0
+seeds=$net.1:6379,$net.2:6379,$net.3:6379
+node=(--node "$net.1:6379")
+api=(--url "http://$net.1:18180")
+
+keys() { redis-cli -e -h "$net.1" "$@" >/dev/null; }
+query() { curl -fsS --noproxy '*' "http://$net.1:8086/query?db=d" --data-urlencode "q=$1" | grep -v error; }
+is_well() { "$program" cluster check "${node[@]}" 2>&1 | grep 'all is well'; }
+
+start() {
+    local n tries
+    pids=()
+    for n in 1 2 3; do
+        "$program" start --data-dir "node-$n" --bind "$net.$n" --seeds "$seeds" >>"$n.log" 2>&1 &
+        pids+=($!)
+    done
+    for ((tries = 0; tries < 60; tries++)); do
+        if is_well; then return; fi
+        kill -0 "${pids[@]}" || break
+        sleep 2
+    done
+    tail ./*.log >&2
+    return 1
+}
+
+write() {
+    local age=$1 time=$2 agent
+    keys set "$age:string" text pxat 4102444800000
+    keys hset "$age:hash" f 1 g two
+    keys hpexpireat "$age:hash" 4102444800000 fields 1 g
+    keys rpush "$age:list" a b c
+    keys sadd "$age:set" x y
+    keys zadd "$age:zset" 1.5 m 2 n
+    keys pfadd "$age:hll" a b c
+    keys xadd "$age:stream" 1-1 f v
+    keys xgroup create "$age:stream" group 0
+    keys xreadgroup group group reader streams "$age:stream" '>'
+    keys -n 3 set "$age:elsewhere" three
+    keys function load "#!lua name=$age"$'\n'"redis.register_function('$age', function() return '$age' end)"
+    keys acl setuser "$age" on '>secret-of-the-fixture' "~$age:*" +get
+    for agent in 1 2 3; do
+        printf '{"subject":"%s/photo","predicate":"shows","object":{"Text":"%s"},"confidence":1}\n' \
+            "$age" "$(if ((agent < 3)); then echo cat; else echo dog; fi)" |
+            "$program" assert import "${api[@]}" --key "agent-$agent.key" -
+    done
+    "$program" assert learn "${api[@]}" --prefix "$age"
+    curl -fsS --noproxy '*' "http://$net.1:8086/write?db=d&consistency=all" \
+        --data-binary "room,age=$age f=1.5,i=2i,s=\"x\",b=true $time"
+    query "CREATE CONTINUOUS QUERY $age ON d BEGIN SELECT mean(f) INTO $age FROM room GROUP BY time(1h) END"
+}
+
+for agent in 1 2 3; do "$program" assert keygen "agent-$agent.key"; done
+start
+query 'CREATE DATABASE d'
+
+# What is old is in snapshots, tables and the base backup; what is new only in the logs and the archive.
+write old 1000000000
+for n in 1 2 3; do "$program" kv --local --node "$net.$n:6379" save; done
+kill "${pids[@]}"
+wait
+start
+"$program" backup archive "${node[@]}" --to backups >archive.log 2>&1 &
+archiver=$!
+pids+=("$archiver")
+until "$program" backup check --from backups; do sleep 1; done
+write new 2000000000
+sleep 15 # the archive lags behind the claims by their time to become final
+kill "$archiver"
+wait "$archiver"
+kill -KILL "${pids[@]:0:3}"
+wait
+
+tar --owner=0 --group=0 --numeric-owner --exclude='LOG*' --exclude=LOCK -czf "$archive" node-? backups

@@ -1,0 +1,32 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Xunit;
+
+namespace Trefoil.Cluster.Compatibility;
+
+/// <summary>A line of releases.txt.</summary>
+internal sealed record Release(string Version, int Level)
+{
+    public static IReadOnlyList<Release> All { get; } =
+    [
+        .. File.ReadLines(PathOf("releases.txt")).Where(line => !line.StartsWith('#')).Select(line => line.Split(' '))
+            .Select(words => new Release(words[0], int.Parse(words[2], CultureInfo.InvariantCulture))),
+    ];
+
+    public static TheoryData<string> Versions => [.. All.Select(release => release.Version)];
+
+    /// <summary>Level 1 has no <c>trefoil start</c> and no backups. Its data is in the unit tests.</summary>
+    public static TheoryData<string> ManagedVersions =>
+        [.. All.Where(release => release.Level > 1).Select(release => release.Version)];
+
+    /// <summary>Its executable, which <c>./build.sh soak</c> builds; null without it.</summary>
+    public string? Program => Environment.GetEnvironmentVariable("TREFOIL_RELEASES") is { } folder
+        ? Path.Combine(folder, Version, "artifacts/launcher/current/trefoil")
+        : null;
+
+    public static Release Of(string version) => All.Single(release => release.Version == version);
+
+    /// <summary>A path from the folder of the compatibility tests.</summary>
+    public static string PathOf(string name, [CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, name);
+}
