@@ -55,18 +55,21 @@ public sealed class FlippedByteTests(ITestOutputHelper output)
             done);
     }
 
-    /// <summary>Only a node that does not own a claim keeps a hint of it, so this takes a fourth node.</summary>
+    /// <summary>A fourth node keeps hints of claims while two of their three owners are down.</summary>
     [Theory]
     [MemberData(nameof(AckModes.Sample), MemberType = typeof(AckModes))]
     public async Task Damaged_hints_of_claims_can_be_moved_aside(string ack)
     {
         using var nodes = new SeededNodes("start", 4, seeds: 3, AckModes.Flags(ack));
         var ledger = await FoundAsync(nodes, nodes.All);
-        var (node, absent) = (nodes[0], nodes[1]);
-        await absent.StopAsync();
+        var topology = await nodes[0].TopologyAsync();
+        var byRanges = topology.Nodes.OrderBy(each => topology.Ranges.Ranges.Count(range => range.IsOwnedBy(each.Id)))
+            .Select(each => nodes.All.Single(node => node.Port == each.Endpoints.RespPort)).ToList();
+        var (node, writer, absent) = (byRanges[0], byRanges[1], byRanges[2..]);
+        absent.ForEach(each => each.Dispose());
         var log = await Eventually.See("hints", "a log of them", async () =>
         {
-            await ledger.WriteClaimAsync(node);
+            await ledger.WriteClaimAsync(writer);
             return new DirectoryInfo(Path.Combine(node.Data, "wal/hints"))
                 .GetFiles("*.wal", SearchOption.AllDirectories)
                 .FirstOrDefault(file => File.ReadAllBytes(file.FullName).Count(value => value != 0) > 1000);
