@@ -71,6 +71,9 @@ public interface IMigratingSlots
     /// <returns>The log's newest LSN, handed to the kernel.</returns>
     ulong Clear(IReadOnlyList<SlotRange> ranges);
 
+    /// <summary>How much of the log up to an LSN this node has synced. Asks for a sync of the rest, and does not wait.</summary>
+    internal ulong Synced(ulong lsn) => lsn;
+
     /// <summary>Target: these slots must be empty now.</summary>
     /// <param name="ranges">They.</param>
     /// <param name="mayHoldKeys">An earlier attempt may have left keys: empty them, recorded.</param>

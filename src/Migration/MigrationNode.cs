@@ -13,6 +13,8 @@ namespace Trefoil.Migration;
 /// </remarks>
 public sealed partial class MigrationNode
 {
+    private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(1);
+
     private readonly MigrationConfig _config;
     private readonly IMigratingSlots _slots;
     private readonly TokenBucket _bucket;
@@ -46,7 +48,20 @@ public sealed partial class MigrationNode
     /// <summary>This node serves the epoch that the topology shows, and everything kept here belongs to it.</summary>
     private bool IsActive => _epoch != 0 && _serving == _epoch;
 
-    private ulong Held => _heldBy.Epoch == _epoch ? _heldBy.Lsn : 0;
+    /// <summary>
+    /// What the replica set has acknowledged and this node has synced. The topology will say for good where keys are,
+    /// so a power failure must neither take moved keys from the target nor bring them back at the source.
+    /// </summary>
+    private ulong Held
+    {
+        get
+        {
+            var acknowledged = _heldBy.Epoch == _epoch ? _heldBy.Lsn : 0;
+            var synced = _slots.Synced(acknowledged);
+            WakeBy(synced < acknowledged ? _now + SyncPoll : TimeSpan.MaxValue);
+            return synced;
+        }
+    }
 
     /// <summary>Takes one input. Call <see cref="Tick"/> after each batch of them.</summary>
     public void Handle(TimeSpan now, MigrationInput input, List<MigrationEffect> effects)

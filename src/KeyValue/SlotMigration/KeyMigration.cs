@@ -83,6 +83,9 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
 
     ulong? IMigratingSlots.CopySlice(MigrationId id, int slot, ByteWriter target) => CopySlice(id, slot, target);
 
+    ulong IMigratingSlots.Synced(ulong lsn) =>
+        _log.DurableLsn >= lsn || _log.MakeDurable() ? lsn : Math.Min(lsn, _log.DurableLsn);
+
     void IMigratingSlots.CopyShared(ByteWriter target)
     {
         if (_server.Functions.MayWrite)

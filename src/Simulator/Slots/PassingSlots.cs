@@ -30,6 +30,8 @@ internal sealed class PassingSlots(IMigratingSlots slots) : IMigratingSlots
 
     public ulong CopySlot(int slot, ByteWriter target) => slots.CopySlot(slot, target) + Unlocked;
 
+    ulong IMigratingSlots.Synced(ulong lsn) => slots.Synced(lsn);
+
     ulong? IMigratingSlots.CopySlice(MigrationId id, int slot, ByteWriter target) =>
         slots.CopySlice(id, slot, target) + Unlocked;
 

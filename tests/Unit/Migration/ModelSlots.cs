@@ -61,6 +61,11 @@ internal sealed class ModelSlots(ModelLog log, Prng random) : IMigratingSlots
         _flushed = false;
     }
 
+    /// <summary>The disk has synced no more than this.</summary>
+    public ulong SyncLimit { get; set; } = ulong.MaxValue;
+
+    ulong IMigratingSlots.Synced(ulong lsn) => Math.Min(lsn, SyncLimit);
+
     /// <summary>A client's write at the owner: the next version of the key. The record's LSN.</summary>
     public ulong Write(int slot, int key, uint unique) =>
         log.Write(RegisterOf(slot, key), (((this[slot, key].Value >> 32) + 1) << 32) | unique);

@@ -24,6 +24,29 @@ public sealed class MoveStormTests
     }
 
     [Fact]
+    public void A_move_is_complete_once_the_target_has_synced_and_clean_once_the_source_has()
+    {
+        var world = new MoveWorld(1, new MovePlan());
+        world.Run(TimeSpan.FromMilliseconds(300));
+        var (source, target) = (world.Members[0].Slots, world.Members[1].Slots);
+        source.SyncLimit = target.SyncLimit = 0;
+        var id = world.Begin(1, 2, new SlotRange(0, 3));
+
+        Assert.Equal((MigrationState.Running, false), After300Ms());
+        target.SyncLimit = ulong.MaxValue;
+        Assert.Equal((MigrationState.Completed, false), After300Ms());
+        source.SyncLimit = ulong.MaxValue;
+        Assert.Equal((MigrationState.Completed, true), After300Ms());
+
+        (MigrationState, bool) After300Ms()
+        {
+            world.Run(TimeSpan.FromMilliseconds(300));
+            var record = world.Cluster.Topology.FindMigration(id)!;
+            return (record.State, record.IsClean);
+        }
+    }
+
+    [Fact]
     [Trait(Soak.Trait, "yes")]
     public void No_storm_loses_doubles_or_strands_a_key()
     {
