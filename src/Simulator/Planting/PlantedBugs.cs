@@ -29,7 +29,13 @@ public static class PlantedBugs
         new("complete-too-early", "a target completes with what it alone holds", "migration driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 20, 14) { Plant = _ => new MigrationBugs.CompletionTooEarly() },
         new("no-clean-up", "nobody empties the slots that it gave away", "slots", "`CopyOracle`: keys are where their slot is owned", 10, 2) { Plant = _ => new MigrationBugs.NoCleanUp() },
         new("key-fsync-skipped", "the keys' log is said to be durable without asking the disk", "disk of the engine", "`ShardOracle`: what was said to be held is there after a crash", 40, 26) { Plant = _ => new KeyBugs.NoSync() },
-        new("answer-before-wal", "records are acknowledged while they are in a buffer of the process", "disk of the engine", "`ShardOracle`: what was said to be held is there after a crash", 40, 28) { Plant = _ => new KeyBugs.WritesBehind() },
+        new("answer-before-wal", "records are acknowledged while they are in a buffer of the process",
+            "disk of the engine, in scenario `disks`",
+            "`ShardOracle`: what was said to be held is there after a crash", 16, 7)
+        {
+            Plant = _ => new KeyBugs.WritesBehind(),
+            Scenario = "disks",
+        },
         new("last-group-dropped", "a recovery takes the last group of the log for a torn one", "disk of the engine", "`ShardOracle`: what was said to be held is there after a crash", 10, 2) { Plant = _ => new KeyBugs.LastGroupDropped() },
         new("stale-route", "who loses slots goes by the old map for two seconds", "map of the engine", "`CopyOracle`: one server per slot", 10, 2) { Plant = world => new KeyBugs.StaleRoute(world) },
         new("expired-on-copy", "a copy removes keys when its own clock says so", "log of a copy", "`CopyOracle`: copies at one record are equal", 10, 4) { Plant = _ => new KeyBugs.ExpiresOnCopies() },
