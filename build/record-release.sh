@@ -4,6 +4,10 @@
 set -euo pipefail
 program=$(readlink -f "${1:?the executable of the release}")
 archive=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../tests/Cluster/Compatibility/data-${2:?its version}.tar.gz
+if [[ -e $archive ]]; then
+    echo "record-release.sh: $2 is recorded already, and a recording never changes." >&2
+    exit 2
+fi
 work=$(mktemp -d)
 cd "$work"
 pids=()
@@ -74,7 +78,10 @@ start
 "$program" backup archive "${node[@]}" --to backups >archive.log 2>&1 &
 archiver=$!
 pids+=("$archiver")
-until "$program" backup check --from backups; do sleep 1; done
+until "$program" backup check --from backups; do
+    kill -0 "$archiver" || { cat archive.log >&2 && exit 1; }
+    sleep 1
+done
 write new 2000000000
 sleep 15 # the archive lags behind the claims by their time to become final
 kill "$archiver"
