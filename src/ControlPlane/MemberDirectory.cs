@@ -8,8 +8,8 @@ internal sealed class MemberDirectory(LocalMember local)
 {
     private readonly SortedDictionary<NodeId, (PeerHealth State, TimeSpan Since)> _health = [];
 
-    // Members that SWIM has never reported, and since when this leader has missed them. A member that died before this
-    // process started is never reported.
+    // Members that SWIM has not reported, and since when this leader has missed them. A member that died before this
+    // process started is reported only after some seconds, and must get no roles meanwhile.
     private readonly SortedDictionary<NodeId, TimeSpan> _unheard = [];
 
     // A member records a new address through Raft, which cannot commit while it is sent to the old one. So the address
@@ -19,6 +19,9 @@ internal sealed class MemberDirectory(LocalMember local)
     public IEnumerable<NodeRecord> Others => local.Topology.Nodes.Where(node => node.Id != local.Id);
 
     public static HostPort ControlAddress(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.RpcPort);
+
+    public static List<(NodeId Id, HostPort Address)> SwimMembers(Topology topology) =>
+        [.. topology.Nodes.Select(node => (node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort)))];
 
     public void Heard(NodeId member, HostPort address)
     {
@@ -41,7 +44,8 @@ internal sealed class MemberDirectory(LocalMember local)
     public List<HostPort> SwimSeeds() =>
         [.. Others.Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort))];
 
-    public void SetHealth(NodeId node, PeerHealth state) => _health[node] = (state, local.Now);
+    public void SetHealth(NodeId node, PeerHealth state) =>
+        _health[node] = (state, _unheard.Remove(node, out var since) && state == PeerHealth.Dead ? since : local.Now);
 
     public bool IsReported(NodeId node) => node == local.Id || _health.ContainsKey(node);
 
@@ -56,7 +60,6 @@ internal sealed class MemberDirectory(LocalMember local)
     {
         if (IsReported(node))
         {
-            _unheard.Remove(node);
             return DeadSince(node);
         }
 

@@ -23,6 +23,7 @@ public sealed partial class Swim
         }
 
         _bans.Add(id);
+        Expected.Reset(id);
         if (_roster.Find(id) is not { } peer)
         {
             return;
@@ -50,6 +51,7 @@ public sealed partial class Swim
         _roster.Clear();
         _suspects.Clear();
         _bans.Clear();
+        Expected.Reset();
         _news.Clear();
         _seeds.Clear();
         _probeOrder.Clear();

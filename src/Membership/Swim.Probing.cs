@@ -43,7 +43,16 @@ public sealed partial class Swim
         {
             ConcludeProbe();
             BeginProbe();
+            FailUnknownMembers();
         }
+    }
+
+    /// <summary>Twice the shortest suspicion is about as long as a crash takes to be known everywhere.</summary>
+    private void FailUnknownMembers()
+    {
+        var limit = 2 * SuspicionTimeout.Min(_config, LiveMembers) / _config.ProbeInterval;
+        Expected.EndInterval(id => id == _self.Id || _bans.Contains(id) || _roster.Find(id) is not null, limit)
+            .ForEach(member => Raise(new SwimEvent.Failed(member)));
     }
 
     private void BeginProbe()

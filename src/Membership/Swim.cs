@@ -87,6 +87,9 @@ public sealed partial class Swim
     /// <summary>When <see cref="Tick"/> next has something to do; <see cref="TimeSpan.Zero"/> for at once, <see cref="TimeSpan.MaxValue"/> when idle.</summary>
     public TimeSpan Deadline => !_started || _pending.Count > 0 || CommandWaits ? TimeSpan.Zero : NextTimer;
 
+    /// <summary>The topology's members. One that stays unknown raises Failed, and Joined if it appears later.</summary>
+    internal ExpectedMembers Expected { get; } = new();
+
     /// <summary>Takes one input. What does not belong here is counted and dropped; nothing that arrives makes it throw.</summary>
     public void Handle(TimeSpan now, SwimInput input)
     {

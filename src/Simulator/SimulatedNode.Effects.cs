@@ -73,6 +73,7 @@ internal sealed partial class SimulatedNode
             case ControlEffect.Publish publish:
                 _world.Note("publish", Index, -1, publish.Topology.Version, publish);
                 _world.Oracles.Published(this, publish.Topology);
+                _swim!.Expected.Set(MemberDirectory.SwimMembers(publish.Topology));
                 FollowShard(publish.Topology);
                 break;
             case ControlEffect.Lease lease:

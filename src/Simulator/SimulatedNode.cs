@@ -164,6 +164,7 @@ internal sealed partial class SimulatedNode
         _swim = new Swim(
             SwimConfig.Local, Identity.Node, address, Simulation.ClusterName, Identity.Cluster, Identity.BootEpoch, _random.Fork());
         _swim.Join(Seeds(_control.Topology));
+        _swim.Expected.Set(MemberDirectory.SwimMembers(_control.Topology));
         Up = true;
         _crashIn = null;
         _pausedUntil = TimeSpan.Zero;

@@ -172,6 +172,7 @@ internal sealed class ControlHosting(
         transport.Unreachable = address => control.Post(new ControlInput.Unreachable(address));
         Source.Attach(control, () => swim.Snapshot.Counters);
         gossip.Join([.. core.Topology.Nodes.Where(node => node.Id != identity.Node).Select(node => SwimAddress(node.Endpoints))]);
+        gossip.Expect(core.Topology);
         control.Start();
         stops.Push(NodeHost.Stop(control.Dispose));
         (Control, Transport, Departure) = (control, transport, new(Source, control, time));
@@ -211,7 +212,11 @@ internal sealed class ControlHosting(
 
     private ControlCallbacks CallbacksOf(SwimCommands gossip) => new()
     {
-        Published = Source.Publish,
+        Published = topology =>
+        {
+            Source.Publish(topology);
+            gossip.Expect(topology);
+        },
         Fence = Source.Fence,
         Gossip = gossip.Perform,
         Leased = (_, until) => Gate.Lease(until),

@@ -1,12 +1,25 @@
 using Trefoil.ControlPlane;
 using Trefoil.Drivers;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Cluster;
 
 /// <summary>Carries out on SWIM what the topology decided: who is banned, who may come back, which cluster we speak for.</summary>
 internal sealed class SwimCommands(SwimDriver swim, ConsensusClusterSource source)
 {
+    private IReadOnlyList<NodeRecord>? _expected;
+
+    /// <summary>Tells SWIM who the members are, if that has changed. One thread at a time.</summary>
+    public void Expect(Topology topology)
+    {
+        if (!ReferenceEquals(_expected, topology.Nodes)
+            && swim.Post(core => core.Expected.Set(MemberDirectory.SwimMembers(topology))))
+        {
+            _expected = topology.Nodes;
+        }
+    }
+
     /// <summary>Contacts these members, one of whom is enough.</summary>
     public void Join(IReadOnlyList<HostPort> seeds)
     {

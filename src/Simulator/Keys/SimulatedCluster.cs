@@ -73,7 +73,7 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
             }
         }
 
-        return new NodeHealth(NodeLiveness.Unknown);
+        return new NodeHealth(node.Swim.Expected.HasFailed(id) ? NodeLiveness.Dead : NodeLiveness.Unknown);
     }
 
     /// <summary>The control core published this.</summary>

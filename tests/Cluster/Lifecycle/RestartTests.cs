@@ -32,6 +32,28 @@ public sealed class RestartTests
     }
 
     [Fact]
+    public async Task A_restarted_node_marks_a_member_that_stopped_before_it_as_failed()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3, [.. KeysOnly, "--swim-probe-interval-ms", "300"]);
+        await StartAsync(nodes.All);
+        var shard = (await nodes.ShardsAsync(1))[0];
+        var (restarted, absent) = (shard[1], shard[2]);
+        await absent.StopAsync();
+        await SeeFlagsAsync(shard[0], "slave,fail");
+
+        restarted.Dispose();
+        await StartAsync(restarted);
+
+        await SeeFlagsAsync(restarted, "slave,fail");
+        await StartAsync(absent);
+        await SeeFlagsAsync(restarted, "slave");
+
+        Task SeeFlagsAsync(SeededNode node, string flags) => Eventually.Equals("the flags", flags, async () =>
+            (await RespCall.LocalAsync(node.Port, "CLUSTER", "NODES")).Split('\n')
+                .Single(line => line.Contains($" {absent.Address}@")).Split(' ')[2], Deadline);
+    }
+
+    [Fact]
     public async Task A_copy_of_a_running_node_is_refused()
     {
         using var nodes = new SeededNodes("start", 2, seeds: 0, KeysOnly);

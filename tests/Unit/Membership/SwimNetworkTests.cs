@@ -44,6 +44,29 @@ public sealed class SwimNetworkTests
     }
 
     [Theory]
+    [InlineData(2)]
+    [InlineData(5)]
+    public void A_restarted_member_reports_one_that_died_before_it_once_and_sees_it_return(int count)
+    {
+        var (network, all) = (Met(count, 1), Enumerable.Range(0, count).ToArray());
+        network.Crash(1);
+        network.RunFor(60 * Second);
+        network.Events.Clear();
+        var expected = network.Start(0, all).Core.Expected;
+        expected.Set([.. all.Select(index => (SwimNetwork.IdOf(index), SwimNetwork.AddressOf(index)))]);
+
+        var took = network.RunUntil("it is missed", () => expected.HasFailed(SwimNetwork.IdOf(1)), 10 * Second);
+        network.RunFor(60 * Second);
+        network.Start(1, 0);
+        network.RunUntil("it is back", () => !expected.HasFailed(SwimNetwork.IdOf(1)), 5 * Second);
+
+        Assert.True(took >= 8 * Second, $"{took}");
+        var failed = Assert.Single(network.Events.Select(happened => happened.Event).OfType<SwimEvent.Failed>());
+        Assert.Equal(SwimNetwork.IdOf(1), failed.Member.Id);
+        Assert.Equal(count - 1, JoinsSeenBy(network, 0));
+    }
+
+    [Theory]
     [MemberData(nameof(Seeds))]
     public void Heavy_loss_kills_nobody(ulong seed)
     {
