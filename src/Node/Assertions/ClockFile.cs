@@ -4,15 +4,24 @@ using Trefoil.Storage;
 namespace Trefoil.Node.Assertions;
 
 /// <summary>The node's hybrid clock, whose bound outlives the process: no reading is given twice, whatever the wall clock does between two starts.</summary>
-/// <remarks>A bound is good for seconds, so a busy node writes its file every few; an idle one before its next reading.</remarks>
-internal sealed class ClockFile
+/// <remarks>
+/// A busy node writes the next bound ahead of time, and an idle one before its next reading. The write has its own
+/// thread and holds no lock: callers are threads of the pool, which relayed key clients need too.
+/// </remarks>
+internal sealed class ClockFile : IAsyncDisposable
 {
+    /// <summary>Longer than it takes by default to notice a hung disk and refuse requests.</summary>
+    private const long WriteAheadMs = 3000;
+
     private readonly Lock _gate = new();
     private readonly IDisk _disk;
     private readonly string _path;
     private readonly TimeProvider _time;
     private readonly HybridClock _clock;
     private readonly Action<IOException> _diskFailed;
+    private Task _writing = Task.CompletedTask;
+    private long _writeAtMs;
+    private bool _isStopping;
 
     private ClockFile(IDisk disk, string path, TimeProvider time, HybridClock clock, Action<IOException> diskFailed) =>
         (_disk, _path, _time, _clock, _diskFailed) = (disk, path, time, clock, diskFailed);
@@ -58,15 +67,30 @@ internal sealed class ClockFile
     /// <summary>The next reading, later than all before. Any thread; may wait for the disk.</summary>
     public HybridTime Read()
     {
-        lock (_gate)
+        while (true)
         {
-            HybridTime reading;
-            while (!_clock.TryRead(_time.GetUtcNow().ToUnixTimeMilliseconds(), out reading))
+            Task writing;
+            lock (_gate)
             {
-                Persist();
+                var isRead = _clock.TryRead(_time.GetUtcNow().ToUnixTimeMilliseconds(), out var reading);
+                if (_writing.IsCompleted && (!isRead || (reading.PhysicalMs >= _writeAtMs && !_isStopping)))
+                {
+                    var bound = _clock.BoundToPersist;
+                    _writeAtMs = bound - WriteAheadMs;
+                    _writing = Task.Factory.StartNew(
+                        () => Persist(bound), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                }
+
+                if (isRead)
+                {
+                    return reading;
+                }
+
+                writing = _writing;
             }
 
-            return reading;
+            // The pool adds a thread for one that waits for a task, but not for one in a system call.
+            writing.GetAwaiter().GetResult();
         }
     }
 
@@ -79,14 +103,28 @@ internal sealed class ClockFile
         }
     }
 
-    private void Persist()
+    /// <summary>Afterwards the file is written only while a reader waits for it.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            _isStopping = true;
+        }
+
+        await _writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Persist has reported a failure.
+    }
+
+    private void Persist(long bound)
     {
         try
         {
             var writer = new ByteWriter(8);
-            writer.UInt64((ulong)_clock.BoundToPersist);
+            writer.UInt64((ulong)bound);
             AtomicFile.Write(_disk, _path, writer.Written);
-            _clock.Persisted(_clock.BoundToPersist);
+            lock (_gate)
+            {
+                _clock.Persisted(bound);
+            }
         }
         catch (IOException error)
         {

@@ -1,6 +1,7 @@
 using Trefoil.Node.Assertions;
 using Trefoil.Primitives;
 using Trefoil.Storage;
+using Trefoil.Unit.KeyValue.Persistence;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -29,6 +30,28 @@ public class ClockFileTests
         }
 
         Assert.Equal(5_000_000, last.PhysicalMs);
+    }
+
+    [Fact]
+    public async Task A_hung_disk_holds_up_only_a_reading_beyond_the_stored_bound()
+    {
+        var (disk, time, token) = (new GatedDisk(), new FakeClock(), TestContext.Current.CancellationToken);
+        var deadline = TimeSpan.FromSeconds(30);
+        var clock = ClockFile.Open(disk, Self, time, error => throw error, out _)!;
+        var first = clock.Read();
+        disk.Freeze();
+
+        time.Advance(TimeSpan.FromSeconds(7));
+        var second = await Task.Run(clock.Read, token).WaitAsync(deadline, token);
+        await Eventually.True("the next bound is written ahead of time", () => disk.Waiting == 1, deadline);
+        time.Advance(TimeSpan.FromSeconds(4));
+        var third = Task.Run(clock.Read, token);
+        await Task.Run(() => clock.Observe(second), token).WaitAsync(deadline, token);
+
+        Assert.False(third.IsCompleted);
+        disk.Release();
+        Assert.True(first < second && second < await third.WaitAsync(deadline, token));
+        Assert.True(Open(disk, 0).Read() > await third);
     }
 
     [Fact]
