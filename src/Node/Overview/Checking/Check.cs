@@ -31,7 +31,7 @@ internal static class Check
         foreach (var member in view.Members)
         {
             var who = $"{member.Address} ({member.Role}, {member.Id})";
-            if (member.IsSuperseded)
+            if (HasSuccessor(view, member))
             {
                 yield return new Finding(
                     Severity.Error, "node-failed", $"{who} is missing: {member.Failure}",
@@ -63,6 +63,11 @@ internal static class Check
             }
         }
     }
+
+    /// <summary>A failed member's address gets only 2 s to answer, so the topology is consulted too.</summary>
+    private static bool HasSuccessor(ClusterView view, MemberView member) =>
+        member.IsSuperseded || (member is { Line.IsDead: true, Report: null }
+            && view.Members.Any(other => other.Address == member.Address && !other.Line.IsDead));
 
     private static IEnumerable<Finding> Agreement(ClusterView view)
     {

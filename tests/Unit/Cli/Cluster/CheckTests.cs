@@ -83,6 +83,18 @@ public sealed class CheckTests
     }
 
     [Fact]
+    public void A_failed_member_whose_address_another_one_has_is_to_be_replaced_even_if_nothing_answered_there()
+    {
+        var successor = Line(3, "master", null).Replace($"{Address(3)}", $"{Address(2)}", StringComparison.Ordinal);
+        string[] lines = [Line(1, "master", null, "0-16383"), Line(2, "slave,fail", 1), successor];
+
+        var findings = Check.Of(Of(lines, (node, report) => node == 2 ? null : report));
+
+        var failed = Assert.Single(findings, finding => finding.Code == "node-failed");
+        Assert.Contains("`trefoil cluster replace 10.0.0.2:6379`", failed.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_node_that_only_we_cannot_reach_is_an_error() =>
         Finds("node-silent", Severity.Error, "10.0.0.6:6379 (replica, ffffffffffffffffffffffffffffffffffffffff) is unreachable from here: 10.0.0.6:6379 cannot be reached: Connection refused.",
             Whole((n, report) => n == 6 ? null : report));
