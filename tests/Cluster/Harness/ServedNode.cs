@@ -87,7 +87,7 @@ internal sealed class ServedNode : IDisposable
     public async Task<string?> TryStartAsync()
     {
         Log.Clear();
-        _process = Tool.Start(Tool.Trefoil, _options);
+        _process = Tool.StartNode([], Tool.Trefoil, _options);
         while (await _process.StandardOutput.ReadLineAsync() is { } line)
         {
             Log.Add(line);
@@ -107,7 +107,7 @@ internal sealed class ServedNode : IDisposable
     /// <summary>Starts the process and kills it with the first line that it logs: while it recovers.</summary>
     public async Task StartAndKillAsync()
     {
-        _process = Tool.Start(Tool.Trefoil, _options);
+        _process = Tool.StartNode([], Tool.Trefoil, _options);
         await _process.StandardOutput.ReadLineAsync();
         await KillAsync();
     }
@@ -115,7 +115,7 @@ internal sealed class ServedNode : IDisposable
     /// <summary>Starts the process and sends SIGTERM with the first line that it logs; returns its exit code.</summary>
     public async Task<int> StartAndStopAsync()
     {
-        _process = Tool.Start(Tool.Trefoil, _options);
+        _process = Tool.StartNode([], Tool.Trefoil, _options);
         await _process.StandardOutput.ReadLineAsync();
         Assert.True(Cli.Processes.Signals.Terminate(_process.Id));
         return await EndedAsync();

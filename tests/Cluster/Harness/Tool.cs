@@ -45,6 +45,15 @@ internal static class Tool
 
     public static Task<ToolResult> TrefoilAsync(params string[] arguments) => RunAsync(Trefoil, arguments);
 
+    /// <summary>Runs a verb that starts no node and asks nothing in this process, which saves a start-up.</summary>
+    public static async Task<ToolResult> InProcessAsync(params string[] arguments)
+    {
+        using var output = new StringWriter();
+        using var error = new StringWriter();
+        var exitCode = await Cli.CommandLine.RunAsync(arguments, output, error).WaitAsync(Deadline);
+        return new(string.Join(' ', arguments), exitCode, output.ToString(), error.ToString());
+    }
+
     public static Task<ToolResult> RedisCliAsync(int port, params string[] arguments) =>
         RunAsync("redis-cli", ["-p", $"{port}", .. arguments]);
 
@@ -84,7 +93,23 @@ internal static class Tool
     public static Process Start(string program, params string[] arguments) => StartWith([], program, arguments);
 
     /// <summary>As <see cref="Start"/>, with further environment variables.</summary>
-    public static Process StartWith(Dictionary<string, string> variables, string program, string[] arguments)
+    public static Process StartWith(Dictionary<string, string> variables, string program, string[] arguments) =>
+        Process.Start(Prepare(variables, program, arguments))!;
+
+    /// <summary>Starts a node in its own session, as <c>trefoil local</c> does. It stops when this process ends.</summary>
+    /// <remarks>
+    /// Linux shares the CPU equally between sessions. In the test runner's, all such nodes together would get as much as
+    /// one node of another test's local cluster, and take a minute to start.
+    /// </remarks>
+    public static Process StartNode(Dictionary<string, string> variables, string program, string[] arguments)
+    {
+        var start = Prepare(variables, program, [.. arguments, "--stop-with-stdin"]);
+        start.ArgumentList.Insert(0, program);
+        start.FileName = "setsid"; // It keeps the pid.
+        return Process.Start(start)!;
+    }
+
+    private static ProcessStartInfo Prepare(Dictionary<string, string> variables, string program, string[] arguments)
     {
         Assert.True(
             InteropAttribute.IsCurrent || program == Trefoil || Basics.Contains(Path.GetFileName(program)),
@@ -114,6 +139,6 @@ internal static class Tool
         // Nodes in tests live for seconds, too short for profile-guided compilation to repay its cost.
         start.Environment.TryAdd("DOTNET_TieredPGO", "0");
         start.Environment.TryAdd("DOTNET_TrefoilHeapChecks", "1");
-        return Process.Start(start)!;
+        return start;
     }
 }

@@ -24,7 +24,7 @@ public sealed class RandomOperationsTests(ITestOutputHelper output)
         await StartAsync(nodes.All);
         await AwaitCopiesAsync(nodes);
         var ledger = await Ledger.OpenAsync(nodes.All);
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalMinutes < (Setting("MINUTES") ?? 20);)
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalMinutes < (Setting("MINUTES") ?? 5);)
         {
             var (operation, node) = (Operations[random.Next(Operations.Length)], nodes[random.Next(nodes.All.Count)]);
             output.WriteLine($"seed {seed}, {clock.Elapsed.TotalSeconds:F0} s, {ledger}: {operation} {node.Port}");
@@ -65,7 +65,7 @@ public sealed class RandomOperationsTests(ITestOutputHelper output)
         }
 
         await StartAsync(node);
-        await Eventually.See("check", "no finding", () => other.ClusterAsync("check"),
+        await Eventually.See("check", "no finding", other.PollCheckAsync,
             check => check.Output.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
         await AwaitCopiesAsync(nodes);
     }

@@ -26,7 +26,7 @@ public sealed class RestartTests
             await StartAsync(moving);
 
             await ledger.AwaitWholeAsync(nodes.All);
-            await Eventually.See("check", "no finding", () => primary.ClusterAsync("check"),
+            await Eventually.See("check", "no finding", primary.PollCheckAsync,
                 check => check.Output.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
         }
     }

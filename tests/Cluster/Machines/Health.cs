@@ -25,7 +25,7 @@ internal static class Health
         var running = nodes.All.FindAll(node => node.IsRunning);
         await ledger.AwaitWholeAsync(running);
         await RestartTests.AwaitCopiesAsync(nodes);
-        await Eventually.See("check", "no finding", () => running[0].ClusterAsync("check"),
+        await Eventually.See("check", "no finding", running[0].PollCheckAsync,
             check => check.Output.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
         await Task.WhenAll(running.Select(node => AwaitReadinessAsync(node, 200)));
         Assert.DoesNotContain(running, node => node.HasExited);

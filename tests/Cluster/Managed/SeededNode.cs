@@ -52,7 +52,7 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     public void Start()
     {
         _log.Clear();
-        _process = Tool.StartWith(Variables, Program,
+        _process = Tool.StartNode(Variables, Program,
         [
             .. arguments, .. Flags, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
             "--line-protocol-port", $"{_ports[1]}", "--rpc-port", $"{_ports[2]}", "--swim-port", $"{_ports[3]}",

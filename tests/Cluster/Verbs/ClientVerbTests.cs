@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Trefoil.Cli;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 using Xunit;
@@ -178,14 +177,7 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
     private static IEnumerable<string> Rows(JsonElement report) => report.GetProperty("results").EnumerateArray()
         .Select(row => $"{row.GetProperty("model")} {row.GetProperty("operation")} {row.GetProperty("items")}");
 
-    /// <summary>In this process, which saves the start-up of one.</summary>
-    private static async Task<ToolResult> RunAsync(params string[] arguments)
-    {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
-        var exitCode = await CommandLine.RunAsync(arguments, output, error);
-        return new(string.Join(' ', arguments), exitCode, output.ToString(), error.ToString());
-    }
+    private static Task<ToolResult> RunAsync(params string[] arguments) => Tool.InProcessAsync(arguments);
 
     private static async Task<JsonElement> JsonAsync(params string[] arguments) =>
         JsonElement.Parse((await RunAsync([.. arguments, "-o", "json"])).Ok().Output);
