@@ -15,7 +15,7 @@ public sealed class RemovalTests
     private static readonly string[] OneCopy = ["--assertion-replicas", "1", "--timeseries-replicas", "1"];
 
     [Fact]
-    public async Task A_node_that_is_removed_under_load_leaves_everything_behind_and_then_refuses()
+    public async Task A_node_is_removed_under_load_and_leaves_everything_behind_or_is_kept_if_it_cannot()
     {
         using var nodes = new SeededNodes("serve", 3, seeds: 3, OneCopy);
         var ledger = await FormAsync(nodes);
@@ -37,6 +37,8 @@ public sealed class RemovalTests
         Assert.Contains("was removed from its cluster", $"{await StoreAsPeerAsync(leaving)}");
         leaving.Destroy();
         Assert.Equal("", await ledger.LackAsync(staying));
+
+        await IsKeptWithModelsOffAsync(staying, nodes[1]);
     }
 
     [Fact]
@@ -61,24 +63,6 @@ public sealed class RemovalTests
         Assert.Contains($"{lost.Address} is down and cannot take claims", drain.Error);
         Assert.Contains("claims-unavailable", check);
         Assert.Contains("points-unavailable", check);
-    }
-
-    [Fact]
-    public async Task A_node_is_not_removed_with_the_only_copy_of_a_model_that_is_switched_off()
-    {
-        using var nodes = new SeededNodes("serve", 3, seeds: 3, OneCopy);
-        await FormAsync(nodes);
-        var (staying, leaving) = (nodes[0], nodes[2]);
-        await leaving.StopAsync();
-        leaving.Flags = ["--assertions", "false", "--timeseries", "false"];
-        await StartAsync(leaving);
-        await Eventually.See("the restart", "a node with keys only", staying.TopologyAsync,
-            topology => topology.Nodes.Any(node => !node.KeepsAssertions && !node.KeepsTimeSeries), Deadline);
-
-        var removal = await staying.ClusterAsync("remove", leaving.Address);
-
-        Assert.Equal(1, removal.ExitCode);
-        Assert.Contains("Restart it with assertions = true", removal.Error);
     }
 
     [Fact]
@@ -118,6 +102,21 @@ public sealed class RemovalTests
         await ledger.AwaitWholeAsync(replica);
     }
 
+    /// <summary>A node is not removed with the only copy of a model that is switched off.</summary>
+    private static async Task IsKeptWithModelsOffAsync(SeededNode staying, SeededNode leaving)
+    {
+        await leaving.StopAsync();
+        leaving.Flags = ["--assertions", "false", "--timeseries", "false"];
+        await StartAsync(leaving);
+        await Eventually.See("the restart", "a node with keys only", staying.TopologyAsync,
+            topology => topology.Nodes.Any(node => !node.KeepsAssertions && !node.KeepsTimeSeries), Deadline);
+
+        var removal = await staying.ClusterAsync("remove", leaving.Address);
+
+        Assert.Equal(1, removal.ExitCode);
+        Assert.Contains("Restart it with assertions = true", removal.Error);
+    }
+
     /// <summary>What a peer with an old topology does when it takes the node for an owner.</summary>
     private static async Task<SyncAnswer> StoreAsPeerAsync(SeededNode node)
     {
@@ -135,6 +134,7 @@ public sealed class RemovalTests
         node.Destroy();
         await StartAsync(node);
         await Eventually.See("joining", "four members", asked.TopologyAsync, seen => seen.Nodes.Count == 4, Deadline);
+        await Eventually.See("joining", "its own view", node.TopologyAsync, seen => seen.Nodes.Count == 4, Deadline);
     }
 
     /// <summary>Gives the first node all slots, and waits until every node serves its share of the ranges.</summary>

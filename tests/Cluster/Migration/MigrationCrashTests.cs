@@ -24,16 +24,12 @@ public sealed class MigrationCrashTests
         Leader,
     }
 
-    /// <summary>A test run kills each role once, on one cluster.</summary>
+    /// <summary>A test run kills each role once, and the soak ten times.</summary>
     [Fact]
-    public Task Whoever_is_killed_while_slots_move_nothing_is_lost_and_nothing_is_there_twice() => KillAsync(rounds: 3);
-
-    [Fact]
-    [Trait(Soak.Trait, Soak.Only)]
-    public Task Whoever_is_killed_however_often_nothing_is_lost_and_nothing_is_there_twice() => KillAsync(rounds: 30);
-
-    private static async Task KillAsync(int rounds)
+    [Trait(Soak.Trait, "yes")]
+    public async Task Whoever_is_killed_while_slots_move_nothing_is_lost_and_nothing_is_there_twice()
     {
+        var rounds = Soak.Times(3, 30);
         await using var cluster = await TrefoilCluster.UpAsync("quorum");
         await cluster.ReplicasSyncedAsync();
         var stock = new Stock(First, Slots, perSlot: 10, valueBytes: 1000);

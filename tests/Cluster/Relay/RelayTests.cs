@@ -54,14 +54,9 @@ public sealed class RelayTests(SecuredCluster cluster, ITestOutputHelper output)
 
     [Fact]
     [Trait(Soak.Trait, Soak.Only)]
-    public Task A_locked_counter_survives_two_kills_of_the_primary() => CountThroughKillsAsync(2);
-
-    [Fact]
-    [Trait(Soak.Trait, Soak.Only)]
-    public Task A_locked_counter_survives_twenty_kills_of_the_primary() => CountThroughKillsAsync(20);
-
-    private async Task CountThroughKillsAsync(int kills)
+    public async Task A_locked_counter_survives_twenty_kills_of_the_primary()
     {
+        const int Kills = 20;
         using (var client = await cluster.ConnectAsync((await cluster.SettledAsync())[0]))
         {
             await client.CallAsync("SET counter 0");
@@ -73,7 +68,7 @@ public sealed class RelayTests(SecuredCluster cluster, ITestOutputHelper output)
         var gaps = new List<long>();
         try
         {
-            while (gaps.Count < kills && await AdvancesAsync())
+            while (gaps.Count < Kills && await AdvancesAsync())
             {
                 var nodes = await cluster.SettledAsync();
                 gaps.Add(await KillAsync(nodes[0], nodes[1]));
@@ -87,7 +82,7 @@ public sealed class RelayTests(SecuredCluster cluster, ITestOutputHelper output)
             await stop.CancelAsync();
         }
 
-        await Task.WhenAll(workers).WaitAsync(SeededNodes.Deadline);
+        await Task.WhenAll(workers).WaitAsync(SeededNodes.Deadline, TestContext.Current.CancellationToken);
         using var reader = await cluster.ConnectAsync((await cluster.SettledAsync())[1]);
         Assert.Equal($"{counter.Count}", await reader.CallAsync("GET counter"));
         output.WriteLine($"{counter.Count} increments, {counter.Unknown} commands with an unknown outcome; "

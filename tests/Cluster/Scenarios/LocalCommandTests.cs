@@ -51,7 +51,7 @@ public sealed class LocalCommandTests
     }
 
     [Fact]
-    public async Task A_node_has_its_own_session_and_writes_both_streams_to_its_log()
+    public async Task A_node_has_its_own_session_and_log_and_a_process_that_reuses_its_pid_is_not_signalled()
     {
         await using var cluster = await LocalCluster.UpAsync(1, "--alone");
         var (pid, log) = (cluster.Pid(1), Path.Combine(cluster.NodeDirectory(1), "log"));
@@ -64,12 +64,7 @@ public sealed class LocalCommandTests
         Assert.NotEmpty(firstRun);
         await cluster.RestartAsync(1);
         Assert.StartsWith(firstRun, File.ReadAllText(log), StringComparison.Ordinal);
-    }
 
-    [Fact]
-    public async Task A_recycled_pid_is_not_signalled()
-    {
-        await using var cluster = await LocalCluster.UpAsync(1, "--alone");
         await cluster.KillAsync(1);
         using var other = Tool.Start("cat");
         using var input = other.StandardInput;

@@ -12,9 +12,11 @@ public sealed class PublishingTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task A_message_is_heard_on_all_nodes_also_on_one_that_was_killed_and_came_back()
+    public async Task Shard_channels_follow_their_slot_and_others_reach_all_nodes_also_after_a_kill()
     {
         await using var cluster = await LocalCluster.UpAsync(3, IoThreadSwitch.Four);
+        await FollowTheirSlotAsync(cluster);
+
         using var publisher = new RawConnection(cluster.Resp(1));
         var listeners = cluster.Indexes.Select(node => new RawConnection(cluster.Resp(node))).ToArray();
         foreach (var listener in listeners)
@@ -50,10 +52,9 @@ public sealed class PublishingTests
         Array.ForEach(listeners, listener => listener.Dispose());
     }
 
-    [Fact]
-    public async Task A_shard_channel_and_a_blocked_client_follow_their_slot()
+    /// <summary>A shard channel and a blocked client follow their slot.</summary>
+    private static async Task FollowTheirSlotAsync(LocalCluster cluster)
     {
-        await using var cluster = await LocalCluster.UpAsync(3);
         var slot = HashSlot.Of("shard"u8);
         var (owner, target) = (await OwnerAsync(cluster, slot), (await OwnerAsync(cluster, slot) % 3) + 1);
         using var listener = new RawConnection(cluster.Resp(owner));

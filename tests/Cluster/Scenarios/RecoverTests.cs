@@ -11,7 +11,7 @@ public sealed class RecoverTests
     [Fact]
     public async Task The_replicas_of_two_dead_primaries_become_a_cluster_with_every_acknowledged_key()
     {
-        await using var cluster = await LocalCluster.WithAllModelsAsync(4, "--replicas", "1", "--set", "replication_mode=quorum");
+        await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1", "--set", "replication_mode=quorum");
         for (var key = 0; key < 50; key++)
         {
             Assert.Equal("OK", await cluster.CallAsync(1, "-c", "set", $"key:{key}", $"{key}"));

@@ -8,24 +8,24 @@ namespace Trefoil.Cluster.Scenarios;
 /// <summary>SHUTDOWN ends the process as SIGTERM does.</summary>
 public sealed class ShutdownTests
 {
-    [Theory]
-    [InlineData("SHUTDOWN")]
-    [InlineData("SHUTDOWN NOSAVE")]
-    [InlineData("SHUTDOWN SAVE NOW FORCE")]
-    public async Task The_process_ends_well_and_everything_is_there_again(string command)
+    [Fact]
+    public async Task The_process_ends_well_and_everything_is_there_again()
     {
         using var node = ServedNode.Create();
         await node.StartAsync();
-        using (var client = new RawConnection(node.Port))
+        foreach (var command in (string[])["SHUTDOWN", "SHUTDOWN NOSAVE", "SHUTDOWN SAVE NOW FORCE"])
         {
-            Assert.Equal("+OK\r\n", Encoding.ASCII.GetString(client.Call("SET", "key", "value")));
-            client.Send([Words.Bytes(command.Split(' '))]);
-            Assert.Equal(0, await node.EndedAsync());
+            using (var client = new RawConnection(node.Port))
+            {
+                Assert.Equal("+OK\r\n", Encoding.ASCII.GetString(client.Call("SET", "key", command)));
+                client.Send([Words.Bytes(command.Split(' '))]);
+                Assert.Equal(0, await node.EndedAsync());
+            }
+
+            await node.StartAsync();
+            Assert.Equal(command, await RespCall.RunAsync(node.Port, "GET", "key"));
         }
 
-        await node.StartAsync();
-        using var again = new RawConnection(node.Port);
-        Assert.Equal("$5\r\nvalue\r\n", Encoding.ASCII.GetString(again.Call("GET", "key")));
         await node.StopAsync();
     }
 
