@@ -9,8 +9,8 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 namespace Trefoil.Cluster.Machines;
 
 /// <summary>One byte flips in each kind of file that a node has, one kind at a time.</summary>
-[Trait(Soak.Trait, Soak.Only)]
-public sealed class FlippedByteTests(ITestOutputHelper output)
+/// <remarks>Each mode has a class, so that they run side by side.</remarks>
+public abstract class FlippedByteTests(string ack, ITestOutputHelper output)
 {
     /// <summary>The files that stop a start, and what the error must say to move aside: the manual's table.</summary>
     private static readonly (string File, string Advice, string Aside)[] Remedies =
@@ -24,9 +24,9 @@ public sealed class FlippedByteTests(ITestOutputHelper output)
         ("wal/raft/", "new, empty data_dir", ""),
     ];
 
-    [Theory]
-    [MemberData(nameof(AckModes.Sample), MemberType = typeof(AckModes))]
-    public async Task A_node_repairs_itself_or_says_what_to_do_and_nothing_is_lost(string ack)
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task A_node_repairs_itself_or_says_what_to_do_and_nothing_is_lost()
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));
         var ledger = await FoundAsync(nodes, nodes.All);
@@ -56,9 +56,9 @@ public sealed class FlippedByteTests(ITestOutputHelper output)
     }
 
     /// <summary>A fourth node keeps hints of claims while two of their three owners are down.</summary>
-    [Theory]
-    [MemberData(nameof(AckModes.Sample), MemberType = typeof(AckModes))]
-    public async Task Damaged_hints_of_claims_can_be_moved_aside(string ack)
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task Damaged_hints_of_claims_can_be_moved_aside()
     {
         using var nodes = new SeededNodes("start", 4, seeds: 3, AckModes.Flags(ack));
         var ledger = await FoundAsync(nodes, nodes.All);
@@ -152,4 +152,8 @@ public sealed class FlippedByteTests(ITestOutputHelper output)
         await StartAsync(node);
         return "fetched again after a restart";
     }
+
+    public sealed class Durable(ITestOutputHelper output) : FlippedByteTests(AckModes.Default, output);
+
+    public sealed class Received(ITestOutputHelper output) : FlippedByteTests(AckModes.Received, output);
 }

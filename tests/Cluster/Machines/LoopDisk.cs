@@ -60,7 +60,7 @@ internal sealed partial class LoopDisk : IAsyncDisposable
     {
         foreach (var (_, path, image) in Mounts())
         {
-            if (Regex.Match(image, $@"/{Prefix}-(\d+)-[0-9a-f]{{32}}$") is { Success: true } name
+            if (Regex.Match(image, $@"/{Prefix}-(\d+)-\w{{8}}\.\w{{3}}$") is { Success: true } name
                 && !Directory.Exists($"/proc/{name.Groups[1].Value}"))
             {
                 new LoopDisk(image, path).Thaw();
