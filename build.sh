@@ -6,7 +6,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
 readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb python3-celery python3-django-redis python3-rq influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl nginx libnginx-mod-stream haproxy e2fsprogs mount libfaketime) # what the interop tests drive
-readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose weed:seaweedfs valkey-server:valkey-server=9.1.0) # PROGRAM:PACKAGE, from conda-forge
+readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose actionlint:actionlint weed:seaweedfs valkey-server:valkey-server=9.1.0) # PROGRAM:PACKAGE, from conda-forge
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=20m               # a project that hangs is killed after this long and counts as failed
 
@@ -23,14 +23,17 @@ usage: ./build.sh COMMAND
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
   fuzz [SECONDS]        every parser for so long (10), guided by coverage, under a memory cap of 1 GiB
   bench [NAME] [ARG]... a benchmark of bench/ ('kv', ...); without NAME, lists them
-  soak [MINUTES]        every test in its full form, then fresh simulator seeds for so long (60); stops at the first that fails
+  soak [MINUTES]        all parts of the soak (every test in its full form), then fresh simulator seeds for so long (60)
+  soak --part N         one part; ends as 'test' does
+  soak --list           the numbered parts, from tests/soak-parts.txt
   pack                  the .NET tool and the libraries as NuGet packages, in artifacts/packages
   dist [PLATFORM]...    self-contained archives in artifacts/dist (linux-x64, linux-arm64, osx-arm64, win-x64)
   check-install         runs the packed tool and a clone of HEAD outside the checkout, without root; part of 'soak'
   help                  this text
 
 'check', 'interop', 'soak' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
-'interop' and 'soak' also need helm, docker-compose, weed and valkey-server 9.1, which micromamba installs if they are not on PATH.
+'interop' and 'soak' also need helm, docker-compose, actionlint, weed and valkey-server 9.1, which micromamba installs if they are not on PATH.
+'interop' and 'soak' build releases from the git history, for the rolling upgrades.
 'soak' installs Redis 8.8 too, unless TREFOIL_TEST_REDIS8 names its redis-server.
 'bench kv' installs Valkey and Redis with micromamba, and Garnet as a .NET tool, in artifacts/peers.
 'pack' and 'dist' need npm, for the dashboard.
@@ -183,13 +186,15 @@ check() {
 passed=0 failed=0 skipped=0 failures=() tier=test
 
 # Runs one test project and adds its results, which it reads from the runner's XML. A project that leaves none crashed
-# or was killed, and one without a test tests nothing: both count as a failure.
+# or was killed, and one without a test tests nothing: both count as a failure. Further arguments select a soak part.
 run_tests() {
     local name=$1 results=artifacts/tests/$tier-$1.xml code=0 summary filter=(-trait- Soak=only)
     case $tier in
         test) filter+=(-trait- Tier=interop) ;;
         interop) filter+=(-trait Tier=interop) ;;
+        soak-*) filter=("${@:2}") ;;
     esac
+    mkdir -p artifacts/tests
     rm -f "$results"
     say "tests/$name ..."
     timeout --kill-after=30s "$test_limit" \
@@ -239,8 +244,8 @@ run_test_projects() {
     if [[ $tier != test && " ${projects[*]} " == *" Cluster "* ]]; then
         need_packages "${interop_packages[@]}"
         need_deploy_tools
+        build_releases 1
     fi
-    mkdir -p artifacts/tests
     if build -p:RunAnalyzers=false; then # half the time; 'check' runs them
         # The launcher builds beside the unit tests, and use_launcher waits for its lock.
         if [[ " ${projects[*]} " == *" Cluster "* ]]; then ./trefoil --version >/dev/null & fi
@@ -252,6 +257,10 @@ run_test_projects() {
         say "the build failed."
         failed=1
     fi
+    report
+}
+
+report() {
     # Once more at the end, which is all that some see of a run: the logs of a test's nodes stand between its name and here.
     if ((${#failures[@]} > 0)); then printf '%s\n' "${failures[@]}"; fi
     printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
@@ -270,39 +279,96 @@ use_launcher() {
 
 simulate() { ./trefoil sim "$@"; }
 
-# Every release, from the history of this clone, for the rolling upgrades. 0.1.0 loads Debian 12's RocksDB.
+# The newest COUNT releases (+1: all), from the history of this clone, for the rolling upgrades.
 build_releases() {
     local version commit folder
-    export TREFOIL_RELEASES=$PWD/artifacts/releases
     while read -r version commit _; do
-        folder=$TREFOIL_RELEASES/$version
-        if [[ ! -d $folder ]]; then
-            mkdir -p "$folder"
-            git archive "$commit" | tar -x -C "$folder"
+        folder=artifacts/releases/$version
+        if [[ -x $folder/artifacts/launcher/current/trefoil ]]; then continue; fi
+        if ! git cat-file -e "$commit" 2>/dev/null; then
+            say "this clone lacks release $version ($commit), so its upgrade test is skipped: 'git fetch --unshallow'."
+            continue
         fi
-        "$folder/trefoil" --version </dev/null
-    done < <(grep -v '^#' tests/Cluster/Compatibility/releases.txt)
+        say "building release $version ..."
+        mkdir -p "$folder"
+        git archive "$commit" -- . ':!ui' | tar -x -C "$folder"
+        "$folder/trefoil" --version </dev/null >&2
+    done < <(grep -v '^#' tests/Cluster/Compatibility/releases.txt | tail -n "$1")
 }
 
-# First every test, with all repetitions and all data models; then seeds nobody has seen, until the time is up.
-soak() {
-    local project
-    need_packages "${interop_packages[@]}" shellcheck flake8 mypy librocksdb7.8
-    need_deploy_tools
-    need_redis8
-    check_install
-    build_releases
-    build
-    for project in "${test_projects[@]}"; do
-        if [[ $project == Cluster ]]; then use_launcher; fi
-        TREFOIL_SOAK=1 TREFOIL_TEST_IO_THREADS=${TREFOIL_TEST_IO_THREADS:-4} \
-            "artifacts/bin/$project/debug/Trefoil.$project" -noLogo -noColor
+soak_parts() { grep -v '^#' tests/soak-parts.txt; }
+
+# The runner's filter for part NUMBER of PROJECT. It leaves out what earlier parts have, so each test is in one part.
+soak_filter() {
+    soak_parts | awk -v part="$1" -v project="$2" 'NR <= part && $1 == project {
+        for (i = 2; i <= NF; i++) printf "%s\nTrefoil.%s.%s*\n", NR == part ? "-method" : "-method-", project, $i }'
+}
+
+soak_tests() {
+    local number=$1 project=$2 prefixes=" ${*:3}" filter
+    mapfile -t filter < <(soak_filter "$number" "$project")
+    build -p:RunAnalyzers=false
+    if [[ $project == Cluster ]]; then
+        need_packages "${interop_packages[@]}" shellcheck flake8 mypy librocksdb7.8 # release 0.1.0 loads that RocksDB
+        need_deploy_tools
+        if [[ $prefixes == *" Compatibility."* ]]; then build_releases +1; fi
+        if [[ $prefixes == *" Import."* ]]; then need_redis8; fi
+        use_launcher
+    fi
+    TREFOIL_SOAK=1 TREFOIL_TEST_IO_THREADS=${TREFOIL_TEST_IO_THREADS:-4} run_tests "$project" "${filter[@]}"
+}
+
+count_as_test() {
+    if "$@"; then passed=$((passed + 1)); else failed=$((failed + 1)) && failures+=("FAILED $*"); fi
+}
+
+soak_part() {
+    local part
+    if [[ ! $1 =~ ^[1-9][0-9]{0,3}$ ]] || ! read -ra part < <(soak_parts | sed -n "$1p"); then
+        say "no soak part '$1'; './build.sh soak --list' shows the parts."
+        exit 2
+    fi
+    tier=soak-$1
+    say "soak part $1: ${part[*]}"
+    case ${part[0]} in
+        seeds) count_as_test ./trefoil sim --seed "${part[1]}" --seeds "${part[2]}" ;;
+        install) count_as_test ./build.sh check-install ;;
+        *) soak_tests "$1" "${part[@]}" ;;
+    esac
+    say "soak part $1 took $SECONDS s."
+    report
+}
+
+# Every part, even after one has failed; then seeds that have never run, until the time is up.
+soak_all() {
+    local number began result results=()
+    for number in $(seq "$(soak_parts | wc -l)"); do
+        began=$SECONDS result=passed
+        ./build.sh soak --part "$number" || result=FAILED
+        results+=("part $number $result in $((SECONDS - began)) s")
     done
-    local until=$((SECONDS + ${1:-60} * 60)) first=$RANDOM$RANDOM
+    printf '%s\n' "${results[@]}"
+    if [[ ${results[*]} == *FAILED* ]]; then return 1; fi
+    local until=$((SECONDS + 10#$1 * 60)) first=$((RANDOM * 32768 + RANDOM))
     while ((SECONDS < until)); do
         simulate --seed "$first" --seeds 500
         first=$((first + 500))
     done
+}
+
+soak() {
+    if [[ $* == --list ]]; then
+        soak_parts | awk '{ print NR, $0 ($0 ~ /^(Unit|Cluster)$/ ? " (all others)" : "") }'
+    elif [[ $# == 2 && $1 == --part ]]; then
+        need_sdk
+        soak_part "$2"
+    elif [[ $* =~ ^[0-9]*$ ]]; then
+        need_sdk
+        soak_all "${1:-60}"
+    else
+        say "soak takes MINUTES, '--part N' or '--list', not '$*'."
+        exit 2
+    fi
 }
 
 # The fuzz tests, on a copy of the build to which SharpFuzz has added branch counters.
@@ -414,7 +480,7 @@ case $command in
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && simulate "$@" ;;
     fuzz) need_sdk && fuzz "$@" ;;
-    soak) need_sdk && soak "$@" ;;
+    soak) soak "$@" ;;
     pack) need_sdk && pack ;;
     dist) need_sdk && dist "$@" ;;
     check-install) need_sdk && check_install ;;

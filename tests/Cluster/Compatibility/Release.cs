@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Compatibility;
@@ -13,16 +14,17 @@ internal sealed record Release(string Version, int Level)
             .Select(words => new Release(words[0], int.Parse(words[2], CultureInfo.InvariantCulture))),
     ];
 
-    public static TheoryData<string> Versions => [.. All.Select(release => release.Version)];
+    /// <summary>Those that build.sh builds: the newest, and all for the soak.</summary>
+    public static TheoryData<string> BuiltVersions =>
+        [.. All.TakeLast(Soak.Times(1, All.Count)).Select(release => release.Version)];
 
     /// <summary>Level 1 has no <c>trefoil start</c> and no backups. Its data is in the unit tests.</summary>
     public static TheoryData<string> ManagedVersions =>
         [.. All.Where(release => release.Level > 1).Select(release => release.Version)];
 
-    /// <summary>Its executable, which <c>./build.sh soak</c> builds; null without it.</summary>
-    public string? Program => Environment.GetEnvironmentVariable("TREFOIL_RELEASES") is { } folder
-        ? Path.Combine(folder, Version, "artifacts/launcher/current/trefoil")
-        : null;
+    /// <summary>Its executable, once build.sh has built it.</summary>
+    public string Program => Path.GetFullPath(
+        $"../../../releases/{Version}/artifacts/launcher/current/trefoil", AppContext.BaseDirectory);
 
     public static Release Of(string version) => All.Single(release => release.Version == version);
 

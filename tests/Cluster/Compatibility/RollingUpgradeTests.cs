@@ -6,17 +6,17 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 
 namespace Trefoil.Cluster.Compatibility;
 
-/// <summary>Runs against the build of each release.</summary>
+/// <summary>Runs against the build of a release. One node is rolled back, and in the soak all three.</summary>
 [Interop]
-[Trait(Soak.Trait, Soak.Only)]
+[Trait(Soak.Trait, "yes")]
 public sealed class RollingUpgradeTests
 {
     [Theory]
-    [MemberData(nameof(Release.Versions), MemberType = typeof(Release))]
+    [MemberData(nameof(Release.BuiltVersions), MemberType = typeof(Release))]
     public async Task An_upgrade_a_rollback_and_a_final_upgrade_under_load_lose_nothing(string version)
     {
         var (release, isManaged) = (Release.Of(version).Program, Release.Of(version).Level > 1);
-        Assert.SkipWhen(release is null, "TREFOIL_RELEASES names no folder with the builds of the releases");
+        Assert.SkipUnless(File.Exists(release), $"build.sh has not built release {version}");
         using var nodes = isManaged ? new SeededNodes("start", 3, seeds: 3)
             : new SeededNodes("serve", 3, seeds: 0, "--replication-mode", "quorum");
         nodes.All.ForEach(node => node.Program = release);
@@ -35,9 +35,10 @@ public sealed class RollingUpgradeTests
         await using var redis = await WriteLedger.ConnectAsync(nodes.All);
         var ledger = new WriteLedger(redis.GetDatabase());
 
-        foreach (var program in new[] { Tool.Trefoil, release, Tool.Trefoil })
+        var rolledBack = Soak.Times(1, 3);
+        foreach (var (program, count) in new[] { (Tool.Trefoil, rolledBack), (release, rolledBack), (Tool.Trefoil, 3) })
         {
-            foreach (var node in nodes.All)
+            foreach (var node in nodes.All.Take(count))
             {
                 await ReplaceAsync(node, program);
                 var isUpgraded = nodes.All.TrueForAll(each => each.Program == Tool.Trefoil);

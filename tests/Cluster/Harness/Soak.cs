@@ -6,7 +6,7 @@ internal static class Soak
     /// <summary>Trait of the tests that <c>./build.sh soak</c> runs in full.</summary>
     public const string Trait = "Soak";
 
-    /// <summary>Value of the trait for tests that vary what another one shows: only <c>./build.sh soak</c> runs them, so that a test run stays below twenty minutes.</summary>
+    /// <summary>Value of the trait for tests that vary what another one shows: only <c>./build.sh soak</c> runs them.</summary>
     public const string Only = "only";
 
     /// <summary>True under <c>./build.sh soak</c>.</summary>

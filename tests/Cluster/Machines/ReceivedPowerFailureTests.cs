@@ -6,7 +6,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 
 namespace Trefoil.Cluster.Machines;
 
-/// <summary>A class of its own, so that it runs beside <see cref="PowerFailureTests"/>.</summary>
+/// <summary>Machines lose power in a cluster that acknowledges keys before they are synced.</summary>
 [Interop]
 public sealed class ReceivedPowerFailureTests(ITestOutputHelper output)
 {

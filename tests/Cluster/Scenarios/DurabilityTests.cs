@@ -11,44 +11,18 @@ public sealed class DurabilityTests
 {
     private const int Writers = 4;
 
-    /// <summary>A test run kills three times for each policy, soak two hundred times.</summary>
-    [Theory]
-    [InlineData("always")]
-    [InlineData("everysec")]
+    [Fact]
     [Trait(Soak.Trait, "yes")]
-    public async Task Nothing_acknowledged_is_missing_after_kill_9_under_load(string policy)
-    {
-        using var node = ServedNode.Create("--appendfsync", policy, "--log-level", "info");
-        var random = new Random(20261121);
-        var written = new long[Writers];
-        for (var round = 0; round < Soak.Times(inTest: 3, inSoak: 200); round++)
-        {
-            await node.StartAsync();
-            using (var judge = new RawConnection(node.Port))
-            {
-                for (var writer = 0; writer < Writers; writer++)
-                {
-                    written[writer] = Kept(judge, writer, written[writer], $"round {round}, {policy}");
-                }
-            }
+    public Task With_appendfsync_always_nothing_acknowledged_is_missing_after_kill_9() => KillUnderLoadAsync("always");
 
-            var writers = Enumerable.Range(0, Writers).Select(writer => new Writer(node.Port, writer, written[writer])).ToArray();
-            var goal = random.Next(1, 4000);
-            Await(writers, goal);
-            await node.KillAsync();
-            for (var writer = 0; writer < Writers; writer++)
-            {
-                written[writer] = await writers[writer].EndedAsync();
-            }
-
-            Assert.True(written.Sum() > 0, "nobody wrote anything");
-        }
-    }
+    [Fact]
+    [Trait(Soak.Trait, "yes")]
+    public Task With_appendfsync_everysec_nothing_acknowledged_is_missing_after_kill_9() =>
+        KillUnderLoadAsync("everysec");
 
     [Fact]
     [Trait(Soak.Trait, Soak.Only)]
-    public Task Nothing_acknowledged_is_missing_after_kill_9_without_fsync() =>
-        Nothing_acknowledged_is_missing_after_kill_9_under_load("no");
+    public Task Without_fsync_nothing_acknowledged_is_missing_after_kill_9() => KillUnderLoadAsync("no");
 
     [Fact]
     [Interop]
@@ -93,6 +67,36 @@ public sealed class DurabilityTests
         Assert.Equal(1, code);
         Assert.Contains(Path.GetFileName(log), said, StringComparison.Ordinal);
         Assert.Contains("durable", said, StringComparison.Ordinal);
+    }
+
+    /// <summary>A test run kills three times, and the soak two hundred times.</summary>
+    private static async Task KillUnderLoadAsync(string policy)
+    {
+        using var node = ServedNode.Create("--appendfsync", policy, "--log-level", "info");
+        var random = new Random(20261121);
+        var written = new long[Writers];
+        for (var round = 0; round < Soak.Times(inTest: 3, inSoak: 200); round++)
+        {
+            await node.StartAsync();
+            using (var judge = new RawConnection(node.Port))
+            {
+                for (var writer = 0; writer < Writers; writer++)
+                {
+                    written[writer] = Kept(judge, writer, written[writer], $"round {round}, {policy}");
+                }
+            }
+
+            var writers = Enumerable.Range(0, Writers).Select(writer => new Writer(node.Port, writer, written[writer])).ToArray();
+            var goal = random.Next(1, 4000);
+            Await(writers, goal);
+            await node.KillAsync();
+            for (var writer = 0; writer < Writers; writer++)
+            {
+                written[writer] = await writers[writer].EndedAsync();
+            }
+
+            Assert.True(written.Sum() > 0, "nobody wrote anything");
+        }
     }
 
     /// <summary>Returns once so many more steps are acknowledged, or all writers have ended.</summary>

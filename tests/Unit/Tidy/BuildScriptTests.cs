@@ -21,6 +21,8 @@ public sealed class BuildScriptTests : IDisposable
         Script("bin/redis-benchmark", "exit 0");
         Directory.CreateDirectory(Path.Combine(_root, "tests/Unit"));
         Directory.CreateDirectory(Path.Combine(_root, "tests/Cluster"));
+        File.WriteAllText(
+            Path.Combine(_root, "tests/soak-parts.txt"), "# parts\nUnit A.B C.\nCluster D\nUnit A.\nUnit\nseeds 7 20\n");
     }
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
@@ -43,6 +45,37 @@ public sealed class BuildScriptTests : IDisposable
         Script("artifacts/bin/Unit/debug/Trefoil.Unit", "echo \"$*\"");
 
         Assert.Contains($" {filter} ", (await RunForLines(tier, "Unit")).Lines[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_parts_of_the_soak_are_numbered() => Assert.Equal(
+        ["1 Unit A.B C.", "2 Cluster D", "3 Unit A.", "4 Unit (all others)", "5 seeds 7 20"],
+        (await RunForLines("soak", "--list")).Lines);
+
+    [Theory]
+    [InlineData("1", "-method A.B* -method C.*")]
+    [InlineData("3", "-method- A.B* -method- C.* -method A.*")]
+    [InlineData("4", "-method- A.B* -method- C.* -method- A.*")]
+    public async Task A_soak_part_leaves_out_the_tests_of_earlier_parts(string part, string filter)
+    {
+        Script("artifacts/bin/Unit/debug/Trefoil.Unit", "echo \"soak=$TREFOIL_SOAK ${*//Trefoil.Unit./}\"");
+
+        var line = (await RunForLines("soak", "--part", part)).Lines[0];
+
+        Assert.StartsWith($"soak=1 -noLogo -noColor -longRunning 300 {filter} -xml ", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_whole_soak_goes_on_after_a_part_has_failed_and_names_it()
+    {
+        File.WriteAllText(Path.Combine(_root, "tests/soak-parts.txt"), "seeds 7 20\nUnit\n");
+        Script("trefoil", "exit 1");
+        Program("Unit", Good, 0);
+
+        var (exitCode, lines) = await RunForLines("soak");
+
+        Assert.Equal((1, "FAILED ./trefoil sim --seed 7 --seeds 20"), (exitCode, lines[0]));
+        Assert.Equal(["part 1 FAILED", "part 2 passed"], lines[^2..].Select(line => line.Split(" in ")[0]));
     }
 
     [Fact]
@@ -115,6 +148,11 @@ public sealed class BuildScriptTests : IDisposable
 
     [Theory]
     [InlineData("nonsense")]
+    [InlineData("soak", "--part")]
+    [InlineData("soak", "--part", "0")]
+    [InlineData("soak", "--part", "6")]
+    [InlineData("soak", "--part", "1,2")]
+    [InlineData("soak", "long")]
     [InlineData("test", "NoSuchProject")]
     [InlineData("dist", "no-such-platform")]
     [InlineData("bench", "no-such-benchmark")]
