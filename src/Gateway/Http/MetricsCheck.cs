@@ -12,6 +12,9 @@ internal sealed class MetricsCheck(Forwarder[] forwarders, Func<SeenCluster> clu
 {
     private const int MaxRemembered = 1000;
 
+    /// <summary>Longer than a probe: a node hashes passwords slowly, and one at a time.</summary>
+    private static readonly TimeSpan ForLogin = TimeSpan.FromSeconds(5);
+
     private readonly ConcurrentDictionary<string, bool> _allowed = []; // by the credentials' digests
     private volatile bool _wasRefused;
 
@@ -27,11 +30,12 @@ internal sealed class MetricsCheck(Forwarder[] forwarders, Func<SeenCluster> clu
                 ? [new("Authorization", credentials)]
                 : Array.Empty<KeyValuePair<string, string>>(),
         ];
+        var most = IsKnown(key) ? NodeCalls.ForProbe : ForLogin;
         foreach (var node in seen.Topology.Nodes.Where(node => !seen.Dead.Contains(node.Id)).Take(Forwarder.MostAttempts))
         {
             foreach (var forwarder in forwarders.Where(forwarder => forwarder.Route.PortOf(node).Port > 0))
             {
-                var answer = await forwarder.Calls.ProbeAsync(forwarder.Route.PortOf(node), "/metrics", headers);
+                var answer = await forwarder.Calls.ProbeAsync(forwarder.Route.PortOf(node), "/metrics", headers, most);
                 if (answer.Status is (200 or 401 or 403 or 429) and { } status)
                 {
                     Remember(key, status);
@@ -45,8 +49,10 @@ internal sealed class MetricsCheck(Forwarder[] forwarders, Func<SeenCluster> clu
             }
         }
 
-        return _allowed.ContainsKey(key) || !(_wasRefused || isGuarded()) ? 200 : 503;
+        return IsKnown(key) ? 200 : 503;
     }
+
+    private bool IsKnown(string key) => _allowed.ContainsKey(key) || !(_wasRefused || isGuarded());
 
     private void Remember(string key, int status)
     {

@@ -22,7 +22,7 @@ internal readonly record struct ProbeResult(HostPort Node, int? Status, string T
 internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, TlsDialer? tls) : IDisposable
 {
     /// <summary>A node that is there answers something easy in this time.</summary>
-    private static readonly TimeSpan ForProbe = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan ForProbe = TimeSpan.FromSeconds(1);
 
     private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
     {
@@ -174,10 +174,14 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
     public SilenceWatch Watch(Attempt attempt) => new(deadlines, () => IsThereAsync(attempt.Node), attempt.BeLate);
 
     /// <summary>Asks a node for a path that it answers at once.</summary>
-    public async Task<ProbeResult> ProbeAsync(HostPort node, string path, params KeyValuePair<string, string>[] headers)
+    public Task<ProbeResult> ProbeAsync(HostPort node, string path) => ProbeAsync(node, path, [], ForProbe);
+
+    /// <summary>Asks a node for a path, and gives up after <paramref name="most"/>.</summary>
+    public async Task<ProbeResult> ProbeAsync(
+        HostPort node, string path, KeyValuePair<string, string>[] headers, TimeSpan most)
     {
         using var attempt = new Attempt(node, CancellationToken.None);
-        using var late = deadlines.After(ForProbe, attempt.BeLate);
+        using var late = deadlines.After(most, attempt.BeLate);
         using var message = new HttpRequestMessage(HttpMethod.Get, $"http://{node}{path}");
         Array.ForEach(headers, header => message.Headers.TryAddWithoutValidation(header.Key, header.Value));
         try

@@ -241,6 +241,24 @@ public sealed class HttpGatewayTests
         Assert.Equal("half whole", await reading);
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(401)]
+    public async Task A_scrape_waits_for_a_node_that_is_slow_to_check_its_password(int verdict)
+    {
+        var clock = new FakeClock();
+        await using var node = new ScriptedApi(_ => null);
+        await using var gateway = await ServedGateway.StartAsync([node.Port], new() { IsGuarded = () => true }, clock);
+        var scrape = gateway.GetAsync("/metrics", ("Authorization", "Bearer password"));
+        await Eventually.True("the node is asked", () => node.Heard.Count == 1, TimeSpan.FromSeconds(20));
+
+        clock.Advance(TimeSpan.FromSeconds(4));
+        await node.SayAsync(ScriptedApi.Answer($"{verdict} Verdict"));
+
+        using var answer = await scrape;
+        Assert.Equal(verdict, (int)answer.StatusCode);
+    }
+
     [Fact]
     public async Task Another_node_is_asked_only_beside_a_read_that_is_slower_than_most()
     {
