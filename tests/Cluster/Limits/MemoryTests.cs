@@ -60,10 +60,11 @@ public sealed class MemoryTests
         client.Send([["RESTORE"u8.ToArray(), "list"u8.ToArray(), "0"u8.ToArray(), CompressedList(1000)]]);
         Assert.StartsWith("-OOM the result", Encoding.ASCII.GetString(client.ReadReply()), StringComparison.Ordinal);
 
-        // One key in ten stays, so no slab becomes empty by itself.
+        // One key in ten stays, so no slab becomes empty by itself. The others go in one command: if a pass of the
+        // defragmenter came between them, the holes made after it might be too few to start another.
         var (keys, small) = (Enumerable.Range(0, 20_000), new string('x', 1000));
         Send(client, keys.Select(key => new[] { "SET", $"k{key}", small }));
-        Send(client, keys.Where(key => key % 10 > 0).Select(key => new[] { "DEL", $"k{key}" }));
+        Send(client, [["DEL", .. keys.Where(key => key % 10 > 0).Select(key => $"k{key}")]]);
         await Eventually.See("purge", "less than 8 MiB", ResidentAsync, bytes => bytes < 8 << 20, TimeSpan.FromMinutes(1));
         Assert.Equal(2000, await CountAsync(node));
         Assert.Equal(small, await node.CallAsync("GET", "k19990"));
