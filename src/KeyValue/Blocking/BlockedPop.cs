@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Store;
 using Trefoil.Wire.Resp;
@@ -18,10 +19,42 @@ internal sealed class BlockedPop(Connection client, byte[][] keys, Taking taking
             || ((!SpansSlots || Client.Context.Store.IsStandalone) && !IsInFlight(target)));
 
     /// <inheritdoc/>
+    /// <remarks>As if the command ran again: the first of its keys that exists decides.</remarks>
     public override void Serve(
         SlotTable table, SlotLocks? locks, byte[] key, KeyEntry entry, RespWriter reply, long nowMs)
     {
+        if (FirstBefore(key, table, locks, nowMs) is { } first)
+        {
+            (table, key, entry) = (first.Table, first.Key, first.Table.Find(first.Key, nowMs));
+        }
+
+        if (!taking.Fits(entry))
+        {
+            reply.Error(DataErrors.WrongType);
+            return;
+        }
+
         var target = locks is not null && taking.Target is { } name ? locks.Join(SlotOf(name)) : table;
         taking.Take(table, key, entry, target, reply, nowMs);
+    }
+
+    /// <summary>The first existing key that was given before <paramref name="ready"/> and may be changed now.</summary>
+    private (SlotTable Table, byte[] Key)? FirstBefore(byte[] ready, SlotTable table, SlotLocks? locks, long nowMs)
+    {
+        if (SpansSlots && !Client.Context.Store.IsStandalone)
+        {
+            return null;
+        }
+
+        foreach (var key in Keys.TakeWhile(key => !key.AsSpan().SequenceEqual(ready)))
+        {
+            var home = SpansSlots ? locks!.Join(SlotOf(key)) : table;
+            if (!home.IsHeld && !IsInFlight(key) && home.Look(key, nowMs).Exists)
+            {
+                return (home, key);
+            }
+        }
+
+        return null;
     }
 }

@@ -32,6 +32,9 @@ internal static class ConversationScripts
         "1 EXPIRE {t}none 1", "2 BLPOP {t}e 0", "1 RPUSH {t}e a b", "1 LRANGE {t}e 0 -1", "2 BLMOVE {t}e {t}e LEFT RIGHT 0", "2 BRPOPLPUSH {t}e {t}e 0", "1 LRANGE {t}e 0 -1", "2 BLMPOP 0 1 {t}e LEFT COUNT 9",
         "2 CLIENT REPLY SKIP", "2 BLPOP {t}r 0", "1 RPUSH {t}r x", "2 PING", "2 CLIENT REPLY OFF", "2 BLPOP {t}r 0", "1 RPUSH {t}r x", "2 PING", "2 CLIENT REPLY ON", "1 LLEN {t}r",
         "2 BZPOPMIN {t}z {t}z 0", "3 BZPOPMAX {t}z 0", "1 ZADD {t}z 1.5 a", "1 ZADD {t}z nan a", "1 ZADD {t}z -inf b 3 c", "2 PING", "3 PING",
+        "2 BLPOP {t}w1 {t}w2 0", "3 BLPOP {t}w2 0", "1 SET {t}w1 x", "1 RPUSH {t}w2 a", "1 LLEN {t}w2",
+        "2 BZPOPMIN {t}w3 {t}w4 0", "1 MULTI", "1 ZADD {t}w4 1 a", "1 ZADD {t}w3 2 b", "1 EXEC", "1 ZCARD {t}w4",
+        "1 MULTI", "1 GET {a}", "1 GET {b}", "1 GET", "1 EXEC",
     ];
 
     public static (int Client, string[] Words) Parse(string line)

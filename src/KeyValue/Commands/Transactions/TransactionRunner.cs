@@ -46,13 +46,11 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
             return;
         }
 
-        // As in Redis a transaction that must not run here says so first, whatever else is wrong with it.
-        var slot = router.RouteAll(context, transaction);
-        if (slot != Router.Refused && transaction.IsAborted)
+        if (transaction.IsAborted)
         {
             context.Reply.Error("EXECABORT Transaction discarded because of previous errors."u8);
         }
-        else if (slot != Router.Refused)
+        else if (router.RouteAll(context, transaction) is not Router.Refused and var slot)
         {
             Start(context, new TransactionRun(transaction, slot)
             {

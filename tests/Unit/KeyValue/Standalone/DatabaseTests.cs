@@ -49,6 +49,20 @@ public sealed class DatabaseTests : IDisposable
         Assert.Equal("*2 $1 b $1 1", waiter.Resume().Flat());
     }
 
+    [Theory]
+    [InlineData("MULTI; RPUSH b 1; RPUSH a 2; EXEC", "*2 $1 a $1 2")]
+    [InlineData("SET a x; RPUSH b 1", "-WRONGTYPE")]
+    public void A_pop_that_wakes_goes_by_the_first_of_its_keys_that_exists(string commands, string reply)
+    {
+        using var waiter = _session.Another();
+        waiter.Call("BLPOP a b 0");
+
+        _session.Run(commands);
+
+        Assert.StartsWith(reply, waiter.Resume().Flat(), StringComparison.Ordinal);
+        Assert.Equal(":1", _session.Run("LLEN b"));
+    }
+
     [Fact]
     public void Moves_between_slots_wake_each_other()
     {
