@@ -13,6 +13,9 @@ internal static class SimulateCommand
     private const int DefaultSeeds = 500;
     private const int MostThreads = 256;
 
+    // A run that must have seen everything has at least so many seeds.
+    private const int EnoughSeeds = 100;
+
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(30);
 
     private static readonly Option<ulong?> Seed = new("--seed")
@@ -128,17 +131,11 @@ internal static class SimulateCommand
 
         using var process = Process.GetCurrentProcess();
         var (report, watch, told, busy) = (new SimulateReport(request, output), Stopwatch.StartNew(), TimeSpan.Zero, process.TotalProcessorTime);
-        using var threads = new SeedThreads(
-            request.FirstSeed, request.MostSeeds, request.Threads, seed => RunSeed(request, seed, trace));
+        using var threads = new SeedThreads(request.FirstSeed, request.Seeds, request.Threads, seed => RunSeed(request, seed, trace));
         foreach (var outcome in threads.Results(cancellation))
         {
             report.Add(outcome);
-            if (report.IsComplete)
-            {
-                break;
-            }
-
-            if (watch.Elapsed - told >= ProgressEvery)
+            if (watch.Elapsed - told >= ProgressEvery && report.Seen < request.Seeds)
             {
                 told = watch.Elapsed;
                 report.Progress(told);
@@ -148,9 +145,9 @@ internal static class SimulateCommand
         process.Refresh();
         report.Finish(watch.Elapsed, process.TotalProcessorTime - busy);
         return report.Seen < request.Seeds ? CliFailure.Failed($"sim: interrupted after {report.Seen} of {request.Seeds} seeds, {report.Failed.Count} of which failed.")
-            : report.Failed.Count > 0 ? CliFailure.Failed($"sim: {report.Failed.Count} of {report.Seen} seeds failed.")
-            : report.Missing is { Count: > 0 } missing
-                ? CliFailure.Failed($"sim: never happened in {report.Seen} seeds: {string.Join("; ", missing)}.")
+            : report.Failed.Count > 0 ? CliFailure.Failed($"sim: {report.Failed.Count} of {request.Seeds} seeds failed.")
+            : request.Seeds >= EnoughSeeds && request.Planted is null && request.Scenario.Name == ScenarioCatalog.Default && report.Missing is { Count: > 0 } missing
+                ? CliFailure.Failed($"sim: never happened in {request.Seeds} seeds: {string.Join("; ", missing)}.")
                 : null;
     }
 

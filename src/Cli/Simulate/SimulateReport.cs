@@ -22,14 +22,7 @@ internal sealed class SimulateReport(SimulateRequest request, TextWriter output)
     public int Seen => _seen;
 
     /// <summary>What must happen in a run of many seeds, and did not.</summary>
-    public IReadOnlyList<string> Missing =>
-        request.ExpectsAll ? [.. SimulationCounts.Expected.Where(name => _counts[name] == 0)] : [];
-
-    /// <summary>No further seed is needed.</summary>
-    public bool IsComplete =>
-        _seen >= request.MostSeeds || (_seen >= request.Seeds && (_failed.Count > 0 || Missing.Count == 0));
-
-    private int Total => Math.Max(_seen, request.Seeds);
+    public IReadOnlyList<string> Missing => [.. SimulationCounts.Expected.Where(name => _counts[name] == 0)];
 
     /// <summary>Takes in a seed, and tells at once when something objected to it.</summary>
     public void Add(SeedOutcome outcome)
@@ -46,17 +39,12 @@ internal sealed class SimulateReport(SimulateRequest request, TextWriter output)
         {
             output.WriteLine($"seed {outcome.Result.Seed}: passed; trace hash {outcome.Result.TraceHash:x16}{(outcome.SecondHash is null ? "" : ", same on the second run")}");
         }
-
-        if (_seen == request.Seeds && !IsComplete)
-        {
-            output.WriteLine($"up to {request.MostSeeds - _seen} more seeds run, to see: {string.Join("; ", Missing)}");
-        }
     }
 
     /// <summary>One calm line now and then while a long run goes on.</summary>
     public void Progress(TimeSpan elapsed) => output.WriteLine(string.Create(
         CultureInfo.InvariantCulture,
-        $"{_seen,6} of {Total} seeds, {_failed.Count} failed, {_virtualTime.TotalHours:F1} cluster-hours, {elapsed.TotalMinutes:F1} minutes"));
+        $"{_seen,6} of {request.Seeds} seeds, {_failed.Count} failed, {_virtualTime.TotalHours:F1} cluster-hours, {elapsed.TotalMinutes:F1} minutes"));
 
     /// <summary>The counts, and the figures of the whole run.</summary>
     public void Finish(TimeSpan elapsed, TimeSpan processor)
@@ -72,7 +60,7 @@ internal sealed class SimulateReport(SimulateRequest request, TextWriter output)
 
         var (hours, minutes) = (_virtualTime.TotalHours, Math.Max(processor.TotalMinutes, 1e-9));
         output.WriteLine();
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{_seen - _failed.Count,12}  of {Total} seeds passed{(request.Twice ? ", each with the same trace twice" : "")}"));
+        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{_seen - _failed.Count,12}  of {request.Seeds} seeds passed{(request.Twice ? ", each with the same trace twice" : "")}"));
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{hours,12:F1}  virtual cluster-hours"));
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{minutes,12:F1}  CPU minutes, {elapsed.TotalMinutes:F1} minutes on {request.Threads} {(request.Threads == 1 ? "thread" : "threads")}"));
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{hours / minutes,12:F1}  cluster-hours per CPU minute"));

@@ -9,9 +9,6 @@ namespace Trefoil.Cli.Simulate;
 /// <summary>What <c>trefoil sim</c> was asked for.</summary>
 internal sealed record SimulateRequest
 {
-    private const int EnoughSeeds = 100;
-    private const int SpareSeeds = 500;
-
     public required Scenario Scenario { get; init; }
 
     public required ulong FirstSeed { get; init; }
@@ -31,12 +28,6 @@ internal sealed record SimulateRequest
 
     /// <summary>A mistake that is put around the code under test; null for none.</summary>
     public PlantedBug? Planted { get; init; }
-
-    /// <summary>The run fails unless every expected kind of fault and progress occurs.</summary>
-    public bool ExpectsAll => Seeds >= EnoughSeeds && Planted is null && Scenario.Name == ScenarioCatalog.Default;
-
-    /// <summary>The rarest expected event comes in one seed of 60, so a run that misses one may go on.</summary>
-    public int MostSeeds => ExpectsAll ? Seeds + SpareSeeds : Seeds;
 
     /// <summary>The options of one of the seeds.</summary>
     public SimulationOptions OptionsOf(ulong seed)

@@ -121,32 +121,6 @@ public sealed class SimulateTests
         Golden.Check("Simulator", "report", Regex.Replace(told, @"(?m)^[a-z]+\n\n", ""));
     }
 
-    [Theory]
-    [InlineData(7, 0, 100, false)]
-    [InlineData(130, 0, 130, false)]
-    [InlineData(130, 7, 100, true)]
-    [InlineData(601, 0, 600, true)]
-    public void A_long_run_goes_on_until_every_event_is_seen_a_seed_fails_or_500_more_have_run(
-        ulong seedWithAll, ulong failingSeed, int seeds, bool isMissing)
-    {
-        var scenario = ScenarioCatalog.Find("all-layers")!;
-        var request = new SimulateRequest { Scenario = scenario, FirstSeed = 1, Seeds = 100, Threads = 1 };
-        var report = new SimulateReport(request, TextWriter.Null);
-
-        for (ulong seed = 1; !report.IsComplete; seed++)
-        {
-            var result = Passed(seed).Result with { Failure = seed == failingSeed ? "two leaders" : null };
-            foreach (var name in seed == seedWithAll ? SimulationCounts.Expected : [])
-            {
-                result.Counts.Add(name);
-            }
-
-            report.Add(new(result, null));
-        }
-
-        Assert.Equal((seeds, isMissing), (report.Seen, report.Missing.Count > 0));
-    }
-
     private static SeedOutcome Passed(ulong seed)
     {
         var counts = new SimulationCounts();
