@@ -35,6 +35,7 @@ internal static class ConversationScripts
         "2 BLPOP {t}w1 {t}w2 0", "3 BLPOP {t}w2 0", "1 SET {t}w1 x", "1 RPUSH {t}w2 a", "1 LLEN {t}w2",
         "2 BZPOPMIN {t}w3 {t}w4 0", "1 MULTI", "1 ZADD {t}w4 1 a", "1 ZADD {t}w3 2 b", "1 EXEC", "1 ZCARD {t}w4",
         "1 MULTI", "1 GET {a}", "1 GET {b}", "1 GET", "1 EXEC",
+        "1 WATCH {a}w", "1 MULTI", "1 GET {a}", "1 GET {b}", "2 SET {a}w x", "1 EXEC",
     ];
 
     public static (int Client, string[] Words) Parse(string line)

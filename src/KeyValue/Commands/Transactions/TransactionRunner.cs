@@ -22,7 +22,6 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         transaction.IsStandalone |= isStandalone;
         if (!transaction.IsAborted && !context.Client.HasBrokenWatch)
         {
-            // Of a transaction that is void already no more is kept, as in Redis, where this shows: what was kept must be of one slot.
             transaction.Add(context.Keep(spec));
         }
 
@@ -44,6 +43,11 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
         {
             context.Reply.Error("ERR EXEC without MULTI"u8);
             return;
+        }
+
+        if (client.HasBrokenWatch)
+        {
+            transaction.DropCommands(); // None will run, so their slots do not matter.
         }
 
         if (transaction.IsAborted)
