@@ -12,7 +12,7 @@ namespace Trefoil.Simulator;
 internal sealed partial record FaultPlan
 {
     /// <summary>Draws a plan.</summary>
-    public static FaultPlan Draw(Prng random, TimeSpan phase, int nodes)
+    public static FaultPlan Draw(Prng random, TimeSpan phase, int nodes, bool hasClaims = false)
     {
         var plan = DrawNetwork(random);
         if (nodes >= 4)
@@ -20,6 +20,9 @@ internal sealed partial record FaultPlan
             // Either may cost one node for good, and two are too many.
             var fate = random.Below(4);
             plan = plan with { GoneAt = fate == 0 ? random.Between(phase / 4, phase * 0.8) : null, BitFlips = fate == 1 ? Every(random, 1, 5, 20) : null };
+
+            // Few seeds have claims. At the common rate, hundreds of seeds can pass without damaging their store.
+            plan = hasClaims && fate == 2 ? plan with { BitFlips = TimeSpan.FromSeconds(3) } : plan;
         }
 
         var (mode, durable) = (random.Below(6) switch { 0 => "asynchronous", 1 => "synchronous", _ => "quorum" }, random.Chance(0.5));

@@ -40,7 +40,7 @@ public sealed class Simulation
         _trace = new Trace(options.Trace);
         var random = new Prng(options.Seed);
         var count = options.Nodes > 0 ? options.Nodes : 3 + random.Below(5);
-        Plan = FaultPlan.Draw(random.Fork(), options.FaultPhase, count);
+        Plan = FaultPlan.Draw(random.Fork(), options.FaultPhase, count, options.Ranges);
         Plan = options.Scenario?.Over(Plan, options.Seed) ?? Plan;
         Plan = options.CrashStep is null ? Plan : Plan.Quiet();
         Plan = options.Ranges ? Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. RangeOperators.SettingsOf(options.Seed)] } } : Plan;

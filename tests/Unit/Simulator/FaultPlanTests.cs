@@ -49,11 +49,20 @@ public sealed class FaultPlanTests
     {
         for (ulong seed = 1; seed <= 200; seed++)
         {
-            var plan = FaultPlan.Draw(new Prng(seed), TimeSpan.FromMinutes(1), 3 + (int)(seed % 5));
+            var plan = FaultPlan.Draw(new Prng(seed), TimeSpan.FromMinutes(1), 3 + (int)(seed % 5), seed % 2 == 0);
 
             Assert.True(plan.BitFlips is null || (plan.GoneAt is null && seed % 5 > 0));
         }
     }
+
+    [Theory]
+    [InlineData(false, 200, 300)]
+    [InlineData(true, 450, 550)]
+    public void Seeds_with_claims_flip_bits_twice_as_often(bool hasClaims, int least, int most) => Assert.InRange(
+        Enumerable.Range(1, 1000).Count(seed =>
+            FaultPlan.Draw(new Prng((ulong)seed), TimeSpan.FromMinutes(1), 5, hasClaims).BitFlips is not null),
+        least,
+        most);
 
     private static IEnumerable<PropertyInfo> Kinds => typeof(FaultPlan).GetProperties(BindingFlags.Public | BindingFlags.Instance).Where(each => each.PropertyType == typeof(TimeSpan?));
 
