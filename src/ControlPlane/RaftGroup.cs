@@ -15,6 +15,7 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
     // ticked, because a demoted voter that never learnt of the change would campaign for ever.
     private bool _dormant;
     private ulong _beaconTerm;
+    private TimeSpan _leaderHeardAt = local.Now;
     private IReadOnlyList<NodeId> _beaconVoters = [];
     private (Configuration? Configuration, IReadOnlyList<NodeRecord>? Nodes) _votersOf;
     private IReadOnlyList<NodeId> _voters = [];
@@ -32,6 +33,9 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
 
     /// <summary>True for a voter or learner, whose topology comes through Raft.</summary>
     public bool KeepsLog => Active is { } raft && raft.Configuration.IsMember(local.Identity.MemberId);
+
+    /// <summary>True for a member without a log that missed three beacons. A voter would know no leader then.</summary>
+    public bool IsLeaderSilent => !KeepsLog && !IsLeader && local.Now - _leaderHeardAt > 3 * local.Config.Beacon;
 
     public ulong Term => Node?.Term ?? _beaconTerm;
 
@@ -112,6 +116,8 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
         }
     }
 
+    public void NoteLeaderHeard() => _leaderHeardAt = local.Now;
+
     /// <summary>Records the term and the voters; false unless the deltas come from the newest leader heard.</summary>
     public bool AcceptBeacon(ControlMessage.Deltas deltas)
     {
@@ -121,6 +127,7 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
         }
 
         (_beaconTerm, _beaconVoters) = (deltas.Term, deltas.Voters);
+        NoteLeaderHeard();
 
         // Only a beacon as new as our own configuration can know better: an older one is from before we voted, and a
         // sole voter that believed it would never wake again.
@@ -173,6 +180,7 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
     {
         (LeaderHint, _beaconTerm, _beaconVoters) = (NodeId.None, 0, []);
         _heardAt.Clear();
+        NoteLeaderHeard();
     }
 
     private NodeId NodeOf(ulong member) => RecordOf(member)?.Id ?? NodeId.None;

@@ -30,7 +30,8 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
     /// <summary>As a primary, asks at once in a new epoch, then periodically. One whose disk hangs lets a replica take over.</summary>
     public void RequestLease(bool isOffered)
     {
-        if (isOffered || LedShard is not { } shard || (local.IsDiskStalled && shard.ReplicaSet.Count > 1))
+        if (isOffered || LedShard is not { } shard || (local.IsDiskStalled && shard.ReplicaSet.Count > 1)
+            || IsCutOff(shard))
         {
             _requestedEpoch = 0;
             return;
@@ -63,6 +64,7 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
 
     public void TakeLease(ControlMessage.LeaseGrant grant)
     {
+        group.NoteLeaderHeard();
         if (_requests.Remove(grant.Token, out var sent) && LedShard?.Epoch == grant.Epoch)
         {
             local.Emit(new ControlEffect.Lease(grant.Epoch, sent + Lease));
@@ -131,9 +133,15 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
         {
             elections.TakePosition(local.Id, message);
         }
-        else
+        else if (!IsCutOff(shard))
         {
             group.SendToLeader(message);
         }
     }
+
+    /// <summary>
+    /// The leader's messages do not arrive, and another member could serve. If this node's still arrive, its requests
+    /// would prevent a failover, and its position could win an election, although it never receives a lease.
+    /// </summary>
+    private bool IsCutOff(ShardRecord shard) => group.IsLeaderSilent && shard.ReplicaSet.Count > 1;
 }

@@ -75,6 +75,31 @@ public sealed class FailoverTests
         Assert.Equal(bench[replica].Core.Topology.ShardOf(ControlBench.IdOf(replica))!.Epoch, bench[replica].Lease.Epoch);
     }
 
+    [Theory]
+    [InlineData("follower")]
+    [InlineData("observer")]
+    public void A_primary_that_the_leader_cannot_send_to_is_replaced_and_may_serve_again_later(string role)
+    {
+        var bench = ControlBench.Of(6);
+        var leader = LeaderOf(bench);
+        var primary = Enumerable.Range(0, 6).First(node => bench[node].Core.Status().Role == role);
+        var replica = Enumerable.Range(0, 6).First(node => node != leader && node != primary);
+        AddReplica(bench, leader, primary, replica);
+
+        foreach (var (deaf, successor) in new[] { (primary, replica), (replica, primary) })
+        {
+            bench.Cut = (from, to) => from == leader && to == deaf;
+            var (cutAt, version) = (bench.Now, bench[leader].Core.Topology.Version);
+
+            var servesAt = RunUntil(bench, () => bench[successor].Lease.Epoch > version);
+
+            Assert.InRange((servesAt - cutAt).TotalSeconds, 1.5, 4);
+            Assert.True(bench[deaf].Lease.Until < servesAt);
+            bench.Cut = (_, _) => false;
+            PutInSet(bench, leader, primary, replica);
+        }
+    }
+
     [Fact]
     public void A_node_timeout_delays_the_failover_and_leaves_the_lease_as_it_is()
     {
@@ -249,16 +274,27 @@ public sealed class FailoverTests
     private static ControlBench WithReplica(out int leader, out int primary, out int replica, bool leaderIsPrimary = false)
     {
         var bench = ControlBench.Of(5);
-        var at = leader = LeaderOf(bench);
+        leader = LeaderOf(bench);
         (primary, replica) = TwoBeside(leader);
         primary = leaderIsPrimary ? leader : primary;
+        AddReplica(bench, leader, primary, replica);
+        return bench;
+    }
+
+    private static void AddReplica(ControlBench bench, int at, int primary, int replica)
+    {
         var (p, r) = (ControlBench.IdOf(primary), ControlBench.IdOf(replica));
         bench.Await(bench.Propose(at, id => new TopologyCommand.Replicate(id, r, p)), at);
+        PutInSet(bench, at, primary, replica);
+    }
+
+    private static void PutInSet(ControlBench bench, int at, int primary, int replica)
+    {
+        var (p, r) = (ControlBench.IdOf(primary), ControlBench.IdOf(replica));
         var shard = bench[at].Core.Topology.ShardOf(p)!;
         var change = new TopologyCommand.ChangeReplicaSet(default, shard.Id, shard.ConfigVersion, [.. new[] { p, r }.Order()], ReplicationMode.Quorum);
         Assert.IsType<CommandResult.Done>(bench.Await(bench.Propose(at, id => change with { Request = id }), at));
         bench.Run(TimeSpan.FromSeconds(1));
-        return bench;
     }
 
     private static (int First, int Second) TwoBeside(int leader)
@@ -268,7 +304,7 @@ public sealed class FailoverTests
     }
 
     private static int LeaderOf(ControlBench bench) =>
-        Enumerable.Range(0, 5).First(node => bench[node].Core.Status().Role == "leader");
+        Enumerable.Range(0, 6).First(node => bench[node].Core.Status().Role == "leader");
 
     private static TimeSpan RunUntil(ControlBench bench, Func<bool> condition)
     {
