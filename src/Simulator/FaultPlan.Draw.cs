@@ -22,7 +22,7 @@ internal sealed partial record FaultPlan
             plan = plan with { GoneAt = fate == 0 ? random.Between(phase / 4, phase * 0.8) : null, BitFlips = fate == 1 ? Every(random, 1, 5, 20) : null };
 
             // Few seeds have claims. At the common rate, hundreds of seeds can pass without damaging their store.
-            plan = hasClaims && fate == 2 ? plan with { BitFlips = TimeSpan.FromSeconds(3) } : plan;
+            plan = hasClaims && fate == 3 ? plan with { BitFlips = TimeSpan.FromSeconds(3) } : plan;
         }
 
         var (mode, durable) = (random.Below(6) switch { 0 => "asynchronous", 1 => "synchronous", _ => "quorum" }, random.Chance(0.5));
