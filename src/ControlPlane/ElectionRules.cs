@@ -13,10 +13,12 @@ internal sealed record ElectionOutcome(NodeId Winner, IReadOnlyList<NodeId> Repl
     public bool LacksWitnesses { get; init; }
 
     /// <summary>One line for the log.</summary>
-    public string Describe(ShardRecord shard) =>
+    public string Describe(ShardRecord shard, bool holdsKeys) =>
         $"{Winner} to lead shard {shard.Id} in epoch {shard.Epoch}, replica set of {ReplicaSet.Count}, before it {shard.Primary}"
         + (shard.IsForced ? $"; forced: at least {MayLose} records may be lost"
-            : LacksWitnesses ? "; too few witnesses: acknowledged writes may be lost" : "");
+            : !LacksWitnesses ? ""
+            : holdsKeys ? "; too few witnesses: acknowledged writes may be lost"
+            : "; too few witnesses, but the shard has no keys");
 }
 
 /// <summary>Decides elections: a pure function of the shard and of what its members said (correctness.md, 1).</summary>

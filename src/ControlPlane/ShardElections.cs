@@ -87,13 +87,14 @@ internal sealed class ShardElections(
     /// <summary>A possible loss is committed first, so that no primary serves before it is on record.</summary>
     private void Promote(ShardRecord shard, ElectionOutcome won)
     {
-        if (won.LacksWitnesses && local.Topology.HoldsKeys(shard))
+        var holdsKeys = local.Topology.HoldsKeys(shard);
+        if (won.LacksWitnesses && holdsKeys)
         {
             var nowMs = local.Config.StartedAtMs + (long)local.Now.TotalMilliseconds;
             proposals.Propose(new PossibleLoss(shard.Id, shard.Epoch, nowMs).Command(local.NextRequest()));
         }
 
-        local.Note(ControlEvent.Promoting, won.Describe(shard));
+        local.Note(ControlEvent.Promoting, won.Describe(shard, holdsKeys));
         proposals.Propose(
             new TopologyCommand.Promote(local.NextRequest(), shard.Id, shard.Epoch, won.Winner, won.ReplicaSet));
     }

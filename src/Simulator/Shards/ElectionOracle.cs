@@ -31,8 +31,10 @@ internal sealed class ElectionOracle(Simulation world)
         var words = detail.Split(' ', ',');
         var (winner, epoch) = (words[0], ulong.Parse(words[7], CultureInfo.InvariantCulture));
         var topology = leader.Control.Topology;
-        if (detail.EndsWith("may be lost", StringComparison.Ordinal) && NodeId.TryParse(words[4], out var id))
+        var losesKeys = detail.EndsWith("may be lost", StringComparison.Ordinal);
+        if ((losesKeys || detail.EndsWith("no keys", StringComparison.Ordinal)) && NodeId.TryParse(words[4], out var id))
         {
+            world.Counts.Add(SimulationCounts.Progress.LossesReported, losesKeys ? 1 : 0);
             world.Oracles.Shards.ReportedLoss(topology.ClusterId, id, epoch);
         }
 

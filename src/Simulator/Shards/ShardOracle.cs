@@ -107,11 +107,7 @@ internal sealed class ShardOracle(Simulation world)
     }
 
     /// <summary>A leader says that the winner of this election may lack acknowledged records. No other may.</summary>
-    public void ReportedLoss(ClusterId cluster, NodeId shard, ulong epoch)
-    {
-        world.Counts.Add(SimulationCounts.Progress.LossesReported);
-        _mayHaveLost[(cluster, shard)] = epoch;
-    }
+    public void ReportedLoss(ClusterId cluster, NodeId shard, ulong epoch) => _mayHaveLost[(cluster, shard)] = epoch;
 
     /// <summary>What it holds is no longer what it said: it is replaced, or its disk was damaged.</summary>
     public void Unsaid(SimulatedNode node) => _said.Remove(node.Index);

@@ -175,6 +175,28 @@ public sealed class FailoverTests
         Assert.True(next.Epoch > shard.Epoch && !next.IsElecting);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_election_without_witnesses_warns_of_a_loss_only_if_the_shard_has_slots(bool hasSlots)
+    {
+        var bench = ControlBench.Of(1);
+        var (node, id) = (bench[0], ControlBench.IdOf(0));
+        if (hasSlots)
+        {
+            bench.Await(bench.Propose(0, request => new TopologyCommand.AssignSlots(request, id, [new(0, 9)])), 0);
+        }
+
+        node.Position = node.Position with { IsIncomplete = true };
+        var epoch = node.Core.Topology.ShardOf(id)!.Epoch;
+        bench.Handle(0, new ControlInput.EpochDeclined(node.Core.Identity.Cluster, epoch));
+        bench.Run(TimeSpan.FromSeconds(1));
+
+        var line = node.Performed.OfType<ControlEffect.Note>().Last(note => note.Event == ControlEvent.Promoting).Detail;
+        Assert.Contains("too few witnesses", line, StringComparison.Ordinal);
+        Assert.Equal(hasSlots, line.Contains("may be lost", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_shard_whose_replica_is_not_in_the_set_waits_for_its_primary()
     {
