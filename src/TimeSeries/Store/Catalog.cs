@@ -132,7 +132,7 @@ internal sealed partial class Catalog
                 Drop(policy, lsn);
                 break;
             case CatalogRecord.DropSeries(var numbers):
-                Drop([.. numbers.Select(FindSeries).OfType<Series>()], lsn);
+                Drop([.. numbers.Distinct().Select(FindSeries).OfType<Series>()], lsn);
                 break;
             case CatalogRecord.DeletePoints(var numbers, var from, var to):
                 foreach (var series in numbers.Select(FindSeries).OfType<Series>())

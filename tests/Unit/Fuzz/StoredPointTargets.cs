@@ -20,6 +20,9 @@ internal static class StoredPointTargets
     private static readonly TimeSeriesOptions Options = SeriesWorld.Small with { KeepsPlacement = true };
     private static readonly string[] Points = ["m,h=a f=1.5,n=2i,s=text,b=true 10", "m,h=b f=0.1234567891 20"];
 
+    /// <summary>A record that drops two series, both of them number 1.</summary>
+    private static readonly byte[] DropTwice = [5, 2, 1, 0];
+
     /// <summary>Records that are replayed into a store, which is then read and sealed.</summary>
     public static FuzzTarget Records() => new(input =>
     {
@@ -36,7 +39,7 @@ internal static class StoredPointTargets
         Examples =
         [
             .. from log in new[] { null, Placement }.Select(LogOfWrite)
-               from change in FuzzTarget.FromGolden("TimeSeries", "log-records").Skip(1)
+               from change in FuzzTarget.FromGolden("TimeSeries", "log-records").Skip(1).Append(DropTwice)
                select LogTargets.Join([.. log, RecordOf(change), log[^1]]),
         ],
     };
