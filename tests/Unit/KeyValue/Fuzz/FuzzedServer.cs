@@ -52,9 +52,15 @@ internal sealed class FuzzedServer : IDisposable
         while (true)
         {
             var state = client.Loop.Run(bytes, ref start, arrived);
-            if (client.Streaming is not null)
+            if (client.Streaming is { } snapshot)
             {
                 Hang(); // SYNC by accident: what follows is no RESP.
+
+                // Wait for its thread, which would free blocks that later writes allocate. HeapWatch counts one thread.
+                while (snapshot.NextAsync().AsTask().GetAwaiter().GetResult() is not null)
+                {
+                }
+
                 return null;
             }
 
