@@ -126,7 +126,8 @@ internal sealed class Router(KeyValueServer server)
             flags |= command.Spec.Flags & ~CommandFlags.Asking;
             if (command.Slot >= 0 && slot >= 0 && command.Slot != slot && !view.IsStandalone)
             {
-                return CrossSlot(context, slot, view);
+                // After a broken watch nothing runs, and EXEC answers nil.
+                return context.Client.HasBrokenWatch ? Keyless : CrossSlot(context, slot, view);
             }
 
             slot = Math.Max(slot, command.Slot);

@@ -32,8 +32,6 @@ internal sealed class Transaction
     /// <summary>The database of the last queued SELECT; null if there is none.</summary>
     public int? Selected { get; private set; }
 
-    public void DropCommands() => _commands.Clear();
-
     public void Add(QueuedCommand command)
     {
         if (command.Spec.Name == "select"

@@ -45,11 +45,6 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
             return;
         }
 
-        if (client.HasBrokenWatch)
-        {
-            transaction.DropCommands(); // None will run, so their slots do not matter.
-        }
-
         if (transaction.IsAborted)
         {
             context.Reply.Error("EXECABORT Transaction discarded because of previous errors."u8);
