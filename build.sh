@@ -18,7 +18,7 @@ usage: ./build.sh COMMAND
   test [PROJECT]...     the tests that need only the SDK (PROJECT: Unit, Cluster); ends with 'N passed, N failed, N skipped'
   interop [PROJECT]...  the tests that need outside programs, public test data, network namespaces or loop mounts; ends the same way
   all [PROJECT]...      'test' and 'interop' in one run, which is shorter than both
-  tools                 installs now what 'check' and 'interop' would install
+  tools                 installs now what 'check' and 'interop' would install, and builds the last release
   format                puts the formatting right
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
   fuzz [SECONDS]        every parser for so long (10), guided by coverage, under a memory cap of 1 GiB
@@ -296,17 +296,28 @@ build_releases() {
     done < <(grep -v '^#' tests/Cluster/Compatibility/releases.txt | tail -n "$1")
 }
 
+tools() {
+    local linters
+    mapfile -t linters < <(build/lint.sh packages)
+    need_packages "${linters[@]}" "${interop_packages[@]}"
+    need_deploy_tools
+    build_releases 1
+}
+
 soak_parts() { grep -v '^#' tests/soak-parts.txt; }
 
-# The runner's filter for part NUMBER of PROJECT. It leaves out what earlier parts have, so each test is in one part.
+# The runner's filter for part NUMBER, which is PROJECT PREFIX... It leaves out the tests of other lines above it.
 soak_filter() {
-    soak_parts | awk -v part="$1" -v project="$2" 'NR <= part && $1 == project {
-        for (i = 2; i <= NF; i++) printf "%s\nTrefoil.%s.%s*\n", NR == part ? "-method" : "-method-", project, $i }'
+    soak_parts | awk -v part="$1" -v project="$2" -v line="${*:2}" '
+        NR == part || (NR < part && $1 == project && $0 != line) {
+            for (i = 2; i <= NF; i++) printf "%s\nTrefoil.%s.%s*\n", NR == part ? "-method" : "-method-", project, $i
+        }'
 }
 
 soak_tests() {
-    local number=$1 project=$2 prefixes=" ${*:3}" filter
-    mapfile -t filter < <(soak_filter "$number" "$project")
+    local project=$2 prefixes=" ${*:3}" filter shares
+    mapfile -t filter < <(soak_filter "$@")
+    shares=$(soak_parts | grep -cxF "${*:2}")
     build -p:RunAnalyzers=false
     if [[ $project == Cluster ]]; then
         need_packages "${interop_packages[@]}" shellcheck flake8 mypy librocksdb7.8 # release 0.1.0 loads that RocksDB
@@ -315,7 +326,8 @@ soak_tests() {
         if [[ $prefixes == *" Import."* ]]; then need_redis8; fi
         use_launcher
     fi
-    TREFOIL_SOAK=1 TREFOIL_TEST_IO_THREADS=${TREFOIL_TEST_IO_THREADS:-4} run_tests "$project" "${filter[@]}"
+    TREFOIL_SOAK=1 TREFOIL_SOAK_SHARES=$shares TREFOIL_TEST_IO_THREADS=${TREFOIL_TEST_IO_THREADS:-4} \
+        run_tests "$project" "${filter[@]}"
 }
 
 count_as_test() {
@@ -476,7 +488,7 @@ if (($# > 0)); then shift; fi
 case $command in
     check) check ;;
     test | interop | all) tier=$command && run_test_projects "$@" ;;
-    tools) mapfile -t linters < <(build/lint.sh packages) && need_packages "${linters[@]}" "${interop_packages[@]}" && need_deploy_tools ;;
+    tools) need_sdk && tools ;;
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && simulate "$@" ;;
     fuzz) need_sdk && fuzz "$@" ;;

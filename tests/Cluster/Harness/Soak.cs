@@ -14,4 +14,11 @@ internal static class Soak
 
     /// <summary>Repetitions: <paramref name="inTest"/>, or <paramref name="inSoak"/> under soak.</summary>
     public static int Times(int inTest, int inSoak) => IsOn ? inSoak : inTest;
+
+    /// <summary>As <see cref="Times"/>, divided among the parts that share a line of <c>soak-parts.txt</c>.</summary>
+    public static int Share(int inTest, int inSoak)
+    {
+        var shares = int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_SOAK_SHARES"), out var count) ? count : 1;
+        return Times(inTest, (inSoak + shares - 1) / shares);
+    }
 }

@@ -47,7 +47,7 @@ public sealed class PowerFailureTests(ITestOutputHelper output)
     {
         await using var room = await MachineRoom.OpenAsync(AckModes.Default);
         var cuts = new PowerCuts(room, output);
-        for (var round = 0; round < Soak.Times(2, 50); round++)
+        for (var round = 0; round < Soak.Share(2, 50); round++)
         {
             await (round == 0 ? cuts.FailAsync(3) : cuts.FailUpToAsync(Soak.Times(2, 3)));
 

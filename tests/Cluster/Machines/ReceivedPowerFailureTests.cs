@@ -16,7 +16,7 @@ public sealed class ReceivedPowerFailureTests(ITestOutputHelper output)
     {
         await using var room = await MachineRoom.OpenAsync(AckModes.Received);
         var cuts = new PowerCuts(room, output);
-        for (var round = 0; round < Soak.Times(2, 50); round++)
+        for (var round = 0; round < Soak.Share(2, 50); round++)
         {
             await cuts.FailAsync(1);
 

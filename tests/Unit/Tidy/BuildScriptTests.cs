@@ -65,6 +65,19 @@ public sealed class BuildScriptTests : IDisposable
         Assert.StartsWith($"soak=1 -noLogo -noColor -longRunning 300 {filter} -xml ", line, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("1", "1 -method A*")]
+    [InlineData("3", "2 -method- A* -method B*")]
+    public async Task Parts_with_the_same_line_share_its_tests(string part, string sharesAndFilter)
+    {
+        File.WriteAllText(Path.Combine(_root, "tests/soak-parts.txt"), "Unit A\nUnit B\nUnit B\n");
+        Script("artifacts/bin/Unit/debug/Trefoil.Unit", "shift 4; echo \"$TREFOIL_SOAK_SHARES ${*//Trefoil.Unit./}\"");
+
+        var line = (await RunForLines("soak", "--part", part)).Lines[0];
+
+        Assert.StartsWith($"{sharesAndFilter} -xml ", line, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_whole_soak_goes_on_after_a_part_has_failed_and_names_it()
     {
@@ -76,6 +89,29 @@ public sealed class BuildScriptTests : IDisposable
 
         Assert.Equal((1, "FAILED ./trefoil sim --seed 7 --seeds 20"), (exitCode, lines[0]));
         Assert.Equal(["part 1 FAILED", "part 2 passed"], lines[^2..].Select(line => line.Split(" in ")[0]));
+    }
+
+    [Theory]
+    [InlineData("0000000aff", 1, 0, "3 passed, 0 failed, 0 skipped")]
+    [InlineData("fffffffe00", 5, 1, "2 passed, 1 failed, 0 skipped")]
+    public async Task CI_runs_and_counts_the_soak_part_of_its_commit(string commit, int part, int exitCode, string sum)
+    {
+        Script(".ci/run", File.ReadAllText(Repository.PathOf(".ci/run")));
+        Script("bin/git", $"echo {commit}");
+        Script("build/ui.sh", "exit 0");
+        Script("trefoil", "exit 0");
+        Script("build.sh", """
+            case $* in
+                'soak --list') seq 5 ;;
+                'soak --part 5') echo '0 passed, 1 failed, 0 skipped' && exit 1 ;;
+                test | interop | 'soak --part 1') echo '1 passed, 0 failed, 0 skipped' ;;
+            esac
+            """);
+
+        var run = await RunScript(".ci/run");
+
+        Assert.Contains($"commit {commit[..8]} runs soak part {part} of 5: ./build.sh soak --part {part}", run.Lines);
+        Assert.Equal((exitCode, sum), (run.ExitCode, run.Lines[^1]));
     }
 
     [Fact]
@@ -180,9 +216,12 @@ public sealed class BuildScriptTests : IDisposable
         return (exitCode, lines[^1]);
     }
 
-    private async Task<(int ExitCode, string[] Lines)> RunForLines(params string[] arguments)
+    private Task<(int ExitCode, string[] Lines)> RunForLines(params string[] arguments) =>
+        RunScript("build.sh", arguments);
+
+    private async Task<(int ExitCode, string[] Lines)> RunScript(string script, params string[] arguments)
     {
-        var start = new ProcessStartInfo("bash", [Path.Combine(_root, "build.sh"), .. arguments])
+        var start = new ProcessStartInfo("bash", [Path.Combine(_root, script), .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
