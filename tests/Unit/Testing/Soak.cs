@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Trefoil.Unit.Testing;
 
 /// <summary>How often a test repeats: a few times in a test run, many times under <c>./build.sh soak</c>.</summary>
@@ -10,8 +12,27 @@ internal static class Soak
     public const string Only = "only";
 
     /// <summary>True under <c>./build.sh soak</c>.</summary>
-    public static bool IsOn => Environment.GetEnvironmentVariable("TREFOIL_SOAK") == "1";
+    public static bool IsOn { get; private set; }
+
+    /// <summary><c>TREFOIL_TEST_IO_THREADS</c>, or 1.</summary>
+    public static int IoThreads { get; private set; }
 
     /// <summary>Repetitions: <paramref name="inTest"/>, or <paramref name="inSoak"/> under soak.</summary>
     public static int Times(int inTest, int inSoak) => IsOn ? inSoak : inTest;
+
+    /// <summary>Removes the soak's variables, because verbs that run in this process refuse unknown ones.</summary>
+    [ModuleInitializer]
+    internal static void TakeVariables()
+    {
+        IsOn = Take("TREFOIL_SOAK") == "1";
+        IoThreads = int.TryParse(Take("TREFOIL_TEST_IO_THREADS"), out var count) ? count : 1;
+        Take("TREFOIL_SOAK_SHARES");
+    }
+
+    private static string? Take(string name)
+    {
+        var value = Environment.GetEnvironmentVariable(name);
+        Environment.SetEnvironmentVariable(name, null);
+        return value;
+    }
 }

@@ -17,8 +17,7 @@ namespace Trefoil.Unit.KeyValue.Transport;
 /// <summary>A server of one node that owns all slots, listening on a free port.</summary>
 internal sealed class LoopbackServer(KeyValueServer server, ScriptedCluster cluster, RespListener listener, IPEndPoint endpoint) : IAsyncDisposable
 {
-    private static readonly int DefaultThreads =
-        int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_TEST_IO_THREADS"), out var count) ? count : 1;
+    private static readonly int DefaultThreads = Soak.IoThreads;
 
     public KeyValueServer Server { get; } = server;
 
