@@ -139,7 +139,8 @@ internal sealed class ShardOracle(Simulation world)
 
         world.Counts.Add(SimulationCounts.Progress.EpochsJudged);
         // Where members come and go, who was removed and joins again begins with an empty log, under the name of the shard that it was.
-        if (world.Churns || node.Replica.Shard is not { } shard || !_acknowledged.TryGetValue((cluster, shard.Id), out var known) || shard.IsForced)
+        if (world.Churns || node.Replica.Shard is not { } shard || shard.IsForced
+            || !_acknowledged.TryGetValue((cluster, shard.Id), out var known))
         {
             return;
         }
