@@ -1,4 +1,6 @@
 using Trefoil.Cluster.Harness;
+using Trefoil.Sharding;
+using Trefoil.Storage;
 using Xunit;
 
 namespace Trefoil.Cluster.Scenarios;
@@ -17,6 +19,9 @@ public sealed class RecoverTests
             Assert.Equal("OK", await cluster.CallAsync(1, "-c", "set", $"key:{key}", $"{key}"));
         }
 
+        // A node saves its topology once a second, and the recovery starts from that copy.
+        await Eventually.Equals(
+            "node 3 has saved both replica sets", "2 2", () => Task.FromResult(SavedSetSizes(cluster, 3)), Deadline);
         var id = await cluster.CallAsync(4, "cluster", "myid");
         await cluster.KillTogetherAsync(cluster.Indexes);
 
@@ -77,6 +82,15 @@ public sealed class RecoverTests
         {
             await Eventually.Equals($"node {node} says the cluster is whole", "ok", () => cluster.FieldAsync(node, "cluster_state", "CLUSTER", "INFO"), Deadline);
         }
+    }
+
+    private static string SavedSetSizes(LocalCluster cluster, int node)
+    {
+        var machine = new TopologyMachine();
+        return AtomicFile.Read(new FileDisk(DataOf(cluster, node)), "topology") is AtomicFileResult.Found saved
+            && machine.TryRestore(saved.Content.ToArray())
+            ? string.Join(' ', machine.Topology.Shards.Select(shard => shard.ReplicaSet.Count))
+            : "";
     }
 
     private static string DataOf(LocalCluster cluster, int node) => Path.Combine(cluster.NodeDirectory(node), "data");
