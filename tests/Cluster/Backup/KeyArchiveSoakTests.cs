@@ -1,4 +1,3 @@
-using System.Globalization;
 using Trefoil.Backup;
 using Trefoil.Backup.Keys;
 using Trefoil.Client;
@@ -84,43 +83,17 @@ public sealed class KeyArchiveSoakTests
         using var targetLink = ModelHarness.Link($"http://127.0.0.1:{target.ApiPort}");
         var restored = new KeyBackup(targetLink, TimeProvider.System);
         Assert.InRange((await restored.RestoreAsync(during, Token)).Items - Stock, Before(beganMs), Before(endedMs + 1) + 1);
-        (long From, long To)? untimed = null;
         for (var moment = 0; moment <= Moments; moment++)
         {
             var ms = acked[0] + ((acked[^1] - acked[0]) * moment / Moments);
             var backup = ms > endedMs && moment % 2 == 0 ? during : first;
-            try
-            {
-                await RestoreUntilAsync(backup, ms);
-            }
-            catch (BackupFailure refusal) when (refusal.Message.Contains("does not say when", StringComparison.Ordinal))
-            {
-                // The killed primary's unread writes have no times (backup.md). One kill makes one such span.
-                var (from, to) = SpanIn(refusal.Message);
-                Assert.Equal(untimed ??= (from, to), (from, to));
-                Assert.InRange(ms, from, to);
-                await RestoreUntilAsync(backup, from);
-                await RestoreUntilAsync(backup, to);
-                TestContext.Current.TestOutputHelper?.WriteLine($"{to - from} ms have no times");
-            }
+            backup.UntilMs = ms;
+            Assert.InRange((await restored.RestoreAsync(backup, Token)).Items - Stock, Before(ms - 100), Before(ms + 1) + 1);
         }
 
         Assert.Equal(await model.DigestAsync(0, Token), await restored.DigestAsync(0, Token));
 
         int Before(long ms) => acked.Count(time => time < ms);
-
-        async Task RestoreUntilAsync(ModelHarness backup, long ms)
-        {
-            backup.UntilMs = ms;
-            Assert.InRange((await restored.RestoreAsync(backup, Token)).Items - Stock, Before(ms - 100), Before(ms + 1) + 1);
-        }
-    }
-
-    private static (long From, long To) SpanIn(string refusal)
-    {
-        var times = refusal.Split(' ').Select(word => word.TrimEnd(':')).Where(word => word.EndsWith('Z'))
-            .Select(word => DateTimeOffset.Parse(word, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds()).ToList();
-        return (times[0], times[1]);
     }
 
     /// <summary>Returns when each key was acknowledged.</summary>
