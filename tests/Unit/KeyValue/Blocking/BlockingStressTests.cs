@@ -29,8 +29,7 @@ public sealed class BlockingStressTests
         var poppers = Enumerable.Range(0, Poppers).Select(n => PopAsync(service, new Prng((ulong)n + 1))).ToList();
         var pushers = Enumerable.Range(0, Pushers).Select(n => PushAsync(service, n, each)).ToList();
         var others = new[] { UnblockAsync(service), HangUpAsync(service) };
-        await Task.WhenAll(pushers); // The client fails if any one reply takes 20 s.
-        foreach (var task in poppers.Concat(others))
+        foreach (var task in pushers.Concat(poppers).Concat(others))
         {
             await task.WaitAsync(Deadline, TestContext.Current.CancellationToken);
         }
