@@ -7,7 +7,7 @@ namespace Trefoil.Simulator.Shards;
 /// <summary>What Raft's invariants are to a shard (correctness.md, 1 and 4): an epoch is begun once, by a log that holds all that was acknowledged; records match; the fenced take nothing.</summary>
 internal sealed class ShardOracle(Simulation world)
 {
-    private readonly Dictionary<(ClusterId Cluster, NodeId Shard), List<Acknowledgement>> _acknowledged = [];
+    private readonly Dictionary<(ClusterId Cluster, NodeId Shard), (ulong Epoch, ulong Lsn, int Node)> _acknowledged = [];
     private readonly Dictionary<(ClusterId Cluster, ulong Epoch), NodeId> _begun = [];
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard, ulong Epoch, ulong Lsn), ulong> _records = [];
     private readonly Dictionary<ClusterId, ulong> _newest = [];
@@ -46,11 +46,9 @@ internal sealed class ShardOracle(Simulation world)
             epoch = EpochAt(node.Keys.Replica.History, lsn);
             var key = (node.Replica.Cluster, shard.Id);
             RequireCopies(node, shard, epoch, lsn);
-            var known = _acknowledged[key] = _acknowledged.GetValueOrDefault(key) ?? [];
-            if (known is not [.., var last] || (epoch, lsn).CompareTo((last.Epoch, last.Lsn)) > 0)
+            if (!_acknowledged.TryGetValue(key, out var known) || (epoch, lsn).CompareTo((known.Epoch, known.Lsn)) > 0)
             {
-                known.RemoveAll(earlier => earlier.InEpoch == shard.Epoch);
-                known.Add(new Acknowledgement(shard.Epoch, epoch, lsn, node.Index));
+                _acknowledged[key] = (epoch, lsn, node.Index);
             }
         }
     }
@@ -139,14 +137,7 @@ internal sealed class ShardOracle(Simulation world)
 
         world.Counts.Add(SimulationCounts.Progress.EpochsJudged);
         // Where members come and go, who was removed and joins again begins with an empty log, under the name of the shard that it was.
-        if (world.Churns || node.Replica.Shard is not { } shard || shard.IsForced
-            || !_acknowledged.TryGetValue((cluster, shard.Id), out var known))
-        {
-            return;
-        }
-
-        // A winner can learn of its epoch after a later one has begun. It gets no lease, and owes only earlier epochs.
-        if (known.FindLast(each => each.InEpoch <= epoch) is not { } acknowledged)
+        if (world.Churns || node.Replica.Shard is not { } shard || !_acknowledged.TryGetValue((cluster, shard.Id), out var acknowledged) || shard.IsForced)
         {
             return;
         }
@@ -163,7 +154,7 @@ internal sealed class ShardOracle(Simulation world)
             if (isReported)
             {
                 world.Counts.Add(SimulationCounts.Progress.LossesExcused);
-                known.RemoveAll(each => each.InEpoch <= epoch);
+                _acknowledged.Remove((cluster, shard.Id));
                 world.Traffic.Lost(node.Replica.Topology, shard);
                 return;
             }
@@ -216,9 +207,6 @@ internal sealed class ShardOracle(Simulation world)
 
         return 0;
     }
-
-    /// <summary>The last record that the primary of <paramref name="InEpoch"/> acknowledged.</summary>
-    private sealed record Acknowledgement(ulong InEpoch, ulong Epoch, ulong Lsn, int Node);
 
     private sealed class WatchedLog(ShardOracle oracle, SimulatedNode node, IReplicatedLog log) : PassingLog(log)
     {

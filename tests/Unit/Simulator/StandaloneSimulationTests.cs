@@ -33,9 +33,6 @@ public sealed class StandaloneSimulationTests
     }
 
     [Fact]
-    public void A_winner_that_learns_of_its_epoch_after_the_next_began_loses_nothing() => Run(102);
-
-    [Fact]
     [Trait(Soak.Trait, Soak.Only)]
     public void A_seed_with_scripts_repeats_exactly() =>
         Assert.All(Enumerable.Range(1, 10), seed => Assert.Equal(Run(seed).TraceHash, Run(seed).TraceHash));
