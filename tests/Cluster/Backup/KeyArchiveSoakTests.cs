@@ -26,11 +26,11 @@ public sealed class KeyArchiveSoakTests
         using var nodes = new SeededNodes("start", 6, seeds: 3, "--sharded", "--assertions", "false", "--timeseries", "false");
         await SeededNodes.StartAsync(nodes.All[..3]);
         await nodes.ShardsAsync(1);
-        await RunAsync(nodes[0].Port, nodes[0].Api, async () =>
+        await RunAsync(nodes[0].Port, nodes[0].Api, async onceArchived =>
         {
             await SeededNodes.StartAsync(nodes.All[3..]);
             var primary = (await nodes.ShardsAsync(2))[1][0];
-            primary.Dispose();
+            await onceArchived(() => Task.Run(primary.Dispose));
             await SeededNodes.StartAsync(primary);
             await nodes.ShardsAsync(2);
         });
@@ -42,18 +42,18 @@ public sealed class KeyArchiveSoakTests
         await using var cluster = await TrefoilCluster.UpAsync("quorum");
         await cluster.ReplicasSyncedAsync();
         var (from, to, port) = (cluster.OwnersAt(1)(0), cluster.OwnersAt(1)(HashSlot.Count - 1), cluster.Local.Resp(1));
-        await RunAsync(port, $"http://127.0.0.1:{port + 100}", async () =>
+        await RunAsync(port, $"http://127.0.0.1:{port + 100}", async onceArchived =>
         {
             (await Tool.RunLongAsync(
                 "redis-cli", "--cluster", "reshard", $"127.0.0.1:{port}", "--cluster-from", cluster.Id(from),
                 "--cluster-to", cluster.Id(to), "--cluster-slots", "600", "--cluster-yes")).Ok();
-            await cluster.KillAsync(to);
+            await onceArchived(() => cluster.KillAsync(to));
             await cluster.StartAsync(to);
             await cluster.ReplicasSyncedAsync();
         });
     }
 
-    private static async Task RunAsync(int port, string api, Func<Task> change)
+    private static async Task RunAsync(int port, string api, Func<Func<Func<Task>, Task>, Task> change)
     {
         using ClusterLink link = ModelHarness.Link(api), exportLink = ModelHarness.Link(api);
         using ModelHarness first = new(), during = new();
@@ -63,8 +63,9 @@ public sealed class KeyArchiveSoakTests
         await first.ArchiveAsync(model);
         await exporter.ExportAsync(first, Token);
 
-        var changed = Task.Run(change, Token);
-        var writing = WriteAsync(client, changed);
+        using var turn = new SemaphoreSlim(1);
+        var changed = Task.Run(() => change(OnceArchivedAsync), Token);
+        var writing = WriteAsync(client, turn, changed);
         var archiving = Eventually.See("the archive", "has all writes", async () =>
         {
             await first.ArchiveAsync(model);
@@ -94,18 +95,38 @@ public sealed class KeyArchiveSoakTests
         Assert.Equal(await model.DigestAsync(0, Token), await restored.DigestAsync(0, Token));
 
         int Before(long ms) => acked.Count(time => time < ms);
+
+        // Writes that a killed node has not handed to the archiver have no exact times, and cannot be restored to.
+        async Task OnceArchivedAsync(Func<Task> kill)
+        {
+            await turn.WaitAsync(Token);
+            try
+            {
+                var pausedMs = ModelHarness.NowMs;
+                await Eventually.See(
+                    "the archive", "catches up", () => Task.FromResult(first.ThroughMs), ms => ms > pausedMs,
+                    SeededNodes.Deadline);
+                await kill();
+            }
+            finally
+            {
+                turn.Release();
+            }
+        }
     }
 
     /// <summary>Returns when each key was acknowledged.</summary>
-    private static async Task<List<long>> WriteAsync(ClusterClient client, Task until)
+    private static async Task<List<long>> WriteAsync(ClusterClient client, SemaphoreSlim turn, Task until)
     {
         var acked = new List<long>();
         while (!until.IsCompleted || acked.Count == 0)
         {
+            await turn.WaitAsync(Token);
             await Eventually.See(
                 "a write", "OK", async () => (await client.SendAsync("SET", $"n:{acked.Count}", "v")).Text,
                 reply => reply == "OK", SeededNodes.Deadline);
             acked.Add(ModelHarness.NowMs);
+            turn.Release();
         }
 
         return acked;
