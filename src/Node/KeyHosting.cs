@@ -113,6 +113,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             server, source, control, transport, name, self, hosting.AtStart, log, migrations, Fatal);
         node.Stops.Push(NodeHost.Stop(replication.Dispose));
         hosting.Departure.HandOverShard = replication.HandOverToAsync;
+        hosting.Leased += replication.Leased;
 
         void Fatal(string reason)
         {

@@ -46,6 +46,9 @@ public abstract record ReplicaInput
     /// <summary>CLUSTER FAILOVER: hand this shard over to a member; on a replica, to itself, through its primary. Answered by <see cref="ReplicaEffect.HandOverDone"/>.</summary>
     public sealed record HandOverAsked(ulong Token, NodeId To) : ReplicaInput;
 
+    /// <summary>This node holds a valid lease in this epoch.</summary>
+    internal sealed record Leased(ulong Epoch) : ReplicaInput;
+
     /// <summary>A setting changed.</summary>
     public sealed record Settings(AckKind Ack) : ReplicaInput
     {

@@ -26,6 +26,8 @@ public sealed partial class ReplicaNode
     private bool _started;
     private ulong _floor;
     private ulong _electionSeen;
+    private ulong _leasedEpoch;
+    private ReplicaInput.ShardChanged? _promotion; // waits for its lease
     private bool _fenced;
     private uint _counter;
     private ulong _dropped;
@@ -76,6 +78,14 @@ public sealed partial class ReplicaNode
         {
             case ReplicaInput.ShardChanged changed:
                 ChangeView(changed, effects);
+                break;
+            case ReplicaInput.Leased leased:
+                _leasedEpoch = leased.Epoch;
+                if (_promotion is { } promotion)
+                {
+                    ChangeView(promotion, effects);
+                }
+
                 break;
             case ReplicaInput.Peer peer:
                 HandlePeer(peer.From, peer.Message, effects);
@@ -173,6 +183,12 @@ public sealed partial class ReplicaNode
             return;
         }
 
+        _promotion = !other && LacksLeaseFor(changed.Shard) ? changed : null;
+        if (_promotion is not null)
+        {
+            return;
+        }
+
         CommitReceived();
         if (other)
         {
@@ -229,6 +245,14 @@ public sealed partial class ReplicaNode
     /// </remarks>
     private bool MayBegin(ShardView view) =>
         view.Epoch > _floor && _electionSeen == view.Epoch && _installing is null && (IsWhole || view.IsVacant) && _log.History.LastEpoch(_cluster) < view.Epoch;
+
+    /// <summary>
+    /// The news of a promotion can arrive after a later election. A lease shows that the epoch is still current. A stale
+    /// epoch's first record would make this log diverge, which costs a full resync.
+    /// </summary>
+    private bool LacksLeaseFor(ShardView? view) =>
+        _config.BeginsUnderLease && _view is { IsElecting: true } && view is { IsElecting: false }
+        && view.Primary == Self && view.Epoch == _view.Epoch && view.Epoch != _leasedEpoch;
 
     private void SettleOwnCopy() => _own.Settle(_cluster, _view, _lead is not null, _installing is null ? _follow : null);
 

@@ -73,6 +73,12 @@ public sealed record ReplicaStatus
     /// <summary>This process has begun <see cref="Epoch"/> as its primary. False on a primary: it must be elected anew.</summary>
     public bool Begun { get; init; }
 
+    /// <summary>This node is shown as the primary of the epoch, and cannot begin it.</summary>
+    internal bool Declines(ulong epoch) => Role == ReplicaRole.Primary && Epoch == epoch && !Begun;
+
+    /// <summary>Whether a lease in the epoch is news to the core. Renewals are not.</summary>
+    internal bool NeedsLease(ulong epoch) => !Begun || Epoch != epoch;
+
     /// <summary>The set has acknowledged the epoch's beginning, and no election was proposed to end it.</summary>
     public bool Serving { get; init; }
 

@@ -77,4 +77,7 @@ public sealed record ReplicationConfig
 
     /// <summary>The bytes of a message to send are valid only until the next tick, which uses their buffer again.</summary>
     internal bool ReusesBuffer { get; init; }
+
+    /// <summary>The winner of an election stays fenced until <see cref="ReplicaInput.Leased"/> arrives.</summary>
+    internal bool BeginsUnderLease { get; init; }
 }

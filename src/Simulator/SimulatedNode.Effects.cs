@@ -80,7 +80,7 @@ internal sealed partial class SimulatedNode
                 _world.Note("lease", Index, -1, lease.Epoch, lease);
                 _world.Oracles.Leases.CheckBegin(this, lease.Until);
                 _world.Oracles.Leases.Given(this, lease.Epoch, Clock.WorldAt(lease.Until), _world.Now);
-                LeaseKeys(lease.Until);
+                LeaseKeys(lease);
                 break;
             case ControlEffect.Note note:
                 _world.Note("note", Index, -1, (ulong)note.Event, note);
@@ -119,11 +119,11 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    private void LeaseKeys(TimeSpan until)
+    private void LeaseKeys(ControlEffect.Lease lease)
     {
         if (_world.Options.Shards)
         {
-            Keys.Server.Gate.Lease(until.Ticks);
+            Replica.Lease(lease);
         }
     }
 

@@ -304,7 +304,7 @@ public sealed class ReplicaDriver : IDisposable
     /// <summary>Fenced: tells the control plane where the log ends, again while the election lasts, since what an install is doing changes it.</summary>
     private void TellPosition()
     {
-        if (_view is { Shard: { IsElecting: false } led } && led.Primary == _node.Self && _status.Epoch == led.Epoch && !_status.Begun)
+        if (_view is { Shard: { IsElecting: false } led } && led.Primary == _node.Self && _status.Declines(led.Epoch))
         {
             if (_told.Epoch != led.Epoch || Now - _told.At >= TellAgain)
             {

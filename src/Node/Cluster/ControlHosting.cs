@@ -59,6 +59,9 @@ internal sealed class ControlHosting(
 
     public Departure Departure { get; private set; } = null!;
 
+    /// <summary>This node has received a valid lease in an epoch.</summary>
+    public event Action<ulong>? Leased;
+
     public LinkWatch Links { get; private set; } = null!;
 
     /// <summary>Whether a member said that it stops, as opposed to being found dead. Any thread.</summary>
@@ -219,7 +222,14 @@ internal sealed class ControlHosting(
         },
         Fence = Source.Fence,
         Gossip = gossip.Perform,
-        Leased = (_, until) => Gate.Lease(until),
+        Leased = (epoch, until) =>
+        {
+            Gate.Lease(until);
+            if (Gate.HoldsLease)
+            {
+                Leased?.Invoke(epoch);
+            }
+        },
         Note = (what, detail) => NodeLog.Control(log, what.ToString(), detail),
         Late = late => NodeLog.Late(log, late.TotalMilliseconds),
         Fatal = error => NodeHost.StopAtOnce(log, error),

@@ -61,7 +61,7 @@ internal sealed class ShardReplication : IDisposable
             Note = (what, detail) => NodeLog.Replica(log, what.ToString(), detail),
             Fatal = fatal,
         };
-        var config = new ReplicationConfig { Incarnation = start.Boot, ReusesBuffer = true };
+        var config = new ReplicationConfig { Incarnation = start.Boot, ReusesBuffer = true, BeginsUnderLease = true };
         var core = new ReplicaNode(start.Self, config, replica, TimeSpan.Zero);
         driver = new ReplicaDriver(core, transport, clusterName, self, start.First, callbacks, server.Time);
         var replication = new ShardReplication(replica, driver, source, log);
@@ -82,6 +82,15 @@ internal sealed class ShardReplication : IDisposable
 
     /// <summary>On a primary: hands the shard to a replica. Completes when that is done or refused.</summary>
     public Task HandOverToAsync(NodeId replica) => _driver.HandOver(replica);
+
+    /// <summary>This node holds a valid lease in the epoch. From any thread.</summary>
+    public void Leased(ulong epoch)
+    {
+        if (_driver.Status.NeedsLease(epoch))
+        {
+            _driver.Post(new ReplicaInput.Leased(epoch));
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose()

@@ -82,6 +82,15 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         Post(changed);
     }
 
+    public void Lease(ControlEffect.Lease lease)
+    {
+        Gate.Lease(lease.Until.Ticks);
+        if (node.Clock.Now < lease.Until && Core.Status().NeedsLease(lease.Epoch))
+        {
+            Post(new ReplicaInput.Leased(lease.Epoch));
+        }
+    }
+
     public void Post(ReplicaInput input)
     {
         if (!node.Up || node.PostponedWhilePaused(() => Post(input)))
@@ -121,7 +130,12 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     private ReplicaNode Create()
     {
         var log = world.Sabotage.Log(node, world.Oracles.Shards.Watch(node, node.Keys.Replica));
-        var config = world.Plan.Replication with { Incarnation = node.Identity.BootEpoch, ReusesBuffer = true };
+        var config = world.Plan.Replication with
+        {
+            Incarnation = node.Identity.BootEpoch,
+            ReusesBuffer = true,
+            BeginsUnderLease = true,
+        };
         return new ReplicaNode(node.Identity.Node, config, log, node.Clock.Now);
     }
 
@@ -169,7 +183,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     private void TellPosition(ReplicaStatus status)
     {
         var now = node.Clock.Now;
-        if (_view is { Shard: { IsElecting: false } led } && led.Primary == node.Identity.Node && status.Epoch == led.Epoch && !status.Begun)
+        if (_view is { Shard: { IsElecting: false } led } && led.Primary == node.Identity.Node && status.Declines(led.Epoch))
         {
             if (_told.Epoch != led.Epoch || now - _told.At >= TellAgain)
             {

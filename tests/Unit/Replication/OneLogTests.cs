@@ -30,6 +30,44 @@ public sealed class OneLogTests
     }
 
     [Fact]
+    public void A_winner_that_hears_of_its_promotion_after_a_later_election_writes_nothing()
+    {
+        var bench = new ReplicaBench(3, new ReplicationConfig { BeginsUnderLease = true });
+        bench.Commit(view => view with { IsElecting = true });
+        bench.Commit(view => view with { IsElecting = false, Primary = ReplicaBench.Id(2) }, 0, 1);
+        var late = bench.Shown;
+        bench.Commit(view => view with { IsElecting = true }, 0, 1);
+        bench.Commit(view => view with { IsElecting = false, Primary = ReplicaBench.Id(0) }, 0, 1);
+        bench.Hand(0, new ReplicaInput.Leased(bench.View.Epoch));
+        bench.Write(0);
+
+        bench.Hand(2, late);
+        Assert.Equal(0UL, bench.Logs[2].LastLsn);
+        Assert.False(bench.Nodes[2].Status().Declines(late.Shard!.Epoch));
+
+        bench.Show(2);
+        bench.Pass(400);
+        Assert.Empty(bench.Take<ReplicaEffect.Dropped>(2));
+        AssertEqual(bench, 0, 2);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_winner_begins_its_epoch_once_it_has_both_the_promotion_and_the_lease(bool isLeaseFirst)
+    {
+        var bench = new ReplicaBench(1, new ReplicationConfig { BeginsUnderLease = true });
+        bench.Commit(view => view with { IsElecting = true });
+        var lease = new ReplicaInput.Leased(bench.View.Epoch);
+        var promotion = bench.Shown with { Shard = bench.View with { IsElecting = false } };
+
+        bench.Hand(0, isLeaseFirst ? lease : promotion);
+        Assert.False(bench.Nodes[0].Status().Begun);
+        bench.Hand(0, isLeaseFirst ? promotion : lease);
+        Assert.True(bench.Nodes[0].Status().Begun);
+    }
+
+    [Fact]
     public void A_restarted_primary_never_resumes_its_epoch()
     {
         var bench = new ReplicaBench(1);
