@@ -48,7 +48,15 @@ internal sealed class LocalMember(
     /// <summary>Starts a call of <see cref="ControlNode"/>: sets its time and the list for its effects.</summary>
     public void Begin(TimeSpan now, List<ControlEffect> effects) => (Now, _effects) = (now, effects);
 
-    public void Emit(ControlEffect effect) => _effects.Add(effect);
+    /// <summary>
+    /// SWIM's bans go first, in their order: a disk that hangs holds up every effect behind its write.
+    /// </summary>
+    public void Emit(ControlEffect effect) => _effects.Insert(
+        effect is ControlEffect.Evict or ControlEffect.Admit
+            ? 1 + _effects.FindLastIndex(
+                each => each is ControlEffect.Evict or ControlEffect.Admit or ControlEffect.Rebase)
+            : _effects.Count,
+        effect);
 
     public void Send(HostPort to, ControlMessage message) => Emit(new ControlEffect.Send(to, Cluster, message));
 

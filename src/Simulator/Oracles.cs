@@ -101,12 +101,18 @@ internal sealed class Oracles(Simulation world)
     /// <summary>The control core has had its turn, and nothing of it has left the node yet.</summary>
     public void Ticked(SimulatedNode node, List<ControlEffect> effects)
     {
-        if (node.Control.Raft is not { } raft || _logs[node.Index] is not { } log || log.Cluster != node.Control.Identity.Cluster)
+        RaftLogOf(node)?.Expect(effects);
+        Handled(node, effects);
+    }
+
+    /// <summary>Also after each input, since a later one of the same turn may change the term.</summary>
+    public void Handled(SimulatedNode node, List<ControlEffect> effects)
+    {
+        if (RaftLogOf(node) is not { } log || node.Control.Raft is not { } raft)
         {
             return;
         }
 
-        log.Expect(effects);
         var history = Of(log.Cluster);
         if (raft.CommitIndex > history.HighestCommit)
         {
@@ -115,6 +121,9 @@ internal sealed class Oracles(Simulation world)
             world.Counts.Add(SimulationCounts.Progress.CommitsJudged);
         }
     }
+
+    private ShadowLog? RaftLogOf(SimulatedNode node) =>
+        node.Control.Raft is not null && LogOf(node)?.Cluster == node.Control.Identity.Cluster ? LogOf(node) : null;
 
     public void Sent(SimulatedNode node, ClusterId cluster, ControlMessage message)
     {

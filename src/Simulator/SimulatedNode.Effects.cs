@@ -42,6 +42,11 @@ internal sealed partial class SimulatedNode
                 _world.Faults.CrashAndRestart(this);
                 return false;
             }
+
+            if (!Up)
+            {
+                return false; // A lease began an epoch, and the keys' disk failed.
+            }
         }
 
         return true;

@@ -235,6 +235,7 @@ internal sealed partial class SimulatedNode
         {
             _world.Oracles.Told(this, told);
             _control!.Handle(Clock.Now, told, _effects);
+            _world.Oracles.Handled(this, _effects);
         }
 
         _controlDue = true;

@@ -130,6 +130,22 @@ public sealed class MemberTests
         Assert.Contains(new ControlEffect.Admit(came.Id), bench[2].Performed);
     }
 
+    /// <summary>A disk that hangs holds up every effect behind its write.</summary>
+    [Fact]
+    public void A_removed_member_is_banned_before_the_disk_is_written()
+    {
+        var bench = ControlBench.Of(3);
+        var local = new LocalMember(new(), bench[2].Core.Identity, new("10.0.0.3"), "", new(1), TimeSpan.Zero);
+        var (effects, node) = (new List<ControlEffect>(), ControlBench.IdOf(1));
+        local.Begin(TimeSpan.Zero, effects);
+
+        local.SaveIdentity(local.Identity);
+        local.Emit(new ControlEffect.Admit(node));
+        local.Emit(new ControlEffect.Evict(node));
+
+        Assert.Equal(["Admit", "Evict", "SaveIdentity"], effects.Select(effect => effect.GetType().Name));
+    }
+
     /// <summary>SWIM's bans do not outlive a process, and who was removed may go on gossiping as a member.</summary>
     [Fact]
     public void A_restarted_member_bans_whom_its_topology_has_removed()
