@@ -8,6 +8,8 @@ namespace Trefoil.Sharding;
 /// <param name="Losses">What is or may be lost, one line each.</param>
 public sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<string> Losses)
 {
+    private const ulong AddedVersions = 2;
+
     /// <summary>The members of <paramref name="kept"/> with their slots and shards, under another cluster id; whoever voted does so no longer.</summary>
     /// <remarks>
     /// Every shard has to elect: whose log is the longest among those that were kept is found out when they are started. Slots of shards of which nobody was
@@ -34,8 +36,18 @@ public sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<str
             losses.Add($"member {gone.RespId} ({gone.Endpoints.Host}:{gone.Endpoints.RespPort}): removed; before it may come back it must be reset");
         }
 
-        return new TopologyRecovery(TopologyMachine.From(MigrationRules.Settled(next) with { Version = next.Version + 1 }), losses);
+        next = MigrationRules.Settled(next) with { Version = topology.Version + AddedVersions };
+        return new TopologyRecovery(TopologyMachine.From(next), losses);
     }
+
+    /// <summary>
+    /// How many slots of a survivor's shard a plan leaves without an owner, because it was made from an older topology
+    /// than the survivor's <paramref name="own"/>.
+    /// </summary>
+    internal static int SlotsOverlooked(Topology plan, Topology own, NodeId survivor) =>
+        own.Version + AddedVersions <= plan.Version || own.ShardOf(survivor) is not { } shard ? 0
+        : Enumerable.Range(0, HashSlot.Count)
+            .Count(slot => own.Owns(shard.Primary, slot) && plan.OwnerOf(slot) is null);
 
     private static Topology Survivors(Topology topology, ShardRecord shard, IReadOnlyCollection<NodeId> kept, List<string> losses)
     {

@@ -60,6 +60,13 @@ public static class ClusterRecovery
             return (null, $"the plan does not keep the node of this directory, {NodeRecord.RespIdOf(restore.Identity.Node)}");
         }
 
+        var own = ControlRecovery.TopologyOf(restore);
+        if (TopologyRecovery.SlotsOverlooked(machine.Topology, own, restore.Identity.Node) is > 0 and var slots)
+        {
+            return (null, $"the plan is older than this node's topology, and would drop {slots} slots of its shard: "
+                + "write a new plan on this node, and apply that to all other survivors");
+        }
+
         Perform(store, ControlRecovery.Follow(restore.Identity, machine));
         return (ReportOf(machine, []), "");
     });

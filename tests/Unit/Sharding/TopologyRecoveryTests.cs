@@ -47,6 +47,20 @@ public sealed class TopologyRecoveryTests
             copy.Topology.Version + 1, new TopologyCommand.AddNode(new RequestId(Member(1), 99), Record(7), [])));
     }
 
+    [Fact]
+    public void A_plan_from_before_a_survivor_became_a_replica_overlooks_its_slots()
+    {
+        var cluster = Of(3);
+        cluster.Assign(3, new SlotRange(0, 99));
+        Topology Plan() => TopologyRecovery.Of(cluster.Topology, NewId, [Member(1), Member(2)]).Machine.Topology;
+        var early = Plan();
+        cluster.Do(id => new TopologyCommand.Replicate(id, Member(2), Member(3)));
+
+        Assert.Equal(100, TopologyRecovery.SlotsOverlooked(early, cluster.Topology, Member(2)));
+        Assert.Equal(0, TopologyRecovery.SlotsOverlooked(Plan(), cluster.Topology, Member(2)));
+        Assert.Equal(0, TopologyRecovery.SlotsOverlooked(Plan(), early, Member(1)));
+    }
+
     /// <summary>1 with replica 2 and 3 with replica 4 in their sets, half the slots each.</summary>
     private static Cluster Halves()
     {
