@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Trefoil.Wire.Rdb;
 
 /// <summary>What <see cref="RdbWalker.Next"/> came to.</summary>
@@ -59,6 +61,12 @@ internal sealed class RdbWalker
     /// <summary>What was stepped over and is neither a key nor a mere hint, for the operator.</summary>
     public SortedSet<string> Notes { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The file is the first part of an append-only file, so later writes may be elsewhere.</summary>
+    internal bool IsAofBase { get; private set; }
+
+    /// <summary>In a replica's snapshot, the database in which its replication stream continues.</summary>
+    internal int StreamDatabase { get; private set; }
+
     /// <summary>Reads up to the next item. <paramref name="text"/> is valid until the reader's next read.</summary>
     public RdbItem Next(scoped ref RdbReader rdb, out ReadOnlySpan<byte> text)
     {
@@ -71,7 +79,7 @@ internal sealed class RdbWalker
                 case RdbOpcode.End:
                     return RdbItem.End;
                 case RdbOpcode.Aux:
-                    return TryName(ref rdb) && rdb.TryString(out text) ? RdbItem.Aux : RdbItem.Failure;
+                    return TryName(ref rdb) && rdb.TryString(out text) ? Aux(text) : RdbItem.Failure;
                 case RdbOpcode.Function:
                     return rdb.TryString(out text) ? RdbItem.Function : RdbItem.Failure;
                 default:
@@ -101,6 +109,21 @@ internal sealed class RdbWalker
         }
 
         return RdbForeign.SkipValue(ref rdb, type) is { } name && rdb.Remaining == 0 ? name : null;
+    }
+
+    private RdbItem Aux(scoped ReadOnlySpan<byte> text)
+    {
+        if (Name.SequenceEqual("repl-stream-db"u8) && int.TryParse(text, NumberStyles.None, null, out var database))
+        {
+            StreamDatabase = database;
+        }
+        else if ((Name.SequenceEqual("aof-base"u8) || Name.SequenceEqual("aof-preamble"u8)) && text is [(byte)'1'])
+        {
+            IsAofBase = true;
+            Note("this is the base of an append-only file: the writes after it are left out");
+        }
+
+        return RdbItem.Aux;
     }
 
     private RdbItem Key(scoped ref RdbReader rdb, byte type)

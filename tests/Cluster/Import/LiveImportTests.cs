@@ -94,6 +94,30 @@ public sealed class LiveImportTests
     }
 
     [Fact]
+    public async Task A_followed_replica_continues_in_the_database_that_its_primary_had_selected()
+    {
+        using var primary = await ImportSource.StartAsync("valkey-9.1");
+        using var replica = await ImportSource.StartAsync("valkey-9.1");
+        await using var target = await EmbeddedServer.StartAsync(standalone: true);
+        using var third = new KeyClient(primary.Port, 3);
+        replica.Client.Call("REPLICAOF", "127.0.0.1", $"{primary.Port}");
+        primary.Client.Call("SET", "a", "zero");
+        Assert.Equal("1", KeyClient.Show(primary.Client.Call("WAIT", "1", "20000")));
+        third.Call("SET", "a", "old");
+        third.Call("WAIT", "1", "20000");
+        using var import = new FollowProcess(replica.Url, target.Port);
+        await import.SaysAsync("caught up");
+
+        third.Call("SET", "a", "three");
+        third.Call("WAIT", "1", "20000");
+        (await import.CutOverAsync()).Ok();
+
+        using var copy = new KeyClient(target.Port, 3);
+        Assert.Equal(
+            ("zero", "three"), (ImportSource.Call(target.Port, "GET", "a"), KeyClient.Show(copy.Call("GET", "a"))));
+    }
+
+    [Fact]
     public async Task A_copy_logs_in_to_its_source_and_never_prints_the_password()
     {
         using var source = await ImportSource.StartAsync("redis-7.0");

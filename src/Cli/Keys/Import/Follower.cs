@@ -20,7 +20,7 @@ internal sealed class Follower(
     private readonly WriteBatch _batch = new(target, recopier, shard.Expiries!, plan);
     private long _offset = shard.Link.Applied;
     private int _commands;
-    private int _database;
+    private int _database = shard.FirstDatabase;
     private bool _isInTransaction;
 
     /// <summary>Returns once the stream is applied up to the shard's end, which is set at the cut-over.</summary>

@@ -62,7 +62,14 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
             }
         }
 
+        if (walker.IsAofBase)
+        {
+            throw new ImportStopped($"{name} is the base of an append-only file, and lacks the later writes. "
+                + "Start Redis or Valkey on its directory, and import from that server.");
+        }
+
         Finish(source, ref rdb);
+        shard?.FirstDatabase = walker.StreamDatabase;
         walker.Notes.Append(rdb.LeftOut).OfType<string>().ToList().ForEach(note => report.TellOnce($"{name}: {note}"));
         found.ToList().ForEach(row => report.Found(row.Key.Database, row.Key.Type, row.Value));
         _position = 0;

@@ -34,6 +34,9 @@ internal sealed class SourceShard(
     /// <summary>Null unless the source is followed.</summary>
     public ExpiryFilter? Expiries { get; } = plan is { Follows: true, IsDryRun: false } ? new() : null;
 
+    /// <summary>The stream's database until its first SELECT. A replica repeats no SELECT for a new follower.</summary>
+    public int FirstDatabase { get; set; }
+
     /// <summary>The offset at which following ends.</summary>
     public long End { get => Volatile.Read(ref _end); set => Volatile.Write(ref _end, value); }
 

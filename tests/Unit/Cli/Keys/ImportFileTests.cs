@@ -49,6 +49,21 @@ public sealed class ImportFileTests : IAsyncLifetime
         Assert.Equal("$3", await _client.CallAsync("GET", "other"));
     }
 
+    [Theory]
+    [InlineData("aof-base")]
+    [InlineData("aof-preamble")]
+    public async Task The_base_of_an_append_only_file_is_refused_because_it_lacks_the_later_writes(string field)
+    {
+        Save(rdb => rdb.Aux(field, 0));
+        Assert.Equal(0, (await ImportAsync(_scratch)).Code);
+        Save(rdb => rdb.Aux(field, 1));
+
+        var (code, said) = await ImportAsync(_scratch);
+
+        Assert.Equal(1, code);
+        Assert.Contains("lacks the later writes. Start Redis or Valkey on its directory", said);
+    }
+
     [Fact]
     public async Task A_sharded_cluster_takes_one_database_only_when_it_is_named()
     {
