@@ -1,10 +1,14 @@
+using System.Runtime.InteropServices;
 using System.Text;
+using Microsoft.Win32.SafeHandles;
 
 namespace Trefoil.Security;
 
 /// <summary>Files with secrets, which only their owner may read.</summary>
-internal static class PrivateFile
+internal static partial class PrivateFile
 {
+    private const int Interrupted = 4;
+
     /// <summary>Replaces a file atomically. It has mode 0600 from its first byte on.</summary>
     public static void Write(string path, string text) => Write(path, file => file.Write(Encoding.UTF8.GetBytes(text)));
 
@@ -25,18 +29,49 @@ internal static class PrivateFile
             using (var file = new FileStream(temporary, options))
             {
                 write(file);
-                file.Flush(flushToDisk: true);
+                Sync(file);
             }
 
             File.Move(temporary, path, overwrite: true);
         }
-        finally
+        catch
         {
-            File.Delete(temporary);
+            Discard(temporary);
+            throw;
         }
     }
 
     /// <summary>True if users other than the owner may read the file.</summary>
     public static bool IsExposed(string path) => !OperatingSystem.IsWindows() && File.Exists(path)
         && (File.GetUnixFileMode(path) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0;
+
+    /// <summary>On Unix, .NET does not report a failed fsync. Its own call follows, for F_FULLFSYNC on macOS.</summary>
+    private static void Sync(FileStream file)
+    {
+        file.Flush();
+        while (!OperatingSystem.IsWindows() && FSync(file.SafeFileHandle) != 0)
+        {
+            if (Marshal.GetLastPInvokeError() != Interrupted)
+            {
+                throw new IOException($"fsync of '{file.Name}' failed: {Marshal.GetLastPInvokeErrorMessage()}.");
+            }
+        }
+
+        file.Flush(flushToDisk: true);
+    }
+
+    private static void Discard(string path)
+    {
+        try
+        {
+            File.Delete(path);
+        }
+        catch (IOException)
+        {
+            // The first failure is the one to report, and the next write deletes the file.
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    private static partial int FSync(SafeFileHandle handle);
 }

@@ -62,14 +62,14 @@ public sealed class FileDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public void Delete(string path) => File.Delete(Full(path));
+    public void Delete(string path) => OpenFiles.Outwait(() => File.Delete(Full(path)));
 
     /// <inheritdoc/>
     public void Rename(string from, string to)
     {
         // Freeing the blocks of a large target takes time on a healthy disk too.
         using var call = Pending.Begin(to, new FileInfo(Full(to)) is { Exists: true } target ? target.Length : 0);
-        File.Move(Full(from), Full(to), overwrite: true);
+        OpenFiles.Outwait(() => File.Move(Full(from), Full(to), overwrite: true));
     }
 
     /// <inheritdoc/>

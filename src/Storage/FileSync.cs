@@ -6,18 +6,19 @@ namespace Trefoil.Storage;
 /// <summary>The only calls of fsync and its kin.</summary>
 internal static partial class FileSync
 {
-    private const int Interrupted = 4;
+    private const int Interrupted = 4, Invalid = 22, NoSuchControl = 25, NotSupportedOnMac = 45;
+    private const int FullFSync = 51;
 
     /// <summary>Syncs a file's data and what is needed to read it back (its length), not its times.</summary>
     public static void Data(SafeFileHandle handle, string path)
     {
-        if (!OperatingSystem.IsLinux())
+        if (OperatingSystem.IsWindows())
         {
             FlushToDisk(handle, path);
             return;
         }
 
-        while (FDataSync(handle) != 0)
+        while ((OperatingSystem.IsLinux() ? FDataSync(handle) : FullSync(handle)) != 0)
         {
             ThrowUnlessInterrupted(path);
         }
@@ -56,7 +57,16 @@ internal static partial class FileSync
         }
     }
 
-    /// <summary>fsync, or F_FULLFSYNC on macOS, where fsync alone does not reach the medium.</summary>
+    /// <summary>
+    /// On macOS fsync alone does not reach the medium, but some network file systems have nothing more.
+    /// </summary>
+    private static int FullSync(SafeFileHandle handle) =>
+        !OperatingSystem.IsMacOS() ? FSync(handle)
+        : FileControl(handle, FullFSync) != -1 ? 0
+        : Marshal.GetLastPInvokeError() is Invalid or NoSuchControl or NotSupportedOnMac ? FSync(handle)
+        : -1;
+
+    /// <summary>Only for Windows: on Unix, .NET does not report a failure of this call.</summary>
     private static void FlushToDisk(SafeFileHandle handle, string path)
     {
         try
@@ -74,6 +84,9 @@ internal static partial class FileSync
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(SafeFileHandle handle);
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int FileControl(SafeFileHandle handle, int command);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int OpenPath(string path, int flags);

@@ -65,6 +65,19 @@ public class DiskTests
     }
 
     [Fact]
+    public void A_rename_that_is_denied_is_repeated_and_then_fails_as_an_io_error()
+    {
+        var denials = 2;
+        OpenFiles.Outwait(Rename, attempts: 3);
+        Assert.Equal(-1, denials);
+
+        denials = 3;
+        Assert.Throws<IOException>(() => OpenFiles.Outwait(Rename, attempts: 3));
+
+        void Rename() => _ = denials-- > 0 ? throw new UnauthorizedAccessException() : 0;
+    }
+
+    [Fact]
     public void A_failed_sync_loses_the_pages_and_the_next_one_lies()
     {
         var disk = new MemoryDisk();
