@@ -124,7 +124,8 @@ internal sealed class Tls
         chain.ChainPolicy.ExtraStore.AddRange(material.Context.IntermediateCertificates.ToArray());
         var wrong = hosts.FirstOrDefault(
             host => Uri.CheckHostName(host) == UriHostNameType.Unknown || !certificate.MatchesHostname(host));
-        return !chain.Build(certificate) ? Cause("", certificate, chain, SslPolicyErrors.RemoteCertificateChainErrors)
+        return !chain.Build(certificate) && !ReachesAuthority(chain)
+            ? Cause("", certificate, chain, SslPolicyErrors.RemoteCertificateChainErrors)
             : wrong is null ? null
             : Cause(wrong, certificate, null, SslPolicyErrors.RemoteCertificateNameMismatch);
     }
@@ -144,6 +145,11 @@ internal sealed class Tls
     private static RemoteCertificateValidationCallback Judge(string host, Action<string> refused) =>
         (_, certificate, chain, errors) =>
         {
+            if (chain is not null && ReachesAuthority(chain))
+            {
+                (errors, chain) = (errors & ~SslPolicyErrors.RemoteCertificateChainErrors, null);
+            }
+
             if (errors != SslPolicyErrors.None)
             {
                 refused(Cause(host, certificate as X509Certificate2, chain, errors));
@@ -151,6 +157,17 @@ internal sealed class Tls
 
             return errors == SslPolicyErrors.None;
         };
+
+    /// <summary>
+    /// .NET trusts only self-signed roots. A chain through a listed intermediate CA is valid too, if its only fault is
+    /// that it ends in no known root.
+    /// </summary>
+    private static bool ReachesAuthority(X509Chain chain) =>
+        chain.ChainPolicy.TrustMode == X509ChainTrustMode.CustomRootTrust && chain.ChainStatus.Length > 0
+        && chain.ChainStatus.All(
+            one => one.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot)
+        && chain.ChainElements.Skip(1).Any(element => chain.ChainPolicy.CustomTrustStore.Any(
+            authority => authority.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span)));
 
     private static string Cause(string host, X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
