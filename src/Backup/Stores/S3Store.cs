@@ -17,17 +17,34 @@ namespace Trefoil.Backup.Stores;
 internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectStore
 {
     private const string WriterHeader = "x-amz-meta-trefoil-writer";
+    private const string Probe = ".conditional-write-probe";
     private const double SlowestBytesPerSecond = 64 * 1024;
 
     private readonly AmazonS3Client _client = new(address.Credentials, ConfigOf(address));
+    private volatile bool _refusesOverwrites;
 
     public string Location { get; } = address.ToString();
 
     /// <summary>How long a call may take with its retries, beyond the time that its bytes need on a slow line.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
 
-    public Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        CallAsync("write", ObjectStores.Checked(name), (key, deadline) => PutAsync(key, content, deadline), cancellation);
+    public async Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation)
+    {
+        name = ObjectStores.Checked(name);
+
+        // The probe stays, so that it needs no right to delete, and later runs need one request.
+        if (!_refusesOverwrites && await WriteAsync(Probe, default) && await WriteAsync(Probe, default))
+        {
+            throw new BackupFailure($"Cannot write to {Location}: the server ignores If-None-Match on uploads, so "
+                + "concurrent runs could overwrite each other. Upgrade it, or use another server or a directory.");
+        }
+
+        _refusesOverwrites = true;
+        return await WriteAsync(name, content);
+
+        Task<bool> WriteAsync(string target, ReadOnlyMemory<byte> bytes) =>
+            CallAsync("write", target, (key, deadline) => PutAsync(key, bytes, deadline), cancellation);
+    }
 
     public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
         CallAsync("read", ObjectStores.Checked(name), GetAsync, cancellation);

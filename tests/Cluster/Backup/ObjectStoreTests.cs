@@ -1,3 +1,4 @@
+using System.Net;
 using Trefoil.Backup;
 using Trefoil.Backup.Stores;
 using Trefoil.Cluster.Harness;
@@ -116,6 +117,28 @@ public sealed class ObjectStoreTests : IDisposable
         server.EndOutage();
         Assert.Equal(new byte[1], await store.ReadAsync("lost", Token));
         await RestoresThroughAsync(server);
+    }
+
+    [Fact]
+    public async Task An_S3_server_that_ignores_conditional_writes_gets_no_object_of_a_repository()
+    {
+        var (port, written) = (Ports.Take(), new List<string>());
+        using var server = new HttpListener { Prefixes = { $"http://127.0.0.1:{port}/" } };
+        server.Start();
+        _ = Task.Run(async () =>
+        {
+            while (await server.GetContextAsync() is var call)
+            {
+                written.Add(call.Request.Url!.AbsolutePath);
+                await call.Request.InputStream.CopyToAsync(Stream.Null);
+                call.Response.Close();
+            }
+        }, Token);
+        using var store = new S3Store(S3Server.AddressAt(port, S3Server.Url("r")), TimeProvider.System);
+
+        await FailsAsync(() => store.CreateAsync("a", new byte[1], Token), "ignores If-None-Match", isTransient: false);
+
+        Assert.DoesNotContain("/backups/r/a", written);
     }
 
     /// <summary>The verbs take an s3:// address. <see cref="S3DisasterTests"/> is the long form.</summary>

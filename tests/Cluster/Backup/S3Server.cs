@@ -49,9 +49,11 @@ internal sealed class S3Server : IAsyncDisposable
     public Relay Relay { get; }
 
     /// <summary><c>NAME=value</c> for <c>env</c>, to put before the command. Nothing inherited can lead elsewhere.</summary>
-    public string[] Variables =>
+    public string[] Variables => VariablesOf(Relay.Port);
+
+    private static string[] VariablesOf(int port) =>
     [
-        $"AWS_ENDPOINT_URL=http://127.0.0.1:{Relay.Port}", "AWS_ENDPOINT_URL_S3=", "AWS_REGION=us-east-1", "AWS_ACCESS_KEY_ID=backup",
+        $"AWS_ENDPOINT_URL=http://127.0.0.1:{port}", "AWS_ENDPOINT_URL_S3=", "AWS_REGION=us-east-1", "AWS_ACCESS_KEY_ID=backup",
         $"AWS_SECRET_ACCESS_KEY={Secret}", "AWS_SESSION_TOKEN=", "AWS_EC2_METADATA_DISABLED=true", "no_proxy=127.0.0.1",
     ];
 
@@ -81,8 +83,11 @@ internal sealed class S3Server : IAsyncDisposable
     public Task<ToolResult> TrefoilAsync(params string[] arguments) => Tool.RunAsync("env", [.. Variables, Tool.Trefoil, .. arguments]);
 
     /// <summary>For a store in this process. <paramref name="overrides"/> replace some of <see cref="Variables"/>.</summary>
-    public S3Address AddressOf(string url, params string[] overrides) => S3Address.Parse(
-        url, name => overrides.Concat(Variables).Select(line => line.Split('=', 2)).FirstOrDefault(pair => pair[0] == name)?[1]);
+    public S3Address AddressOf(string url, params string[] overrides) => AddressAt(Relay.Port, url, overrides);
+
+    public static S3Address AddressAt(int port, string url, params string[] overrides) => S3Address.Parse(
+        url,
+        name => overrides.Concat(VariablesOf(port)).Select(line => line.Split('=', 2)).FirstOrDefault(pair => pair[0] == name)?[1]);
 
     public async ValueTask DisposeAsync()
     {
