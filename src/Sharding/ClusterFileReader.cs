@@ -8,7 +8,7 @@ internal sealed class ClusterFileReader(string path, string? self)
     private static readonly string[] Keys =
     [
         "node_id", "cluster_name", "replication_mode", "replication_factor", "shard_count", "sharding_strategy",
-        "read_only_shards", "offline_shards", "nodes",
+        "read_only_shards", "offline_shards", FeatureLevel.Key, "nodes",
     ];
 
     private static readonly string[] Strategies = ["BySeries", "ByMeasurement", "ByTime", "Composite"];
@@ -37,6 +37,7 @@ internal sealed class ClusterFileReader(string path, string? self)
 
         var shardCount = (int)(root.Integer("shard_count", 1, ClusterFile.MaxShards, _errors) ?? 16);
         var factor = (int)(root.Integer("replication_factor", 1, int.MaxValue, _errors) ?? 1);
+        var level = (int?)root.Integer(FeatureLevel.Key, FeatureLevel.First, FeatureLevel.Newest, _errors);
         var (mode, strategy) = (Mode(root), Strategy(root));
         var nodes = new ClusterFileNodes(name, _errors, _badNames).Read(root);
         var shards = new ClusterFileShards(shardCount, _errors);
@@ -64,7 +65,9 @@ internal sealed class ClusterFileReader(string path, string? self)
             ShardCount = shardCount,
             Strategy = strategy,
             Nodes = [.. nodes.Select(node => node.Node)],
-            Topology = topology,
+            Topology = level is { } pinned
+                ? topology with { Settings = [new(FeatureLevel.Key, FeatureLevel.Text(pinned))] }
+                : topology,
             Warnings =
             [
                 .. LookAlikes.Undecoded(text).Select(Locate),

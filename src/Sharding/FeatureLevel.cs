@@ -58,10 +58,19 @@ internal static class FeatureLevel
     /// <summary>A relay may pass a connection to the primary through a third node.</summary>
     public const int RelayDetours = 3;
 
+    /// <summary>The topology rule that applies a change of some shards' states to the current ones.</summary>
+    public const int ShardStateChanges = 3;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 3;
 
     public static int Of(Topology topology) => Parse(topology.SettingOf(Key));
+
+    /// <summary>
+    /// The level of what a node may store. A static cluster has the newest, unless its file pins one.
+    /// </summary>
+    public static int Of(Topology topology, bool isStatic) =>
+        isStatic && topology.SettingOf(Key) is null ? Newest : Of(topology);
 
     /// <summary>An absent level is <see cref="First"/>.</summary>
     public static int Parse(string? text) =>

@@ -287,6 +287,7 @@ internal static class TopologyRules
 
     private static (Topology, CommandResult) Set(Topology topology, TopologyCommand.SetSetting set)
     {
+        set = Routing.ShardStates.Resolve(topology, set);
         var others = topology.Settings.Where(setting => setting.Key != set.Key).ToList();
         if (set.Key.Length == 0 || !TopologyCodec.Fits(set.Key, TopologyCodec.MaxKeyBytes)
             || !TopologyCodec.Fits(set.Value, TopologyCodec.MaxValueBytes)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Cluster.Verbs;
+using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 
@@ -44,11 +45,11 @@ internal static class SetShardsVerb
         var wanted = ShardStates.Of(topology).With(shards, state);
         if (!session.DryRun)
         {
-            failure = await session.TellAsync(session.Seed, cancellation, "CONFIG", "SET", ShardStates.Key.Replace('_', '-'), $"{wanted}")
-                ?? await Watch.UntilAsync(session, seen => seen.Reports
-                    .FirstOrDefault(report => shards.Exists(shard => report.ShardStates[shard] != wanted[shard])) is { } behind
-                    ? $"{behind.Asked} has not applied the change yet"
-                    : null, cancellation);
+            var value = FeatureLevel.Of(topology) < FeatureLevel.ShardStateChanges ? $"{wanted}"
+                : $"{ShardStates.Change}{state}:{list.Replace(" ", "", StringComparison.Ordinal)}";
+            var setting = ShardStates.Key.Replace('_', '-');
+            failure = await session.TellAsync(session.Seed, cancellation, "CONFIG", "SET", setting, value)
+                ?? await Watch.UntilAsync(session, Lag, cancellation);
         }
 
         if (failure is null)
@@ -63,5 +64,13 @@ internal static class SetShardsVerb
         }
 
         return failure;
+
+        // Another call may have changed the same shards since, so the nodes are compared with the node that was told.
+        string? Lag(ClusterView seen)
+        {
+            var told = seen.Reports.FirstOrDefault(report => report.Asked == session.Seed)?.ShardStates ?? wanted;
+            return seen.Reports.Where(report => shards.Exists(shard => report.ShardStates[shard] != told[shard]))
+                .Select(behind => $"{behind.Asked} has not applied the change yet").FirstOrDefault();
+        }
     }
 }

@@ -62,7 +62,7 @@ internal sealed class ClusterView
     /// <summary>This node has caught up with its shard and is in its replica set, as far as it knows; of a map from a file everybody is.</summary>
     public bool IsInSet { get; private init; }
 
-    /// <summary>The <see cref="FeatureLevel"/> of what this node may log. A static cluster ships no records.</summary>
+    /// <summary>The <see cref="FeatureLevel"/> of what this node may log.</summary>
     private int Level { get; init; }
 
     public bool Supports(int level) => Level >= level;
@@ -119,7 +119,7 @@ internal sealed class ClusterView
         var primary = topology.Find(source.Self)?.PrimaryId ?? NodeId.None;
         return new ClusterView(topology, source.Self)
         {
-            Level = source is StaticClusterSource ? FeatureLevel.Newest : FeatureLevel.Of(topology),
+            Level = FeatureLevel.Of(topology, source is StaticClusterSource),
             HasMarks = topology.Marks.Count > 0,
             Hidden = HiddenIn(topology, source.Self),
             IsReplica = !primary.IsNone,

@@ -18,6 +18,9 @@ public sealed class RewrittenSettings(IDisk disk)
     /// <summary>More is not read; the parameters with their longest values are far less.</summary>
     private const int MaxBytes = 1 << 20;
 
+    /// <summary>Begins a line that is a setting to this release and a comment to older ones.</summary>
+    private const string Newer = "#newer ";
+
     private const string Head = "# Written by CONFIG REWRITE: what CONFIG SET changed. Applied after the node's configuration; delete it to go back.\n";
 
     /// <summary>Applies what the file says to a server that nobody uses yet, and lets CONFIG REWRITE write it; null, or what is wrong with the file.</summary>
@@ -59,12 +62,13 @@ public sealed class RewrittenSettings(IDisk disk)
 
     /// <summary>Replaces the file; durable on return.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
-    internal void Write(IReadOnlyList<KeyValuePair<string, string>> values)
+    internal void Write(IReadOnlyList<KeyValuePair<string, string>> values, bool isForFirstRelease = false)
     {
         const string temporary = Path + ".tmp";
         var text = new StringBuilder(Head);
         foreach (var (name, value) in values)
         {
+            text.Append(isForFirstRelease && !FirstReleaseSettings.Accepts(name, value) ? Newer : "");
             text.Append(name).Append(" = ").Append(TomlText.Quote(value)).Append('\n');
         }
 
@@ -84,7 +88,9 @@ public sealed class RewrittenSettings(IDisk disk)
     {
         using var file = disk.Open(Path, create: false);
         var bytes = new byte[Math.Min(file.Length, MaxBytes)];
-        return TomlTable.Parse(Encoding.UTF8.GetString(bytes.AsSpan(0, file.Read(0, bytes))));
+        var text = Encoding.UTF8.GetString(bytes.AsSpan(0, file.Read(0, bytes)));
+        var blank = new string(' ', Newer.Length); // Errors keep their columns.
+        return TomlTable.Parse(text.Replace('\n' + Newer, '\n' + blank, StringComparison.Ordinal));
     }
 
     private static string? Apply(KeyValueServer server, string name, TomlValue value)

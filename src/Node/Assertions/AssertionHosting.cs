@@ -96,7 +96,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             WallClock = SteadyClock.WallOf(time),
 
             // The nodes of a static cluster share no assertions.
-            Level = () => source is StaticClusterSource ? FeatureLevel.Newest : FeatureLevel.Of(source.Topology),
+            Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),
         };
         _clock = clock;
         _calls = PeerCalls.NewClient(node);

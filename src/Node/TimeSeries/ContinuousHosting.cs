@@ -15,9 +15,8 @@ internal static class ContinuousHosting
         NodeContext node, TimeSeriesApi api, TimeSeriesService service, SchemaPeers peers, Func<ShardRouter> map,
         Func<NodeId, bool> isUp, Func<bool> hasCaughtUp)
     {
-        // A static cluster stores no level, and always has the newest.
         service.Queries.ContinuousProblem = () =>
-            node.StaticCluster is not null || FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.ContinuousQueries
+            FeatureLevel.Of(node.Cluster.Topology, node.StaticCluster is not null) >= FeatureLevel.ContinuousQueries
                 ? null
                 : $"continuous queries need feature level {FeatureLevel.ContinuousQueries}: upgrade all nodes, "
                     + "then run 'trefoil cluster upgrade'";

@@ -241,10 +241,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         {
             IsCutOff = id => node.Control?.Source.IsCutOff(id) == true,
             StreamsPoints = () => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.PointsByTime,
-
-            // A static cluster has no level to raise. An older node in it refuses these questions.
             HasQueryControl = () =>
-                _staticPeers is not null || FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.QueryControl,
+                FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null) >= FeatureLevel.QueryControl,
         };
 
     private void ServeBackups(ShardSyncing syncing, Func<ShardRouter> shards)

@@ -11,6 +11,11 @@ internal sealed class ShardStates
 
     public const string Form = "states with their shards, such as 'readonly:0-3,7 offline:5'";
 
+    /// <summary>
+    /// Begins a value that changes only the shards that it names, so that concurrent changes all count.
+    /// </summary>
+    public const char Change = '+';
+
     private readonly SortedDictionary<int, ShardState> _states;
 
     private ShardStates(SortedDictionary<int, ShardState> states) => _states = states;
@@ -26,9 +31,17 @@ internal sealed class ShardStates
     public static ShardStates Of(Topology topology) => Parse(topology.SettingOf(Key) ?? "") ?? None;
 
     /// <summary>Null if the text is malformed. Of two states for one shard, the later counts.</summary>
-    public static ShardStates? Parse(string text)
+    public static ShardStates? Parse(string text) => Parse(text.TrimStart(Change), None);
+
+    /// <summary>A command that changes some shards, as one that sets all. Any other command stays as it is.</summary>
+    public static TopologyCommand.SetSetting Resolve(Topology topology, TopologyCommand.SetSetting set) =>
+        set is { Key: Key, Value: [Change, .. var change] }
+        && FeatureLevel.Of(topology) >= FeatureLevel.ShardStateChanges
+            ? set with { Value = $"{Parse(change, Of(topology)) ?? Of(topology)}" }
+            : set;
+
+    private static ShardStates? Parse(string text, ShardStates states)
     {
-        var states = None;
         foreach (var (index, word) in text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Index())
         {
             if (index == 3 || word.Split(':') is not [var name, var list] || ParseState(name) is not { } state

@@ -57,6 +57,11 @@ public sealed class RollingUpgradeTests
             using var stop = new CancellationTokenSource();
             var (writing, enough) = (ledger.RunAsync(nodes.All, stop.Token), ledger.Fewest + 5);
             await Eventually.See("load", "writes", () => Task.FromResult(ledger), _ => ledger.Fewest >= enough, Deadline);
+            if (program == release)
+            {
+                await RewriteEverySettingAsync(node);
+            }
+
             await node.StopAsync();
             node.Program = program;
             await StartAsync(node);
@@ -66,5 +71,17 @@ public sealed class RollingUpgradeTests
             await Task.WhenAll(nodes.All.Select(each =>
                 Eventually.Equals($"node {each.Port}", "", () => ledger.ProblemAsync(each), Deadline)));
         }
+    }
+
+    /// <summary>An older release must start on what CONFIG REWRITE stored, whatever was set.</summary>
+    private static async Task RewriteEverySettingAsync(SeededNode node)
+    {
+        await using var local = await node.ConnectLocalAsync();
+        foreach (var setting in (await local.SendAsync("CONFIG", "GET", "*")).Items!.Chunk(2))
+        {
+            await local.SendAsync("CONFIG", "SET", setting[0].Text!, setting[1].Text!); // Read-only ones may refuse.
+        }
+
+        Assert.Equal("OK", (await local.SendAsync("CONFIG", "REWRITE")).Text);
     }
 }

@@ -65,7 +65,10 @@ internal static class ShardStateSteps
             await RefusesAsync(client, state);
         }
 
-        await RunAsync(port, "ts", "set-shards", "active", $"0-{shards - 1}");
+        // All at once, and none undoes another.
+        string[] parts = ["0", "1", "2", $"3-{shards - 1}"];
+        await Task.WhenAll(parts.Select(part => RunAsync(port, "ts", "set-shards", "active", part)));
+        Assert.DoesNotContain("Offline", await RunAsync(port, "ts", "shards"), StringComparison.Ordinal);
         await client.MustWriteAsync("k", Point);
     }
 

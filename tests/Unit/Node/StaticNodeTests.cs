@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Client;
 using Trefoil.Node;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
@@ -49,6 +50,50 @@ public sealed class StaticNodeTests : IDisposable
         var clock = await new SyncClient(calls).ReadClockAsync(
             new HostPort("127.0.0.1", rpc), TimeProvider.System, TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
         Assert.NotNull(clock);
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("feature_level = 1", false)]
+    [InlineData("feature_level = 2", true)]
+    public async Task A_pinned_feature_level_refuses_what_an_older_release_could_not_read(string pin, bool isAccepted)
+    {
+        var (resp, line, token) = (Loopback.FreePort(), Loopback.FreePort(), TestContext.Current.CancellationToken);
+        var file = Path.Combine(_directory, "cluster.toml");
+        await File.WriteAllTextAsync(file, $"""
+            {pin}
+            shard_count = 1
+
+            [[nodes]]
+            id = "one"
+            address = "127.0.0.1:{line}"
+            shards = [0]
+            resp_port = {resp}
+            api_port = {Loopback.FreePort()}
+            rpc_port = {Loopback.FreePort()}
+            """, token);
+        var config = new NodeConfig
+        {
+            DataDir = Path.Combine(_directory, "data"),
+            ClusterFile = file,
+            NodeId = "one",
+            Assertions = false,
+            TimeSeries = true,
+        };
+        var (host, failure) = await NodeHost.StartAsync(config, NullLoggerFactory.Instance, TimeProvider.System, token);
+        Assert.True(host is not null, failure?.Message);
+        await using var ending = host;
+        await using var keys = new ClusterClient([new("127.0.0.1", resp)], new(), TimeProvider.System);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        var stream = await keys.SendAsync("XADD", "s", "*", "f", "v");
+        using var query = await http.PostAsync(
+            new Uri($"http://127.0.0.1:{line}/query?q=CREATE DATABASE d; CREATE CONTINUOUS QUERY q ON d "
+                + "BEGIN SELECT sum(v) INTO b FROM a GROUP BY time(1h) END"), null, token);
+
+        Assert.All(
+            [stream.Text!, await query.Content.ReadAsStringAsync(token)],
+            said => Assert.True(isAccepted != said.Contains("feature level 2"), said));
     }
 
     [Fact]

@@ -147,10 +147,11 @@ internal static class ConfigCommands
         var server = context.Server;
         var values = server.Settings.Changed.Select(name => KeyValuePair.Create(
             name, server.Settings.Asked.GetValueOrDefault(name) ?? ConfigTable.Find(name)!.Get(server))).ToList();
-        context.Defer(RewriteAsync(file, values));
+        context.Defer(RewriteAsync(file, values, isForFirstRelease: !server.View.Supports(FeatureLevel.First + 1)));
     }
 
-    private static async ValueTask<Action<RespWriter>> RewriteAsync(RewrittenSettings file, List<KeyValuePair<string, string>> values)
+    private static async ValueTask<Action<RespWriter>> RewriteAsync(
+        RewrittenSettings file, List<KeyValuePair<string, string>> values, bool isForFirstRelease)
     {
         try
         {
@@ -158,7 +159,7 @@ internal static class ConfigCommands
             {
                 lock (file)
                 {
-                    file.Write(values);
+                    file.Write(values, isForFirstRelease);
                 }
             });
             return reply => reply.Ok();

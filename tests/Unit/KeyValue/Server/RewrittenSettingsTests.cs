@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
 using Trefoil.Storage;
 using Xunit;
 
@@ -67,6 +68,24 @@ public sealed class RewrittenSettingsTests
         Rewrite(first);
         using var second = Started();
         Assert.Equal(KeyEvents.KeyeventChannel | KeyEvents.All | KeyEvents.New, second.Server.Events.Selected);
+    }
+
+    [Fact]
+    public void At_feature_level_1_what_release_0_1_0_would_refuse_is_hidden_from_it_and_still_holds()
+    {
+        using var first = Started();
+        first.Call("CONFIG SET acllog-max-len 7 timeout 77 loglevel nothing busy-reply-threshold 9");
+        first.Call("CONFIG SET hash-max-listpack-entries 5000000000");
+        Rewrite(first);
+
+        using var file = _disk.Open(RewrittenSettings.Path, create: false);
+        var bytes = new byte[file.Length];
+        file.Read(0, bytes);
+        var read = Assert.IsType<TomlResult.Parsed>(TomlTable.Parse(Encoding.UTF8.GetString(bytes)));
+        Assert.Equal(["busy-reply-threshold", "timeout"], read.Root.Entries.Select(entry => entry.Key).Order());
+        using var second = Started();
+        Assert.EndsWith("$1\r\n7\r\n", second.Call("CONFIG GET acllog-max-len"));
+        Assert.Equal("5000000000", RewrittenSettings.ValueOf(_disk, "hash-max-listpack-entries"));
     }
 
     private static void Rewrite(RespSession session) => Assert.Equal("+OK\r\n", session.CallAndWait("CONFIG REWRITE"));

@@ -24,6 +24,22 @@ public sealed class ShardStatesTests
     [InlineData("rebalancing:1", null)]
     public void The_text_has_one_normal_form(string text, string? normal) => Assert.Equal(normal, ShardStates.Parse(text)?.ToString());
 
+    [Fact]
+    public void Changes_that_were_made_from_the_same_states_all_count()
+    {
+        var cluster = Cluster.Of(2);
+        void Set(string key, string value) => cluster.Do(id => new TopologyCommand.SetSetting(id, key, value));
+        Set(FeatureLevel.Key, "3");
+        Set(ShardStates.Key, "offline:0-3");
+
+        Set(ShardStates.Key, "+readonly:5");
+        Set(ShardStates.Key, "+active:1-2");
+        Assert.Equal("readonly:5 offline:0,3", cluster.Topology.SettingOf(ShardStates.Key));
+
+        Set(ShardStates.Key, "+active:0-5");
+        Assert.Null(cluster.Topology.SettingOf(ShardStates.Key));
+    }
+
     [Theory]
     [InlineData("offline_shards = [16]\n", "", "line 1, column 19: shard 16 is out of range")]
     [InlineData("offline_shards = [1]\nread_only_shards = [1]\n", "", "line 1, column 19: shard 1 is in read_only_shards too")]
