@@ -34,6 +34,12 @@ internal static class Announcement
         return config with { AnnounceHost = address.ToString() };
     }
 
+    /// <summary>ADDRESS/0 is the wildcard of that address's family. Any other text stays as it is.</summary>
+    public static string Widened(string bind) =>
+        bind.EndsWith("/0", StringComparison.Ordinal) && IPAddress.TryParse(bind[..^2], out var address)
+            ? $"{(address.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any)}"
+            : bind;
+
     private static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     /// <summary>The address from which packets to a seed would be sent. Connecting a UDP socket sends none.</summary>

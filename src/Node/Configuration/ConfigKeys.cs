@@ -90,7 +90,8 @@ public static class ConfigKeys
 
     private static ConfigKey[] Network() =>
     [
-        new Text("bind", "IP address that all listeners bind to.", c => c.Bind, (c, v) => c with { Bind = v }),
+        new Text("bind", "IP address that all listeners bind to. ADDRESS/0 means every address of its family.",
+            c => c.Bind, (c, v) => c with { Bind = Announcement.Widened(v) }),
         Port("resp", "Redis clients", c => c.RespPort, (c, v) => c with { RespPort = v }),
         Port("api", "the HTTP API", c => c.ApiPort, (c, v) => c with { ApiPort = v }),
         Port("gateway", "the HTTP gateway, if gateway is on", c => c.GatewayPort, (c, v) => c with { GatewayPort = v }),
@@ -121,8 +122,9 @@ public static class ConfigKeys
         new Text("secret", "Shared secret that authenticates nodes to each other (empty = none, or the one in certs_dir). "
             + "It hides nothing and does not guard clients' calls, such as the five published gRPC calls: requirepass does.",
             c => c.Secret, (c, v) => c with { Secret = v }),
-        new Text("zone", "Failure domain. Replicas and Raft voters are spread across zones.",
-            c => c.Zone, (c, v) => c with { Zone = v }),
+        new Text("zone", "Failure domain. Replicas and Raft voters are spread across zones. A name of 65 to 253 bytes "
+            + "is shortened to its start and a hash.",
+            c => c.Zone, (c, v) => c with { Zone = NameRules.FittedZone(v) }),
         new Text("cluster_file", "Static cluster map (cluster.toml) to use instead of SWIM and Raft.",
             c => c.ClusterFile, (c, v) => c with { ClusterFile = v }),
         new Text("node_id", "This node's id in cluster_file (empty = the file's own node_id).",

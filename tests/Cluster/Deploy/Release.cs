@@ -56,7 +56,8 @@ internal sealed partial class Release(List<JsonNode> objects)
                 var from => $"{from["fieldRef"]!["fieldPath"]}" switch
                 {
                     "metadata.name" => podName,
-                    "spec.nodeName" => $"machine-of-{podName}",
+                    "spec.nodeName" => $"{new string('m', 200)}.machine-of-{podName}",
+                    "status.podIP" => "192.0.2.1", // Only its address family counts.
                     var field => throw new InvalidOperationException($"unknown field {field}"),
                 },
             };

@@ -31,10 +31,10 @@ public sealed class ConfigurationErrorTests : IDisposable
     [Fact]
     public async Task The_place_is_the_variable_or_flag_that_won()
     {
-        Dictionary<string, string> variables = new() { ["TREFOIL_ZONE"] = new('z', 65) };
+        Dictionary<string, string> variables = new() { ["TREFOIL_ZONE"] = new('z', 254) };
 
-        Assert.Equal("environment variable TREFOIL_ZONE: zone must have at most 64 bytes", await RefusalAsync("zone = \"a\"", variables, []));
-        Assert.StartsWith("command line --zone: ", await RefusalAsync("", variables, [new("zone", new('y', 65))]), StringComparison.Ordinal);
+        Assert.Equal("environment variable TREFOIL_ZONE: zone must have at most 253 bytes", await RefusalAsync("zone = \"a\"", variables, []));
+        Assert.StartsWith("command line --zone: ", await RefusalAsync("", variables, [new("zone", new('y', 254))]), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -72,9 +72,9 @@ public sealed class ConfigurationErrorTests : IDisposable
     public async Task A_host_name_need_not_be_ascii_but_must_fit()
     {
         // The zone is checked after the host name.
-        var zone = $"\nzone = \"{new string('z', 65)}\"";
+        var zone = $"\nzone = \"{new string('z', 254)}\"";
 
-        Assert.EndsWith("zone must have at most 64 bytes", await RefusalAsync($"announce_hostname = \"küche\"{zone}", [], []));
+        Assert.EndsWith("zone must have at most 253 bytes", await RefusalAsync($"announce_hostname = \"küche\"{zone}", [], []));
         Assert.EndsWith(
             "announce_hostname must have at most 255 bytes",
             await RefusalAsync($"announce_hostname = \"{new string('ü', 128)}\"{zone}", [], []));

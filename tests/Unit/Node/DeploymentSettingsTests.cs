@@ -38,6 +38,24 @@ public sealed partial class DeploymentSettingsTests
         Assert.Single(problems);
     }
 
+    [Theory]
+    [InlineData("10.1.2.3/0", "0.0.0.0")]
+    [InlineData("fd00::5/0", "::")]
+    [InlineData("10.1.2.3", "10.1.2.3")]
+    public void A_pod_binds_every_address_of_its_own_family(string bind, string bound) =>
+        Assert.Equal(bound, Load($"TREFOIL_BIND={bind}", out _)!.Bind);
+
+    [Fact]
+    public void Long_machine_names_become_zones_that_fit_and_differ()
+    {
+        string ZoneOf(string name) => Load($"TREFOIL_ZONE={name}", out _)!.Zone;
+        var (longest, stem) = (new string('z', 64), "a" + new string('ü', 120));
+
+        Assert.Equal(longest, ZoneOf(longest));
+        Assert.Matches("^aü{23}-[0-9a-f]{16}$", ZoneOf(stem + "1"));
+        Assert.NotEqual(ZoneOf(stem + "1"), ZoneOf(stem + "2"));
+    }
+
     [Fact]
     public void The_example_environment_has_valid_settings_even_in_comments()
     {

@@ -76,7 +76,11 @@ volumeMounts:
 {{/* The variables that they share. Takes a list of the root context and the user's settings. */}}
 {{- define "trefoil.env" -}}
 {{- $root := first . -}}
-- {name: TREFOIL_BIND, value: 0.0.0.0}
+- name: POD_IP
+  valueFrom:
+    fieldRef: {fieldPath: status.podIP}
+# Probes use the pod's address, which may be IPv6.
+- {name: TREFOIL_BIND, value: $(POD_IP)/0}
 - name: TREFOIL_SEEDS
   value: {{ include "trefoil.seeds" $root | quote }}
 - name: TREFOIL_SECRET
