@@ -8,7 +8,7 @@ internal enum DenialKind
     TooManyLogins,
     RateLimited,
 
-    /// <summary>A gateway has found no node to ask.</summary>
+    /// <summary>A gateway has found no node to ask, or a node does not know the users yet.</summary>
     Unchecked,
 }
 

@@ -25,6 +25,7 @@ internal static class NodeLogins
             if (login.Caller is null)
             {
                 return login.IsThrottled ? Denial.TooManyLogins
+                    : login.IsEarly ? new(DenialKind.Unchecked, Login.Early)
                     : new(DenialKind.Unauthenticated, isInflux ? "authorization failed" : "wrong user, password or token");
             }
 

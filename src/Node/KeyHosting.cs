@@ -84,8 +84,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         stops.Push(NodeHost.Stop(backup.Dispose));
         if (node.Control is { } control)
         {
-            StartShard(server, control);
-            WatchPrimary(server, control);
+            WatchPrimary(server, control, StartShard(server, control).FirstSync);
         }
 
         try
@@ -103,7 +102,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     }
 
     /// <summary>Starts replication and slot migration for this node's shard.</summary>
-    private void StartShard(KeyValueServer server, ControlHosting hosting)
+    private ShardReplication StartShard(KeyValueServer server, ControlHosting hosting)
     {
         var (source, control, transport, self) = (hosting.Source, hosting.Control, hosting.Transport, hosting.Address);
         var (name, log) = (node.Config.ClusterName, node.Log);
@@ -114,6 +113,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         node.Stops.Push(NodeHost.Stop(replication.Dispose));
         hosting.Departure.HandOverShard = replication.HandOverToAsync;
         hosting.Leased += replication.Leased;
+        return replication;
 
         void Fatal(string reason)
         {
@@ -123,7 +123,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     }
 
     /// <summary>Tells the relay, the link tests and readiness what they need to know of each other.</summary>
-    private void WatchPrimary(KeyValueServer server, ControlHosting hosting)
+    private void WatchPrimary(KeyValueServer server, ControlHosting hosting, FirstSync sync)
     {
         server.Primary.Paths.DiskHangs = () => node.Status.Disk.Stall is not null;
         server.Primary.Paths.Doubt = hosting.Links.Doubt;
@@ -133,7 +133,8 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         var readiness = new KeyReadiness(server, () => MissesPrimary() || hosting.Control.Status.Leader.IsNone);
         readiness.Start();
         node.Stops.Push(readiness.DisposeAsync);
-        _unwritable = () => readiness.Problem;
+        _unwritable = () => readiness.Problem
+            ?? (server.View.IsReplica && !sync.IsDone ? "this replica is catching up with its primary" : null);
 
         bool MissesPrimary() => server.View.IsReplica && server.Replication.Status is { LinkUp: false };
     }

@@ -225,6 +225,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         ClusterUsers.Attach(security.Access, control!.Source, control.Stored);
+        security.Access.HasUsers = () => control.Source.NotJoined is null;
         return (new(config, log, time, stops, control.Source, control.Disk, control.Random)
         {
             Control = control,

@@ -39,6 +39,7 @@ internal sealed class RpcGuard(CallProof proof, AccessControl access, PeerSecuri
         var login = await access.LoginAsync(given.Name, given.Secret, context.Connection.RemoteIpAddress);
         return login.Caller?.User is not { } user
             ? new(login.IsThrottled ? new(GrpcCode.ResourceExhausted, "too many failed logins; try again in a moment")
+                : login.IsEarly ? new(GrpcCode.Unavailable, Login.Early)
                 : new(GrpcCode.Unauthenticated, "wrong user name, password or token"))
             : Allows(context, user, right) ? null
             : new(new(GrpcCode.PermissionDenied, $"{NameOf(context)} needs the right {RuleOf(right)}"), user.Name);

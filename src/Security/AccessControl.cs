@@ -24,6 +24,7 @@ internal sealed class AccessControl
     private readonly byte[][] _nodeDigests;
     private readonly string[] _forwardProofs;
     private readonly LoginThrottle _throttle;
+    private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<string, byte[]> _verified = []; // a password's digest, by its stored hash
     private readonly ConcurrentExclusiveSchedulerPair _checks = new();
     private volatile UserTable _users = new([], null);
@@ -39,7 +40,7 @@ internal sealed class AccessControl
         _nodeDigests = [.. passwords.Select(password => SHA256.HashData(Encoding.UTF8.GetBytes(password)))];
         _forwardProofs = [.. passwords.Select(password => NodePasswordOf($"forwarded {password}")[..32])
             .DefaultIfEmpty(RandomNumberGenerator.GetHexString(32))];
-        (Audit, _throttle) = (new(audit, time), new(burst: 20, TimeSpan.FromSeconds(1), time));
+        (Audit, _throttle, _time) = (new(audit, time), new(burst: 20, TimeSpan.FromSeconds(1), time), time);
         Anonymous = new(this, User.DefaultName, UserTable.NoCredential);
     }
 
@@ -60,6 +61,9 @@ internal sealed class AccessControl
     public string ForwardProof => _forwardProofs[0];
 
     public UserWriter Writer { get; set; } = (_, _, _) => Task.FromResult<string?>("This server cannot store users");
+
+    /// <summary>False until the node has joined the cluster that stores its users.</summary>
+    public Func<bool> HasUsers { get; set; } = () => true;
 
     /// <summary>Why a user's rules for Redis commands are wrong; null if they are right.</summary>
     public Func<User, string?> CommandProblem { get; set; } = _ => null;
@@ -97,6 +101,12 @@ internal sealed class AccessControl
         if (table.OwnerOfToken(token) is { IsEnabled: true } owner && (name ?? owner.Name) == owner.Name)
         {
             return new(new Login(new(this, owner.Name, token)));
+        }
+
+        var needsUsers = name is null ? secret.StartsWith("tfl_"u8) : name is not (User.DefaultName or User.NodeName);
+        if (needsUsers && table.Stored.Count == 0 && !HasUsers())
+        {
+            return new(new Login(null) { IsEarly = true });
         }
 
         name ??= User.DefaultName;
@@ -162,6 +172,7 @@ internal sealed class AccessControl
                 return Throttled(name, from);
             }
 
+            var began = _time.GetTimestamp();
             IEnumerable<string> hashes = user is { Passwords: [_, ..] passwords } ? passwords : [Decoy.Value];
             var match = hashes.FirstOrDefault(stored => IsVerified(stored, digest))
                 ?? hashes.FirstOrDefault(stored => PasswordHash.Matches(stored, digest));
@@ -170,18 +181,18 @@ internal sealed class AccessControl
                 _verified[match] = digest;
             }
 
-            return Conclude(name, match, from);
+            return Conclude(name, match, from, _time.GetElapsedTime(began));
         }
     }
 
-    private Login Conclude(string name, string? credential, IPAddress? from)
+    private Login Conclude(string name, string? credential, IPAddress? from, TimeSpan took = default)
     {
         if (credential is not null)
         {
             return new(new(this, name, credential));
         }
 
-        _throttle.Failed(from, name);
+        _throttle.Failed(from, name, took);
         Audit.Refused(KnownName(name), from, "login", "wrong credentials");
         return default;
     }

@@ -31,4 +31,10 @@ internal sealed class Caller(AccessControl access, string name, string credentia
 /// <summary>The result of a login: a caller, or neither if the credentials are wrong.</summary>
 /// <param name="Caller">Null if the login failed.</param>
 /// <param name="IsThrottled">The credentials were not checked, because of too many failures.</param>
-internal readonly record struct Login(Caller? Caller, bool IsThrottled = false);
+internal readonly record struct Login(Caller? Caller, bool IsThrottled = false)
+{
+    public const string Early = "this node has not joined its cluster, and does not know the users yet: try again";
+
+    /// <summary>The credentials were not checked, because this node does not have its cluster's users yet.</summary>
+    public bool IsEarly { get; init; }
+}

@@ -21,7 +21,8 @@ internal sealed class LoginThrottle(int burst, TimeSpan interval, TimeProvider t
         }
     }
 
-    public void Failed(IPAddress? from, string name)
+    /// <remarks>The time that the check took earns no new attempt, or a slow machine would never throttle.</remarks>
+    public void Failed(IPAddress? from, string name, TimeSpan took = default)
     {
         lock (_gate)
         {
@@ -35,7 +36,7 @@ internal sealed class LoginThrottle(int burst, TimeSpan interval, TimeProvider t
                 }
             }
 
-            var forgiven = _forgivenAt.GetValueOrDefault(key);
+            var forgiven = _forgivenAt.GetValueOrDefault(key) + took;
             _forgivenAt[key] = (forgiven > now ? forgiven : now) + interval;
         }
     }

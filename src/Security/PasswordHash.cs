@@ -9,7 +9,7 @@ internal static class PasswordHash
 {
     public const string Prefix = "$pbkdf2$";
 
-    private const int Iterations = 100_000;
+    private const int Iterations = 600_000;
     private const int MaxIterations = 2_000_000;
     private const int SaltBytes = 16;
 
@@ -22,7 +22,7 @@ internal static class PasswordHash
 
     public static bool IsValid(string stored) => Read(stored) is not null;
 
-    /// <summary>Takes tens of milliseconds.</summary>
+    /// <summary>Takes a tenth of a second or more.</summary>
     public static bool Matches(string stored, ReadOnlySpan<byte> sha256) =>
         Read(stored) is var (iterations, salt, hash)
         && CryptographicOperations.FixedTimeEquals(Derive(sha256, salt, iterations), hash);

@@ -161,6 +161,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
             DenialKind.ForeignOrigin => ProblemCodes.OriginNotAllowed,
             DenialKind.TooManyLogins => ProblemCodes.TooManyLogins,
             DenialKind.RateLimited => ProblemCodes.RateLimited,
+            DenialKind.Unchecked => ProblemCodes.Starting,
             _ => ProblemCodes.Forbidden,
         },
         denial.Detail);

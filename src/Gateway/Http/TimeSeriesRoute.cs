@@ -92,7 +92,8 @@ internal sealed class TimeSeriesRoute(HttpLimits limits) : Route
     {
         _ when context.Response.HasStarted => problem.AnswerAsync(context, detail),
         _ when problem == Problem.TimedOut => TimeSeriesApi.RefuseAsync(context, StatusCodes.Status500InternalServerError, "timeout"),
-        _ when problem == Problem.RateLimited => TimeSeriesApi.RefuseAsync(context, StatusCodes.Status503ServiceUnavailable, $"{problem.Title} {detail}"),
+        { Status: StatusCodes.Status429TooManyRequests } =>
+            TimeSeriesApi.RefuseAsync(context, StatusCodes.Status503ServiceUnavailable, $"{problem.Title} {detail}"),
         _ => TimeSeriesApi.RefuseAsync(context, problem.Status, $"{problem.Title} {detail}"),
     };
 

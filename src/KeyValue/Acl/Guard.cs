@@ -134,6 +134,11 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
             {
                 client.LogIn(login.Caller);
             }
+            else if (login.IsEarly)
+            {
+                answer($"LOADING {Login.Early}");
+                return;
+            }
             else
             {
                 // An unknown name may be a password in the wrong field.

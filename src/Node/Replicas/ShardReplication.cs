@@ -26,6 +26,8 @@ internal sealed class ShardReplication : IDisposable
     private ShardReplication(KeyReplica replica, ReplicaDriver driver, ConsensusClusterSource source, ILogger log) =>
         (_replica, _driver, _source, _log) = (replica, driver, source, log);
 
+    public required FirstSync FirstSync { get; init; }
+
     /// <summary>Starts to follow, or to be elected; until then the server's gate is shut.</summary>
     /// <param name="server">Its keys.</param>
     /// <param name="source">The cluster.</param>
@@ -43,13 +45,19 @@ internal sealed class ShardReplication : IDisposable
     {
         ReplicaDriver? driver = null;
         var replica = new KeyReplica(server, input => driver?.Post(input));
+        var sync = new FirstSync();
         var callbacks = new ReplicaCallbacks
         {
-            Viewed = shard => replica.HasPeers = shard is { Members.Count: > 1 },
+            Viewed = shard =>
+            {
+                replica.HasPeers = shard is { Members.Count: > 1 };
+                sync.See(shard, source.Self);
+            },
             Reported = (status, now) =>
             {
                 server.Replication.Publish(status, now);
                 migrations.Report(status);
+                sync.See(status);
             },
             Acked = replica.Acked,
             Opened = server.Gate.Open,
@@ -64,7 +72,7 @@ internal sealed class ShardReplication : IDisposable
         var config = new ReplicationConfig { Incarnation = start.Boot, ReusesBuffer = true, BeginsUnderLease = true };
         var core = new ReplicaNode(start.Self, config, replica, TimeSpan.Zero);
         driver = new ReplicaDriver(core, transport, clusterName, self, start.First, callbacks, server.Time);
-        var replication = new ShardReplication(replica, driver, source, log);
+        var replication = new ShardReplication(replica, driver, source, log) { FirstSync = sync };
         replica.OnAppended(() =>
         {
             driver.LogGrew();

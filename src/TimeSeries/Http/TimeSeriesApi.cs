@@ -156,14 +156,14 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         }
     }
 
-    // A rate limit is 503, so that agents keep their batch.
+    // Every temporary refusal is 503, so that agents keep their batch.
     Task IHttpApi.DenyAsync(HttpContext context, Denial denial) => RefuseAsync(
         context,
         denial.Kind switch
         {
             DenialKind.Unauthenticated => StatusCodes.Status401Unauthorized,
-            DenialKind.TooManyLogins => StatusCodes.Status429TooManyRequests,
-            DenialKind.RateLimited => StatusCodes.Status503ServiceUnavailable,
+            DenialKind.TooManyLogins or DenialKind.RateLimited or DenialKind.Unchecked =>
+                StatusCodes.Status503ServiceUnavailable,
             _ => StatusCodes.Status403Forbidden,
         },
         denial.Detail);

@@ -279,7 +279,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         await PostAsync(Node.Api, Admin, Claim("rate/other"));
 
         await cluster.AwaitAsync(429, cluster.Gateway + "/v1/query", Basic("guesser", "x"));
-        await cluster.AwaitAsync(429, Node.Influx + "/query", Basic("guesser", "x"));
+        await cluster.AwaitAsync(503, cluster.Gateway + "/query", Basic("guesser", "x"));
+        await cluster.AwaitAsync(503, Node.Influx + "/query", Basic("guesser", "x"));
     }
 
     private static string Claim(string subject, string? parent = null) =>

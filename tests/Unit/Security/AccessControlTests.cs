@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Cryptography;
 using System.Text;
 using Trefoil.Security;
 using Trefoil.Unit.Testing;
@@ -49,6 +50,18 @@ public sealed class AccessControlTests
 
         Assert.Null(caller.User);
         Assert.Null((await LoginAsync("ann", "right")).Caller);
+    }
+
+    [Fact]
+    public async Task Passwords_are_hashed_with_600000_rounds_and_older_hashes_still_log_in()
+    {
+        var salt = new byte[16];
+        var old = Rfc2898DeriveBytes.Pbkdf2(SHA256.HashData("old"u8), salt, 100_000, HashAlgorithmName.SHA256, 32);
+        var stored = $"$pbkdf2$100000${Convert.ToHexStringLower(salt)}${Convert.ToHexStringLower(old)}";
+        _access.SetStored([Ann with { Passwords = [stored] }]);
+
+        Assert.StartsWith("$pbkdf2$600000$", Assert.Single(Ann.Passwords));
+        Assert.NotNull((await LoginAsync("ann", "old")).Caller);
     }
 
     [Fact]
