@@ -83,12 +83,30 @@ internal sealed class ContinuousQuery
     /// <summary>How long the next run has been due; 0 if it is not.</summary>
     public long LagNs(long doneNs, long nowNs) => doneNs >= nowNs ? 0 : Math.Max(0, nowNs - NextDue(doneNs));
 
+    /// <summary>Whether this query can read points that another writes.</summary>
+    public bool Reads(ContinuousQuery other) => other._select.Target is { } target && Sources.Any(source =>
+        (source.Database, source.Policy) == (target.Database, target.Policy)
+        && (target.Name.Length > 0 ? source.Has(target.Name) : other.Sources.Any(copied =>
+            copied.Pattern is null ? source.Has(copied.Name) : source.Pattern is not null || copied.Has(source.Name))));
+
+    /// <summary>The last time at which a run has all that it needs of a query that it reads.</summary>
+    /// <remarks>
+    /// That one has made its runs up to then, and has closed the intervals in those that this one closes.
+    /// </remarks>
+    public long ReadyUntil(ContinuousQuery source, long sourceDoneNs)
+    {
+        var closedNs = source.Floor(source._ticks.At(sourceDoneNs).Start);
+        return Math.Min(source.NextDue(sourceDoneNs), _intervals.At(closedNs).End) - 1;
+    }
+
     /// <summary>The run that follows the progress <paramref name="doneNs"/>; null if none is due.</summary>
     /// <param name="doneNs">All ticks up to here are done.</param>
     /// <param name="nowNs">Later ticks are not due.</param>
     /// <param name="retainedNs">The sources have no points before this time.</param>
     /// <param name="isCautious">The shortest run is wanted, since a longer one may have exceeded a limit.</param>
-    public QueryRun? Next(long doneNs, long nowNs, long retainedNs = long.MinValue, bool isCautious = false)
+    /// <param name="readyNs">Later ticks wait for the queries that this one reads.</param>
+    public QueryRun? Next(
+        long doneNs, long nowNs, long retainedNs = long.MinValue, bool isCautious = false, long readyNs = long.MaxValue)
     {
         if (doneNs >= nowNs || NextDue(doneNs) > nowNs)
         {
@@ -104,8 +122,14 @@ internal sealed class ContinuousQuery
         doneNs = Math.Max(doneNs, oldest);
 
         var first = NextDue(doneNs);
+        if (first > readyNs)
+        {
+            return null;
+        }
+
         var step = _mergesRuns && !isCautious ? Math.Min(interval, MaxNs / StepIntervals) * StepIntervals : interval;
-        var last = Math.Max(first, _ticks.At(Math.Min(nowNs, doneNs + Math.Max(step, SecondNs))).Start);
+        var until = Math.Min(Math.Min(nowNs, readyNs), doneNs + Math.Max(step, SecondNs));
+        var last = Math.Max(first, _ticks.At(until).Start);
 
         // FOR counts on the zone's clock. The interval of the previous tick was still open then, so it is computed
         // again even where EVERY and the interval do not divide each other.

@@ -60,7 +60,8 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
         foreach (var state in _states.Values.Where(state => IsMine(state, view, nowNs)).OrderBy(state => state.Turn))
         {
             var (record, query) = (state.Record, state.Query!);
-            if (query.Next(state.DoneNs, nowNs - DelayNs, retainedFrom(query), state.Failures > 0) is { } run)
+            if (query.Next(state.DoneNs, nowNs - DelayNs, retainedFrom(query), state.Failures > 0, state.ReadyNs)
+                is { } run)
             {
                 state.Turn = ++_turn;
                 return new ScheduledRun(record, query, run);
@@ -117,7 +118,26 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
             LagNs = Math.Max(LagNs, lagNs);
         }
 
+        if (!states.Values.SequenceEqual(_states.Values))
+        {
+            Chain([.. states.Values.Where(state => state.Query is not null).OrderBy(state => state.Record.At)]);
+        }
+
+        // Waiting for a source is no stall: otherwise every node would take the query over.
+        foreach (var state in states.Values.Where(state => state.DueSinceNs is not null))
+        {
+            state.DueSinceNs = state.Query!.NextDue(state.DoneNs) > state.ReadyNs ? null : state.DueSinceNs;
+        }
+
         _states = states;
+    }
+
+    private static void Chain(List<State> states)
+    {
+        foreach (var (state, sources) in states.Zip(QueryChains.SourcesOf(states.ConvertAll(state => state.Query!))))
+        {
+            state.Sources = sources.ConvertAll(source => states[source]);
+        }
     }
 
     private bool IsMine(State state, RunnerView view, long nowNs)
@@ -136,7 +156,18 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
 
     private sealed class State(SchemaRecord.KeepQuery record, ContinuousQuery? query)
     {
+        // Its progress as of DelayNs ago or earlier, whose points have reached the slower owners too; and a newer one.
+        private long _settledNs;
+        private (long DoneNs, long SeenNs)? _settling;
+
         public SchemaRecord.KeepQuery Record { get; private set; } = record;
+
+        /// <summary>The queries whose output it reads.</summary>
+        public List<State> Sources { get; set; } = [];
+
+        /// <summary>Later ticks wait for those.</summary>
+        public long ReadyNs => Sources.Aggregate(
+            long.MaxValue, (least, source) => Math.Min(least, query!.ReadyUntil(source.Query!, source._settledNs)));
 
         /// <summary>This node's progress, while it is behind one that came from a wrong clock.</summary>
         public long? OwnDoneNs { get; set; }
@@ -167,6 +198,12 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
             }
 
             (Record, OwnDoneNs) = (newest, OwnDoneNs < newest.DoneNs ? OwnDoneNs : null);
+            if (_settling is var (doneNs, seenNs) && Math.Abs(nowNs - seenNs) >= DelayNs)
+            {
+                (_settledNs, _settling) = (doneNs, null);
+            }
+
+            _settling ??= DoneNs == _settledNs ? null : (DoneNs, nowNs);
         }
     }
 }
