@@ -103,12 +103,13 @@ internal sealed class PointFile(Stream stream, PointPart part, bool keepsDatabas
         {
             TakeComments(text[at..reader.Start]);
             var isPoint = Parse(ref reader, _part.Precision, out var time);
-            if (!_isOver && IsUnclosed(reader.Problem) && text.Length - reader.Start < MaxPoint / 2)
+            at = reader.End;
+            if (!_isOver && (IsUnclosed(reader.Problem) || at == text.Length)
+                && text.Length - reader.Start < MaxPoint / 2)
             {
                 return reader.Start;
             }
 
-            at = text[reader.Position..].IndexOf((byte)'\n') is >= 0 and var rest ? reader.Position + rest : text.Length;
             var point = text[reader.Start..at].TrimEnd((byte)'\r');
             var more = point.Count((byte)'\n');
             if (isPoint)
@@ -117,7 +118,8 @@ internal sealed class PointFile(Stream stream, PointPart part, bool keepsDatabas
             }
             else
             {
-                var extent = more > 0 ? $"; its quotes reach to line {_line + more}" : "";
+                var extent = more == 0 ? ""
+                    : $"; {(point.Contains((byte)'"') ? "its quotes reach" : "it continues")} to line {_line + more}";
                 TakeOther(reader.Line, Utf8.IsValid(point) ? reader.Problem!.Value.What + extent : InputFile.NotUtf8);
             }
 

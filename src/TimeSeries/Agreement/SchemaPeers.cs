@@ -36,19 +36,40 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     internal async Task<(IReadOnlyList<SchemaRecord> Newer, IReadOnlyList<NodeId> Reached)> ExchangeAsync(
         IReadOnlyList<SchemaRecord> said)
     {
-        var map = router();
-        var told = map.Nodes.Where(node => node.Id != map.Self).Select(node => (node.Id, IsAwaited: !_silent.ContainsKey(node.Id), Newer: TellAsync(node, said))).ToList();
-        try
+        var told = await CallAllAsync(router(), node => TellAsync(node, said));
+        var answered = told.FindAll(call => call.Answer is { IsCompletedSuccessfully: true, Result: not null });
+        return ([.. answered.SelectMany(call => call.Answer.Result!)], [.. answered.Select(call => call.Id)]);
+    }
+
+    /// <summary>Compares with the nodes that answer, so that a statement is judged by what they know too.</summary>
+    /// <param name="here">Answers for this node.</param>
+    /// <returns>Whether a majority of all nodes took part, and whether the cluster insists on that.</returns>
+    internal async Task<(bool HasMajority, bool NeedsMajority)> CatchUpAsync(SchemaAnswers here)
+    {
+        var (map, count) = (router(), 1);
+        var majority = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var calls = await CallAllAsync(map, CompareAsync);
+        if (map.MinCopies > 1)
         {
-            await Task.WhenAll(told.Where(call => call.IsAwaited).Select(call => call.Newer)).WaitAsync(Patience, time);
-        }
-        catch (TimeoutException)
-        {
-            told.Where(call => !call.Newer.IsCompleted).ToList().ForEach(call => _silent[call.Id] = true);
+            // A node that was silent may be back, and a slow one is no reason to refuse.
+            await Task.WhenAny(majority.Task, Task.WhenAll(calls.Select(call => call.Answer)));
         }
 
-        var answered = told.FindAll(call => call.Newer is { IsCompletedSuccessfully: true, Result: not null });
-        return ([.. answered.SelectMany(call => call.Newer.Result!)], [.. answered.Select(call => call.Id)]);
+        return (2 * Volatile.Read(ref count) > map.Nodes.Count, map.MinCopies > 1);
+
+        async Task<bool> CompareAsync(ShardNode peer)
+        {
+            var session = new SyncSession(default);
+            while (session.Next() is { } step)
+            {
+                session.Handle(await (step.Side == SyncSide.Local
+                    ? here.AnswerAsync(step.Request)
+                    : AskAsync(peer, step.Request, CancellationToken.None)));
+            }
+
+            return session.Report.Failure is null && 2 * Interlocked.Increment(ref count) > map.Nodes.Count
+                && majority.TrySetResult();
+        }
     }
 
     /// <summary>Waits, for at most <paramref name="limit"/>, for nodes that run but take no time-series calls yet.</summary>
@@ -139,6 +160,27 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
 
     private static SyncAnswer Answer(ShardNode peer, GrpcStatus status, SyncAnswer? answer) =>
         status.IsOk && answer is not null ? answer : new SyncAnswer.Refused(status.IsOk ? $"{peer.Name} sent an invalid response" : status.Message);
+
+    /// <summary>
+    /// Calls all other nodes, and waits with <see cref="Patience"/> for those that have not been silent.
+    /// </summary>
+    private async Task<List<(NodeId Id, Task<T> Answer)>> CallAllAsync<T>(
+        ShardRouter map, Func<ShardNode, Task<T>> call)
+    {
+        var calls = map.Nodes.Where(node => node.Id != map.Self)
+            .Select(node => (node.Id, IsAwaited: !_silent.ContainsKey(node.Id), Answer: call(node))).ToList();
+        try
+        {
+            await Task.WhenAll(calls.Where(each => each.IsAwaited).Select(each => each.Answer))
+                .WaitAsync(Patience, time);
+        }
+        catch (TimeoutException)
+        {
+            calls.Where(each => !each.Answer.IsCompleted).ToList().ForEach(each => _silent[each.Id] = true);
+        }
+
+        return calls.ConvertAll(each => (each.Id, each.Answer));
+    }
 
     /// <summary>Null if the node did not answer at all.</summary>
     private async Task<IReadOnlyList<SchemaRecord>?> TellAsync(ShardNode peer, IReadOnlyList<SchemaRecord> said)

@@ -35,7 +35,7 @@ internal sealed class NewFields(Policy policy)
             }
 
             var (measurement, shape) = (_series[reader.Series], _shapes[reader.Shape]);
-            if (measurement != shape.Measurement)
+            if (measurement != shape.Measurement && reader.Time >= policy.CutoffNs)
             {
                 _shapes[reader.Shape] = shape with { Measurement = measurement };
                 if (_seen.Add((measurement, reader.Shape)))
@@ -63,15 +63,23 @@ internal sealed class NewFields(Policy policy)
         return number;
     }
 
+    /// <summary>A point with a field of the wrong type is refused whole, so its other fields get no type.</summary>
     private void Look(int measurement, ReadOnlySpan<byte> fields)
     {
         var reader = new FieldsReader(fields);
+        List<(int, string)>? added = null;
         while (reader.MoveNext())
         {
-            var name = Encoding.UTF8.GetString(reader.Name);
-            if (_measurements[measurement].Known?.Find(name) is not { IsAgreed: true })
+            var key = (measurement, Name: Encoding.UTF8.GetString(reader.Name));
+            var agreed = _measurements[measurement].Known?.Find(key.Name) is { IsAgreed: true } known ? known : null;
+            if (agreed is null && _found.TryAdd(key, reader.Type))
             {
-                _found.TryAdd((measurement, name), reader.Type);
+                (added ??= []).Add(key);
+            }
+            else if ((agreed?.Type ?? _found[key]) != reader.Type)
+            {
+                added?.ForEach(each => _found.Remove(each));
+                return;
             }
         }
     }

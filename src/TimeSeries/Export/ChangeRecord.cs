@@ -35,7 +35,7 @@ internal sealed record ChangeRecord(long AtMs, VersionedPoints? Points, IReadOnl
 
     public static byte[] Of(long nowMs, SchemaRecord record)
     {
-        var writer = Begin(Math.Min(nowMs, record.At.PhysicalMs), SchemaKind);
+        var writer = Begin(Math.Min(nowMs, Provisional.MadeAtMs(record.At)), SchemaKind);
         BackupMessage.WriteSchema(writer, [record]);
         return writer.ToArray();
     }

@@ -30,6 +30,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>Why the feature level allows no continuous queries; null if it does.</summary>
     internal Func<string?> ContinuousProblem { get; set; } = static () => null;
 
+    /// <summary>
+    /// Fetches the schema of the other nodes, and says whether a majority answered and whether one must.
+    /// </summary>
+    internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
+
     /// <summary>Runs statements one after the other. The first that fails ends the query: the others are answered with "not executed".</summary>
     /// <param name="statements">What <see cref="ParsedQuery.Parse"/> gave.</param>
     /// <param name="request">What came with them.</param>
@@ -173,7 +178,10 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 return await users(command, running.Token).ConfigureAwait(false);
             }
 
+            var isProvisional = await LacksMajorityAsync(statement).ConfigureAwait(false)
+                && statement is not Statement.WritePolicy { IsNew: false };
             var (result, wanted) = Other(statement, request, budget);
+            wanted = wanted is null ? null : wanted with { IsProvisional = isProvisional };
             return wanted is null ? result : new QueryResult(0, [], (await change(wanted).ConfigureAwait(false) as ChangeResult.Refused)?.Error);
         }
         catch (QueryFailure failure)
@@ -185,6 +193,18 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             return new QueryResult(0, [], reason);
         }
     }
+
+    /// <summary>What CREATE and ALTER do depends on what exists, and this node may have missed some of that.</summary>
+    private async Task<bool> LacksMajorityAsync(Statement statement) =>
+        CatchUp is not null
+        && statement is Statement.CreateDatabase or Statement.WritePolicy or Statement.CreateContinuous
+        && await CatchUp().ConfigureAwait(false) switch
+        {
+            (HasMajority: false, NeedsMajority: true) => throw new QueryFailure(
+                "a majority of the nodes cannot be reached, and they may have another schema: "
+                + "nothing was changed, repeat it later"),
+            var (hasMajority, _) => !hasMajority,
+        };
 
     /// <summary>What a statement shows, or the change that it wants.</summary>
     private (QueryResult Result, StoreChange? Wanted) Other(Statement statement, QueryRequest request, Budget budget)

@@ -43,7 +43,10 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
         }
 
         var database = FindDatabase(statement.Database);
-        var found = points.Measurements(database.Policies, statement.Sources, range, _ => statement.Dimensions.Count == 0);
+        var found = ScopesOf(statement, database)
+            .SelectMany(scope => points.Measurements(
+                scope.Policies, scope.Sources, range, _ => statement.Dimensions.Count == 0))
+            .ToList();
         if (statement is { Kind: SchemaKind.TagValues, IsCardinality: false } && condition is null
             && points is StoredPoints && found.DistinctBy(measurement => measurement.Name).Count() == found.Count)
         {
@@ -81,6 +84,23 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
     /// <summary>Whether a measurement is among those a statement names; it names all if it names none.</summary>
     public static Predicate<string>? Names(IReadOnlyList<Source> sources) => sources.Count == 0 ? null : name => sources.OfType<Source.Measurement>()
         .Any(source => source.Has(name));
+
+    /// <summary>
+    /// As in InfluxDB, field keys are those of one policy for each source, and all else those of the database.
+    /// </summary>
+    private IEnumerable<(IReadOnlyList<Policy> Policies, IReadOnlyList<Source> Sources)> ScopesOf(
+        Statement.ShowSchema statement, Database database)
+    {
+        return statement.Kind != SchemaKind.FieldKeys ? [(database.Policies, statement.Sources)]
+            : statement.Sources.Count == 0 ? [([PolicyOf("")], [])]
+            : statement.Sources.GroupBy(source => PolicyOf(((Source.Measurement)source).Policy))
+                .Select(ScopeOf);
+
+        Policy PolicyOf(string name) => new Planner(points, request, 0, budget).FindPolicy(database.Name, name);
+
+        static (IReadOnlyList<Policy>, IReadOnlyList<Source>) ScopeOf(IGrouping<Policy, Source> sources) =>
+            ([sources.Key], [.. sources]);
+    }
 
     private Expression? Typed(Expression? condition, Measurement measurement)
     {

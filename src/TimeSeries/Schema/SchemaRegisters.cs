@@ -112,6 +112,10 @@ public sealed class SchemaRegisters
         }
     }
 
+    /// <summary>The records that a new one must be later than: the one in its place, and the drops over it.</summary>
+    internal IEnumerable<SchemaRecord> Outranked(SchemaRecord record) =>
+        DropsOver(record).Append(Find(SchemaKey.Of(record))).OfType<SchemaRecord>();
+
     /// <summary>Everything is saved, or was loaded.</summary>
     internal void Saved() => _unsaved.Clear();
 

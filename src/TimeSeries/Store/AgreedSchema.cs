@@ -55,7 +55,7 @@ internal sealed class AgreedSchema(Catalog catalog, SaidChange said, ChangePlann
     {
         _replaced.Clear();
         var (news, newer, refused) = (new List<SchemaRecord>(), new List<SchemaRecord>(), 0);
-        foreach (var record in records)
+        foreach (var record in records.SelectMany(one => Provisional.Outlasting(one, Registers).Append(one).ToList()))
         {
             if (record is SchemaRecord.DeletePoints delete && SeriesSelector.TryParse(delete.Series) is null)
             {

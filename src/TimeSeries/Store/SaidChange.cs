@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
@@ -12,6 +13,11 @@ internal sealed class SaidChange(Catalog catalog, ChangePlanner planner, int max
     /// <summary>Continuous queries of one database. Concurrent statements on several nodes may exceed it.</summary>
     public const int MaxQueries = 1000;
 
+    /// <summary>
+    /// Measurements whose types one deletion frees. More would push other drops out of the registers.
+    /// </summary>
+    private const int MaxEmptied = SchemaRegisters.MaxDrops / 10;
+
     /// <summary>The records that say it; or the refusal, and no records.</summary>
     public (ChangeResult Result, IReadOnlyList<SchemaRecord> Records) Of(StoreChange change, HybridTime at)
     {
@@ -21,22 +27,40 @@ internal sealed class SaidChange(Catalog catalog, ChangePlanner planner, int max
             StoreChange.DropDatabase { Name: "" } => (new ChangeResult.Done(), []),
             StoreChange.DropDatabase drop => (new ChangeResult.Done(), [new SchemaRecord.DropDatabase(drop.Name, at)]),
             StoreChange.DropMeasurement drop => In(drop.Database, new SchemaRecord.DropMeasurement(drop.Database, drop.Name, at)),
-            StoreChange.DropSeries drop => In(drop.Database, new SchemaRecord.DeletePoints(drop.Database, drop.Series.Text, long.MinValue, long.MaxValue, at)),
+            StoreChange.DropSeries drop => Delete(new(drop.Database, drop.Series, long.MinValue, long.MaxValue), at),
             StoreChange.Delete { FromNs: var from, ToNs: var to } when from > to => (new ChangeResult.Done(), []),
-            StoreChange.Delete delete => In(delete.Database, new SchemaRecord.DeletePoints(delete.Database, delete.Series.Text, delete.FromNs, delete.ToNs, at)),
+            StoreChange.Delete delete => Delete(delete, at),
             StoreChange.KeepFields keep => (new ChangeResult.Done(), Say(keep, at)),
             StoreChange.CreateQuery create => Create(create, at),
             StoreChange.DropQuery drop => (new ChangeResult.Done(),
                 catalog.Find(drop.Database) is null ? [] : [new SchemaRecord.DropQuery(drop.Database, drop.Name, at)]),
             _ => (planner.Plan(change), planner.Records.SelectMany(record => Say(record, at)).ToArray()),
         };
+        records = change.IsProvisional ? [.. records.Select(one => Provisional.Of(one, catalog.Registers))] : records;
         return Array.TrueForAll(records, SchemaCodec.IsSound)
             ? (result, records)
             : (new ChangeResult.Refused($"names and conditions are longer than the {SchemaCodec.MaxBytes} bytes of one message between nodes"), []);
     }
 
-    private (ChangeResult Result, SchemaRecord[] Records) In(string database, SchemaRecord record) =>
-        catalog.Find(database) is null ? (ChangePlanner.NoDatabase(database), []) : (new ChangeResult.Done(), [record]);
+    private (ChangeResult Result, SchemaRecord[] Records) In(string database, params SchemaRecord[] records) =>
+        catalog.Find(database) is null ? (ChangePlanner.NoDatabase(database), []) : (new ChangeResult.Done(), records);
+
+    /// <summary>
+    /// A deletion without a condition empties its measurements on every node, so their fields lose their types.
+    /// </summary>
+    private (ChangeResult Result, SchemaRecord[] Records) Delete(StoreChange.Delete delete, HybridTime at)
+    {
+        var (database, series, fromNs, toNs) = delete;
+        var isWhole = series.Where is null && fromNs <= PointBatch.EarliestNs && toNs >= PointBatch.LatestNs;
+        var emptied = (isWhole ? catalog.Find(database)?.Policies ?? [] : []).SelectMany(policy => policy.Measurements)
+            .Where(measurement => measurement.IsAgreed && series.Has(measurement.Name))
+            .Select(measurement => measurement.Name).Distinct().Order(StringComparer.Ordinal).Take(MaxEmptied);
+        return In(database,
+        [
+            new SchemaRecord.DeletePoints(database, series.Text, fromNs, toNs, at),
+            .. emptied.Select(name => new SchemaRecord.DropMeasurement(database, name, at)),
+        ]);
+    }
 
     private (ChangeResult Result, SchemaRecord[] Records) Create(StoreChange.CreateQuery create, HybridTime at)
     {

@@ -10,6 +10,9 @@ public abstract record StoreChange
     {
     }
 
+    /// <summary>What it creates must not override what nodes have that could not be asked.</summary>
+    internal bool IsProvisional { get; init; }
+
     /// <summary>Makes a database with one policy, its default. One that is there already is left as it is.</summary>
     public sealed record CreateDatabase(string Name, RetentionPolicy? Policy = null) : StoreChange;
 

@@ -42,7 +42,9 @@ public ref partial struct LineReader
         (_at, _section) = (_seriesEnd, Section.Fields);
         if (_at == _text.Length || _text[_at] != ' ')
         {
-            return Fail(_at, "missing fields: after measurement and tags come a space and name=value");
+            return Fail(_at, _at < _text.Length && _text[_at - 1] == '\\'
+                ? "a line break in a name"
+                : "missing fields: after measurement and tags come a space and name=value");
         }
 
         while (_at < _text.Length && _text[_at] == ' ')

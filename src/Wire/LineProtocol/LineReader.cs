@@ -63,6 +63,20 @@ public ref partial struct LineReader
     /// <summary>How far the text is read.</summary>
     internal readonly int Position => _at;
 
+    /// <summary>
+    /// Where the present point ends, once it is read or has a problem: at a line break, or the text's end.
+    /// </summary>
+    internal readonly int End
+    {
+        get
+        {
+            var from = _section == Section.Problem && _text[Start] != '#'
+                ? Math.Max(_at, Start + RefusedPoint.LengthOf(_text[Start..]))
+                : _at;
+            return _text[from..].IndexOf((byte)'\n') is >= 0 and var rest ? from + rest : _text.Length;
+        }
+    }
+
     /// <summary>Goes to the next point; false at the end of the text. What is left of the present one is passed over.</summary>
     public bool Next()
     {
@@ -182,8 +196,7 @@ public ref partial struct LineReader
 
         if (_section == Section.Problem)
         {
-            var end = _text[_at..].IndexOf((byte)'\n');
-            _at = end < 0 ? _text.Length : _at + end;
+            _at = End;
         }
 
         (Problem, _section) = (null, Section.End);

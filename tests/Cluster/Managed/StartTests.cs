@@ -75,7 +75,9 @@ public sealed class StartTests
         Assert.Equal("1", await founder.RedisAsync("GET", "a"));
         Assert.Equal("503", await founder.ClaimAsync("a/b", "?ack=local"));
         Assert.Equal("503", await StatusAsync($"{founder.Influx}/write?db=d&consistency=any", "-d", "m v=1"));
-        Assert.Contains("this node only", (await founder.InfluxAsync("CREATE DATABASE e")).ToString());
+        Assert.Contains("nothing was changed", (await founder.InfluxAsync("CREATE DATABASE e")).ToString());
+        Assert.Equal("name,name\ndatabases,d\n", (await founder.InfluxAsync("SHOW DATABASES")).Output);
+        Assert.Contains("this node only", (await founder.InfluxAsync("DROP MEASUREMENT m")).ToString());
         Assert.Equal("503", await StatusAsync($"{founder.Api}/readyz"));
         Assert.Equal("503", await StatusAsync($"{founder.Influx}/health"));
         Assert.Contains("too few nodes are up to store a claim", (await CurlAsync($"{founder.Api}/readyz")).Output);

@@ -74,11 +74,12 @@ internal sealed partial class CsvPoints(CsvFile file, CsvSettings settings, Poin
         foreach (var table in _tables.Values)
         {
             // A query with GROUP BY has put its tags into one column.
-            Array.ForEach(table.Columns, column => column.Settle(choices.Tags.Length == 0 && table.PackedTags < 0));
+            var textIsTag = choices.Tags.Length == 0 && table.PackedTags < 0;
+            Array.ForEach(table.Columns, column => column.Settle(textIsTag, report));
             table.Time?.Settle(report);
         }
 
-        columns.ForEach(column => column.Settle(false));
+        columns.ForEach(column => column.Settle(false, report));
         var mark = settings.Decimal ?? (file.Delimiter == ',' && _tables.Values.All(table => table.IsAnnotated) ? '.' : null);
         NumberColumn.Settle([.. columns.Where(column => column.IsNumeric).Select(column => column.Numbers)], mark, file.Delimiter);
         foreach (var table in _tables.Values.Where(table => !table.IsAnnotated && table.FieldName < 0).Take(InputReport.MostWarnings))

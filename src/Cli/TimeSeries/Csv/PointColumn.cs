@@ -49,8 +49,8 @@ internal sealed partial class PointColumn(string name, ColumnRole role, string f
     private Witness? _text;
     private Witness? _code;
     private Witness? _inexact;
+    private Witness? _prose;
     private bool _hasWords;
-    private bool _isProse;
     private bool _fitsInteger = true;
     private bool _fitsUnsigned = true;
     private bool _isHuge;
@@ -104,12 +104,12 @@ internal sealed partial class PointColumn(string name, ColumnRole role, string f
         {
             _text ??= new(line, cell);
             _hasWords = _hasWords || !Quantity().IsMatch(cell);
-            _isProse |= cell.Length > LongestTag || !IsName(cell);
+            _prose ??= cell.Length > LongestTag || !IsName(cell) ? new(line, cell) : null;
         }
     }
 
     /// <summary>Infers the role from what was observed; throws if the cells leave it open.</summary>
-    public void Settle(bool textIsTag)
+    public void Settle(bool textIsTag, InputReport report)
     {
         if (Role is not (ColumnRole.Unknown or ColumnRole.Field))
         {
@@ -131,7 +131,8 @@ internal sealed partial class PointColumn(string name, ColumnRole role, string f
             _ when Role == ColumnRole.Field => ColumnRole.String,
             _ when !_hasWords => throw InputReport.Stop(
                 _text.Line, $"{_text} in column '{name}' is a number with a unit or sign: remove these, or pass --tag {Quoted} or --field {Quoted}:string"),
-            _ => textIsTag && !_isProse ? ColumnRole.Tag : ColumnRole.String,
+            _ when textIsTag && _prose is not null => KeepAsField(_prose, report),
+            _ => textIsTag ? ColumnRole.Tag : ColumnRole.String,
         };
     }
 
@@ -153,6 +154,16 @@ internal sealed partial class PointColumn(string name, ColumnRole role, string f
     } is not null;
 
     private string Quoted => name.All(letter => char.IsLetterOrDigit(letter) || letter is '_' or '-' or '.') ? name : $"'{name}'";
+
+    private ColumnRole KeepAsField(Witness cell, InputReport report)
+    {
+        var fault = cell.Text.Length > LongestTag ? $"over {LongestTag} characters"
+            : cell.Text.AsSpan().ContainsAny("\t\r\n") ? "a tab or line break"
+            : "a control character or a final backslash";
+        report.Warn(cell.Line, $"field {name}", $"column '{name}' is a field and no tag, "
+            + $"because this cell has {fault}; pass --field {Quoted}:string to confirm that");
+        return ColumnRole.String;
+    }
 
     private void ObserveSize(string cell, long line)
     {

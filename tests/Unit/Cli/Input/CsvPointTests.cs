@@ -86,6 +86,7 @@ public sealed class CsvPointTests
 
         Assert.Equal(
             """
+            f:3: warning: column 's' is a field and no tag, because this cell has a tab or line break; pass --field s:string to confirm that
             f:3: warning: '2024-02-01' has no time zone and is read as UTC; --timezone sets another
             f: measurement room, columns time (time), s (string), t (float)
             f:2: '' in column 'time' is no time

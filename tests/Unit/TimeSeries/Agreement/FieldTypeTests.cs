@@ -57,6 +57,34 @@ public sealed class FieldTypeTests
         Assert.NotEqual(cluster.Replaced[0].Was, cluster.Replaced[0].Field.Type);
     }
 
+    [Theory]
+    [InlineData("DELETE FROM m", true)]
+    [InlineData("DROP SERIES FROM /^m/", true)]
+    [InlineData("DELETE FROM m WHERE host = 'h0'", false)]
+    [InlineData("DELETE FROM m WHERE time < 1", false)]
+    public async Task A_measurement_that_is_deleted_whole_leaves_no_type(string statement, bool isFree)
+    {
+        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 1);
+        await cluster.WriteAsync(0, null, [.. Points("1"), "n v=1 1"]);
+
+        Assert.Null(await cluster.RunAsync(0, statement));
+
+        var again = Assert.IsType<WriteResult.Stored>(await cluster.WriteAsync(1, null, [.. Points("text"), "n v=text 2"]));
+        Assert.Equal(isFree ? Hosts : 0, again.Written);
+    }
+
+    [Fact]
+    public async Task A_point_that_is_refused_for_one_field_fixes_the_type_of_no_other()
+    {
+        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 1);
+        await cluster.WriteAsync(0, null, "m v=1 1");
+        await cluster.WriteAsync(0, null, "m v=text,a=1 2", "m b=1 3", "m b=text,c=1 4");
+
+        var stored = await cluster.WriteAsync(1, null, "m a=text,c=text 5");
+
+        Assert.Equal(1, Assert.IsType<WriteResult.Stored>(stored).Written);
+    }
+
     [Fact]
     public void A_write_names_its_new_fields_once_and_none_when_all_nodes_know_them()
     {

@@ -12,6 +12,8 @@ using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Http;
+using Trefoil.TimeSeries.InfluxQl;
+using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
@@ -57,6 +59,24 @@ internal sealed class PointCluster : IAsyncDisposable
 
     /// <summary>Changes something for all nodes; the error if it is refused.</summary>
     public async Task<string?> ChangeAsync(int node, StoreChange change) => (await _members[node].Service.ChangeAsync(change) as ChangeResult.Refused)?.Error;
+
+    /// <summary>Runs a statement that changes something; the error if it is refused.</summary>
+    public async Task<string?> RunAsync(int node, string statement) => (await _members[node].Service.Queries
+        .RunAsync(((ParsedQuery.Parsed)ParsedQuery.Parse(statement)).Statements, new() { Database = Database })
+        .SingleAsync()).Error;
+
+    /// <summary>What a node has agreed on for a database, without times.</summary>
+    public async Task<string?> SchemaAsync(int node, string database) => await _members[node].Service.Pump.LookAsync(
+        registers => string.Join(", ", registers.Of(database).Select(record => record switch
+        {
+            SchemaRecord.KeepPolicy keep => $"{keep.Settings.Name} {keep.Settings.DurationNs / RetentionPolicy.HourNs}h",
+            SchemaRecord.PreferPolicy prefer => $"default {prefer.Policy}",
+            SchemaRecord.KeepQuery query => query.Text.Split(' ')[8],
+            _ => null,
+        }).OfType<string>()));
+
+    /// <summary>Sets the clocks of all nodes forward.</summary>
+    public void SetClocks(long ms) => Array.ForEach(_members, member => member.Observe(new(ms, 0, NodeId.None)));
 
     public WriteCoordinator Coordinator(int node) => _members[node].Replication.Coordinator;
 
@@ -146,6 +166,7 @@ internal sealed class PointCluster : IAsyncDisposable
             var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement });
             Service = new TimeSeriesService(opened.Store, Read, TimeProvider.System, new QueryLimits(), error => throw error, cluster: null, _peers);
             Agreed = new SchemaAnswers(Service, Observe, replaced);
+            Service.Queries.CatchUp = () => _peers.CatchUpAsync(Agreed);
         }
 
         public int Number { get; }
@@ -182,7 +203,7 @@ internal sealed class PointCluster : IAsyncDisposable
             Service, _router, Read, new NodeConfig(), NullLogger.Instance,
             new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, () => new(new CallProof(""), TimeProvider.System), out _)!;
 
-        private void Observe(HybridTime at) => Interlocked.Exchange(ref _ticks, Math.Max(_ticks, at.PhysicalMs));
+        public void Observe(HybridTime at) => Interlocked.Exchange(ref _ticks, Math.Max(_ticks, at.PhysicalMs));
 
         private HybridTime Read() => new(Interlocked.Increment(ref _ticks), 0, Id);
     }

@@ -20,6 +20,37 @@ public sealed class BadInputTests
         Assert.Contains("[0,4999]", await store.QueryAsync("SELECT count(value) FROM cpu"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("j,msg=line\\\nnext v=1 2")]
+    [InlineData("j,msg=line\\\r\nnext v=1 2")]
+    [InlineData("j a\\\nnext\\\nlast v=1 2")]
+    [InlineData("j,msg= s=\"a\nnext v=1 2\n\" 2")]
+    [InlineData("j v=x,s=\"\\\"\nnext v=1 2\n\"")]
+    public async Task No_line_of_a_refused_point_becomes_a_point(string point)
+    {
+        await using var store = await ServedStore.StartAsync();
+
+        Assert.EndsWith("dropped=1\"}", await store.WriteAsync($"{point}\nok v=1 1"));
+        Assert.Contains("\"values\":[[\"ok\"]]", await store.QueryAsync("SHOW MEASUREMENTS"));
+    }
+
+    /// <summary>The values are those of influxd.</summary>
+    [Theory]
+    [InlineData("", "", """[["a","float"]]""")]
+    [InlineData("", "&rp=o", """[["b","integer"]]""")]
+    [InlineData("FROM o./m/", "", """[["b","integer"]]""")]
+    [InlineData("FROM o.m, m", "", """[["a","float"],["b","integer"]]""")]
+    [InlineData("FROM x.m", "", "retention policy not found: x")]
+    public async Task Field_keys_are_those_of_one_retention_policy(string from, string parameter, string shown)
+    {
+        await using var store = await ServedStore.StartAsync();
+        await store.QueryAsync("CREATE RETENTION POLICY o ON db DURATION INF REPLICATION 1");
+        await store.WriteAsync("m a=1");
+        await store.WriteAsync("m b=1i", "&rp=o");
+
+        Assert.Contains(shown, await store.QueryAsync($"SHOW FIELD KEYS {from}", parameter));
+    }
+
     [Fact]
     public async Task A_field_of_another_type_is_named_and_the_others_are_written()
     {

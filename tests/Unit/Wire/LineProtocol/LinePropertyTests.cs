@@ -44,7 +44,8 @@ public sealed class LinePropertyTests
         var piece = Gen.Elements("a", ",", "=", " ", "\\", "\n", "\r", "1", "i", "u", "-", ".", "e", "t", "#", "\u0001", "é", "v=1", "a,b=c ");
         Prop.ForAll(piece.ListOf().Select(parts => string.Concat(parts)).ToArbitrary(), garbage =>
         {
-            // Without quotes, so that a line is a line.
+            // Without quotes, so that a line is a line. A final backslash continues its point on the next one.
+            garbage += garbage.TrimEnd('\r').EndsWith('\\') ? "\n" : "";
             var (points, problems) = ReadAll(Encoding.UTF8.GetBytes(garbage + "\nlast v=1 7\n"));
             return points.Count + problems.Count <= garbage.Count(character => character == '\n') + 2 && points[^1] == "last [] [v = float 1,] 7";
         }).QuickCheckThrowOnFailure();
