@@ -155,8 +155,8 @@ internal sealed class Meetings(
         }
         else if (local.Now >= meeting.Deadline)
         {
-            Fail(meeting, $"ERR {other.ControlAddress} did not finish joining with this node in time; "
-                + "check that its rpc_port is reachable, and see CLUSTER NODES");
+            Fail(meeting, $"ERR {other.ControlAddress} did not finish joining with this node in time, "
+                + "and may still join; check that its rpc_port is reachable, and see CLUSTER NODES");
         }
         else if (local.HasLostTopology)
         {

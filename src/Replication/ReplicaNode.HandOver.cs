@@ -166,7 +166,8 @@ public sealed partial class ReplicaNode
         if (_now - asking.Since >= 2 * _config.HandOverTimeout)
         {
             _asking = null;
-            effects.Add(new ReplicaEffect.HandOverDone(asking.Token, "the primary did not answer in time"));
+            effects.Add(new ReplicaEffect.HandOverDone(
+                asking.Token, "the primary did not answer in time; the failover may still happen"));
         }
         else if (!asking.Accepted && _now >= asking.NextAt && _follow is { } follow)
         {

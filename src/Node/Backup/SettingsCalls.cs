@@ -83,8 +83,8 @@ internal sealed class SettingsCalls(NodeContext node)
         var result = await node.Cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, key, value), cancellation);
         if (result is not CommandResult.Done)
         {
-            var reason = (result as CommandResult.Refused)?.Error ?? "no majority confirmed it in time";
-            throw new BackupRefusal(ProblemCodes.NotAgreed, $"the setting {key} was not stored: {reason}");
+            var reason = (result as CommandResult.Refused)?.Error ?? Refusals.OutcomeUnknown;
+            throw new BackupRefusal(ProblemCodes.NotAgreed, $"storing the setting {key} was not confirmed: {reason}");
         }
     }
 }

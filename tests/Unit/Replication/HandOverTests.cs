@@ -34,6 +34,18 @@ public sealed class HandOverTests
     }
 
     [Fact]
+    public void A_request_that_the_primary_has_not_answered_is_said_to_be_open()
+    {
+        var bench = Settled();
+        bench.Loses = (_, _, message) => message is ReplicaMessage.HandOverRequest;
+
+        bench.Hand(1, new ReplicaInput.HandOverAsked(77, ReplicaBench.Id(1)));
+        bench.Pass(3 * bench.Config.HandOverTimeout.TotalMilliseconds);
+
+        Assert.EndsWith("may still happen", Assert.Single(bench.Take<ReplicaEffect.HandOverDone>(1)).Error);
+    }
+
+    [Fact]
     public void A_definite_refusal_resumes()
     {
         var bench = Proposed(out var proposal);

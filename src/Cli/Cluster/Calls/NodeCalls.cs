@@ -87,15 +87,21 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
             : text.StartsWith(UnreachableCode, StringComparison.Ordinal) ? CliFailure.Unreachable($"{node} cannot be reached: {why}.")
             : text.StartsWith(LostCode, StringComparison.Ordinal)
                 ? CliFailure.Unreachable($"{node} did not answer {string.Join(' ', command)}: {why}. It may still have taken effect; run `trefoil cluster check`.")
+                : IsOpen(text)
+                ? CliFailure.Failed($"{node} could not confirm {string.Join(' ', command)}: {text}. "
+                    + "See `trefoil cluster status`.")
                 : CliFailure.Failed($"{node} refused {string.Join(' ', command)}: {text}");
     }
 
     /// <summary>True for an error that says so; not for a reply that never came, nor for a change that nobody confirmed in time.</summary>
     public static bool SurelyDidNothing(RespReply reply) =>
-        reply.IsError && !reply.Text!.StartsWith(LostCode, StringComparison.Ordinal) && reply.Text != Refusals.OutcomeUnknown;
+        reply.IsError && !reply.Text!.StartsWith(LostCode, StringComparison.Ordinal) && !IsOpen(reply.Text);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _connections.DisposeAsync();
+
+    /// <summary>Every error after which a change can yet take effect has these words.</summary>
+    private static bool IsOpen(string error) => error.Contains(" may still ", StringComparison.Ordinal);
 
     private async Task<RespReply> SendAsync(HostPort node, TimeSpan patience, string[] command, CancellationToken cancellation)
     {

@@ -201,6 +201,19 @@ public sealed class MembershipVerbTests
             (1, "trefoil: @2 refused CLUSTER FAILOVER: ERR Master is down or failed, please use CLUSTER FAILOVER FORCE\n"), CodeAndError(await cluster.RunAsync("failover @2 --node @1")));
     }
 
+    [Theory]
+    [InlineData("CLUSTERDOWN No majority of voters confirmed the change in time; it may still take effect")]
+    [InlineData("ERR the primary did not answer in time; the failover may still happen")]
+    public async Task An_unknown_outcome_is_not_called_a_refusal(string error)
+    {
+        await using var cluster = ModelCluster.Formed("0-16383", ">1");
+        cluster.Instead = line => line == "CLUSTER FAILOVER" ? $"-{error}\r\n" : null;
+
+        Assert.Equal(
+            (1, $"trefoil: @2 could not confirm CLUSTER FAILOVER: {error}. See `trefoil cluster status`.\n"),
+            CodeAndError(await cluster.RunAsync("failover @2 --node @1")));
+    }
+
     [Fact]
     public async Task A_node_that_serves_no_keys_still_shows_its_cluster()
     {
