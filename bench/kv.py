@@ -9,6 +9,7 @@ import time
 from dataclasses import asdict
 from pathlib import Path
 
+import kv_bulk
 import kv_cluster
 import kv_memory
 import kv_scripts
@@ -28,6 +29,7 @@ SECTIONS = {
     "maxmemory": ("100 MiB, mixed sizes", kv_memory.maxmemory),
     "durable": ("two replicas, every write synced", kv_cluster.durable),
     "replicated": ("two replicas, synced every second", kv_cluster.replicated),
+    "bulk": ("large work with two replicas", kv_bulk.bulk),
     "quorum": ("20 million keys into three nodes", kv_cluster.quorum),
     "idle": ("three nodes", kv_cluster.idle),
 }

@@ -147,7 +147,7 @@ def serve(name: str, command: Command, program: str, certs: str = "", slots: boo
             return text in call(port, "cluster", "info", certs=certs)
 
         try:
-            wait(f"the start of {name}", lambda: says("cluster_state"))
+            wait(f"the start of {name}", lambda: says("cluster_state") or says("cluster support disabled"))
             if slots:
                 if not says("cluster_slots_assigned:16384"):
                     expect("OK", port, "cluster", "addslotsrange", "0", "16383", certs=certs)

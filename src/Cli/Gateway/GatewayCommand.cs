@@ -62,6 +62,7 @@ internal static class GatewayCommand
             return CliFailure.Failed(failure);
         }
 
+        using var trimmer = new HeapTrimmer(time);
         await using (host)
         {
             await new SystemdStatus(time).ServeUntilAsync(

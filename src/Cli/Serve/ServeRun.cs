@@ -38,6 +38,7 @@ internal static class ServeRun
         GC.Collect(1);
         GC.Collect(1);
 
+        using var trimmer = new HeapTrimmer(time);
         await using (host)
         {
             await systemd.ServeUntilAsync(

@@ -1,5 +1,5 @@
-using System.Buffers;
 using Trefoil.Client;
+using Trefoil.Wire;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
@@ -81,7 +81,7 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
     /// <summary>Keeps the reply until its turn.</summary>
     public void Keep(ReadOnlySpan<byte> reply)
     {
-        _reply = ArrayPool<byte>.Shared.Rent(Math.Max(1, reply.Length));
+        _reply = Buffers.Rent(Math.Max(1, reply.Length));
         _length = reply.Length;
         reply.CopyTo(_reply);
     }
@@ -94,7 +94,7 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
 
     public void Forget()
     {
-        ArrayPool<byte>.Shared.Return(_reply!);
+        Buffers.Return(_reply!);
         _reply = null;
     }
 

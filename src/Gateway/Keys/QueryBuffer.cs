@@ -1,4 +1,4 @@
-using System.Buffers;
+using Trefoil.Wire;
 
 namespace Trefoil.Gateway.Keys;
 
@@ -7,7 +7,7 @@ internal sealed class Block(int bytes)
 {
     private int _users = 1;
 
-    public byte[] Bytes { get; } = ArrayPool<byte>.Shared.Rent(bytes);
+    public byte[] Bytes { get; } = Buffers.Rent(bytes);
 
     /// <summary>Only the buffer that receives into it uses it.</summary>
     public bool IsFree => Volatile.Read(ref _users) == 1;
@@ -18,7 +18,7 @@ internal sealed class Block(int bytes)
     {
         if (Interlocked.Decrement(ref _users) == 0)
         {
-            ArrayPool<byte>.Shared.Return(Bytes);
+            Buffers.Return(Bytes);
         }
     }
 }

@@ -3,6 +3,9 @@ namespace Trefoil.KeyValue.Memory;
 /// <summary>The process's allocator for keys and values. It is thread-safe. Callers keep their blocks' sizes.</summary>
 internal static unsafe class SlabHeap
 {
+    /// <summary>Filling a block of this size page by page would hold up other clients for milliseconds.</summary>
+    private const long HugePagesFrom = 32 << 20;
+
     private static readonly PageHeap Pages = new();
     private static readonly SizeClass[] Classes = CreateClasses();
     private static long _hugeBytes;
@@ -49,6 +52,10 @@ internal static unsafe class SlabHeap
         {
             block = SystemMemory.Reserve(RoundUp(size), Segment.PageSize);
             Interlocked.Add(ref _hugeBytes, RoundUp(size));
+            if (size >= HugePagesFrom)
+            {
+                SystemMemory.UseHugePages(block, RoundUp(size), use: true);
+            }
         }
 
         HeapChecks.Allocated(block, size);

@@ -240,6 +240,9 @@ internal sealed partial class KeyLog
     /// <summary>See <see cref="Backlog.Retain"/>.</summary>
     public void Retain(ulong lsn) => _backlog?.Retain(lsn);
 
+    /// <inheritdoc cref="Backlog.Tick"/>
+    public void Tick(long nowMs) => _backlog?.Tick(nowMs);
+
     /// <summary>The snapshot is where it belongs, or not wanted any more.</summary>
     public void TransferEnds(ulong transfer) => _backlog?.Unpin(transfer);
 

@@ -18,6 +18,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
     private const int SmallestChunk = 1024;
     private const int LargestChunk = 1 << 20;
     private const int MostTimesLimit = 4;
+    private const int OversizedStayMs = 5000;
     private const int LengthBytes = sizeof(uint);
 
     private readonly Lock _lock = new();
@@ -28,6 +29,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
     private long _limitBytes = limitBytes;
     private ulong _retained = ulong.MaxValue;
     private byte[]? _spare;
+    private (ulong Lsn, long SeenMs)? _oversized;
 
     /// <summary>Oldest record that is here; the next one to come if there is none.</summary>
     public ulong FirstLsn
@@ -145,6 +147,35 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         {
             _pins.Remove(transfer);
             Trim();
+        }
+    }
+
+    /// <summary>
+    /// A record that is longer than the limit goes after a few seconds, even if no others take its place.
+    /// </summary>
+    public void Tick(long nowMs)
+    {
+        if (Bytes <= Math.Max(LimitBytes, LargestChunk))
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (_chunks is not [var oldest, ..] || oldest.Length <= Math.Max(_limitBytes, LargestChunk))
+            {
+                return;
+            }
+
+            if (_oversized is not var (lsn, seenMs) || lsn != oldest.First)
+            {
+                _oversized = (oldest.First, nowMs);
+            }
+            else if (Math.Abs(nowMs - seenMs) >= OversizedStayMs && !IsPinned(lsn))
+            {
+                _bytes -= oldest.Length;
+                _chunks.RemoveAt(0);
+            }
         }
     }
 

@@ -21,17 +21,12 @@ internal sealed class ScriptRun(KeyValueServer server)
     /// <summary>Half of the size at which the log splits a record.</summary>
     private const long MaxEffectBytes = 128 << 20;
 
-    private const int FewTables = 64;
-    private const int MaxUncountedBytes = 64 << 10;
-
     private readonly Connection _client = new("lua", "", server, () => { });
     private readonly RunningScript _running = new();
     private readonly CopyRules _copies = new(server);
     private ScriptFlags _flags;
     private bool _lacksMemory;
     private long _maxStoreBytes;
-    private long _effectBytes;
-    private long _uncountedBytes;
 
     /// <summary>Has the EVAL or FCALL.</summary>
     public CommandContext Caller => _running.Caller;
@@ -100,7 +95,7 @@ internal sealed class ScriptRun(KeyValueServer server)
         _client.ActFor(caller.Client, micros);
         _client.Output.MaxBytes = (int)Math.Min(server.Scripts.MemoryLimit, Array.MaxLength);
         _running.Begin(caller, isFunction);
-        (_maxStoreBytes, _uncountedBytes, SkipsReplication) = (0, MaxUncountedBytes + 1, false);
+        (_maxStoreBytes, SkipsReplication) = (0, false);
         return true;
     }
 
@@ -213,32 +208,10 @@ internal sealed class ScriptRun(KeyValueServer server)
     {
         var room = server.Settings.MemoryRoom;
         var maxEffects = room > 0 ? Math.Min(room / 16, MaxEffectBytes) : MaxEffectBytes;
-        return EffectBytes(spec) > maxEffects
+        return Caller.Locks!.CountOpenBytes() > maxEffects
             ? $"ERR The script has written more than {maxEffects} bytes, the limit of one script. Divide the work among calls"
             : spec.Has(CommandFlags.DenyOom) && server.Store.Bytes > _maxStoreBytes
             ? "OOM The script's writes have used up the memory that one script may take. Divide the work among calls"
             : null;
-    }
-
-    /// <summary>The size of the script's record. Over many tables, it is summed only after a write that may be large.</summary>
-    private long EffectBytes(CommandSpec spec)
-    {
-        var joined = Caller.Locks!.Joined;
-        if (joined.Count <= FewTables || _uncountedBytes > MaxUncountedBytes)
-        {
-            (_effectBytes, _uncountedBytes) = (0, 0);
-            for (var i = 0; i < joined.Count; i++)
-            {
-                _effectBytes += joined[i].OpenRecord?.Length ?? 0;
-            }
-        }
-
-        _uncountedBytes += spec.Keys.Last == 1 && !spec.Has(CommandFlags.MovableKeys) ? 0 : MaxUncountedBytes;
-        for (var i = 0; i < Inner.Count; i++)
-        {
-            _uncountedBytes += Inner[i].Length + 8;
-        }
-
-        return _effectBytes;
     }
 }

@@ -327,6 +327,7 @@ public sealed class KeyValueServer : IDisposable
 
         Publishes.Tick();
         Published.Tick(now);
+        Store.Log?.Tick(now);
         Import?.Tick(now);
         Unowned.Tick();
         _standaloneExit.Tick();

@@ -15,6 +15,9 @@ internal sealed class SlotLocks(Keyspace keys)
     private readonly bool[] _isJoined = new bool[Tables.Count];
     private readonly List<SlotTable> _joined = [];
     private readonly List<SlotTable> _changed = [];
+    private readonly int?[] _counted = new int?[Tables.Count]; // each table's share of _openBytes
+    private readonly List<SlotTable> _uncounted = []; // joined, or joined again, since the last count
+    private long _openBytes;
     private ByteWriter _record = new();
     private int _depth;
 
@@ -63,10 +66,28 @@ internal sealed class SlotLocks(Keyspace keys)
             Monitor.Enter(table);
             _isJoined[slot] = true;
             _joined.Add(table);
+            _uncounted.Add(table);
             table.BeginRecord();
         }
 
+        Uncount(table);
         return table;
+    }
+
+    /// <summary>The length of the effects that wait for <see cref="Commit"/>.</summary>
+    /// <remarks>
+    /// Each command joins the tables that it changes, so only those joined since the last call are looked at.
+    /// </remarks>
+    public long CountOpenBytes()
+    {
+        foreach (var table in _uncounted)
+        {
+            var length = table.OpenRecord?.Length ?? 0;
+            (_openBytes, _counted[table.Slot]) = (_openBytes + length, length);
+        }
+
+        _uncounted.Clear();
+        return _openBytes;
     }
 
     /// <summary>Joins every table of a physical database.</summary>
@@ -82,6 +103,7 @@ internal sealed class SlotLocks(Keyspace keys)
         var bytes = 0L;
         foreach (var table in _joined)
         {
+            Uncount(table);
             if (table.OpenRecord is not { } part)
             {
                 continue;
@@ -100,6 +122,15 @@ internal sealed class SlotLocks(Keyspace keys)
         if (_changed.Count > 0)
         {
             Append();
+        }
+    }
+
+    private void Uncount(SlotTable table)
+    {
+        if (_counted[table.Slot] is { } counted)
+        {
+            (_openBytes, _counted[table.Slot]) = (_openBytes - counted, null);
+            _uncounted.Add(table);
         }
     }
 
@@ -153,6 +184,7 @@ internal sealed class SlotLocks(Keyspace keys)
         }
 
         _joined.Clear();
+        _uncounted.Clear();
     }
 
     /// <summary>Disposing it commits and unlocks.</summary>

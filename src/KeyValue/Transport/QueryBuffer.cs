@@ -1,5 +1,6 @@
 using System.Buffers;
 using Trefoil.KeyValue.Connections;
+using Trefoil.Wire;
 
 namespace Trefoil.KeyValue.Transport;
 
@@ -58,7 +59,7 @@ internal sealed class QueryBuffer : IDisposable
             // Commands that only wait for their turn grow it by half, which keeps the copying linear.
             var wanted = Math.Max(
                 Length + count, needed > Length ? Math.Min(needed, 4L * (Length + count)) : Length * 3L / 2);
-            var larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(Math.Max(wanted, MinBytes), Array.MaxLength));
+            var larger = Buffers.Rent((int)Math.Min(Math.Max(wanted, MinBytes), Array.MaxLength));
             _bytes.AsSpan(_start, Length).CopyTo(larger);
             var length = Length;
             Dispose();
@@ -76,7 +77,7 @@ internal sealed class QueryBuffer : IDisposable
     {
         if (_bytes.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_bytes);
+            Buffers.Return(_bytes);
         }
 
         _bytes = [];

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Runtime.CompilerServices;
@@ -41,7 +40,7 @@ public sealed class RdbWriter : IDisposable
     {
         if (_buffer.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_buffer);
+            Buffers.Return(_buffer);
         }
 
         _buffer = [];
@@ -223,7 +222,7 @@ public sealed class RdbWriter : IDisposable
     private void Grow(int count)
     {
         var size = (int)Math.Min(Math.Max(Math.Max((long)_buffer.Length * 2, InitialBytes), checked(_end + count)), Array.MaxLength);
-        var larger = ArrayPool<byte>.Shared.Rent(size);
+        var larger = Buffers.Rent(size);
         Written.CopyTo(larger);
         var end = _end;
         Dispose();

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Text;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -292,7 +291,7 @@ public sealed class RespWriter : IDisposable
         }
 
         var size = (int)Math.Min(Math.Max(Math.Max(2L * length, InitialBytes), needed), System.Array.MaxLength);
-        var larger = ArrayPool<byte>.Shared.Rent(size);
+        var larger = Buffers.Rent(size);
         _buffer.AsSpan(_start, length).CopyTo(larger);
         Release();
         _buffer = larger;
@@ -303,7 +302,7 @@ public sealed class RespWriter : IDisposable
     {
         if (_buffer.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_buffer);
+            Buffers.Return(_buffer);
         }
 
         _buffer = [];

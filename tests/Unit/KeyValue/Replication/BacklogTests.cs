@@ -102,6 +102,22 @@ public sealed class BacklogTests
         Assert.Equal(3u << 20, BinaryPrimitives.ReadUInt32LittleEndian(read.Written));
     }
 
+    [Fact]
+    public void Such_a_record_goes_after_five_seconds_unless_a_replica_needs_it()
+    {
+        var backlog = new Backlog(1, limitBytes: 1000);
+        backlog.Append(1, new byte[3 << 20]);
+        backlog.Tick(0);
+        backlog.Tick(4999);
+        backlog.Retain(1);
+        backlog.Tick(5000);
+        Assert.Equal(1UL, backlog.FirstLsn);
+
+        backlog.Retain(2);
+        backlog.Tick(5100);
+        Assert.Equal((2UL, 0L), (backlog.FirstLsn, backlog.Bytes));
+    }
+
     private const int Framed = 104;
 
     private static Backlog Filled(ulong first, ulong last, long limit)
