@@ -37,6 +37,12 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     /// </summary>
     public bool IsLocal { get; init; }
 
+    /// <summary>For the TCP connection alone, which the kernel accepts even while its server is busy.</summary>
+    public TimeSpan? ConnectTimeout { get; init; }
+
+    /// <summary>The TCP connection was made. Any thread.</summary>
+    public bool WasConnected { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>How the last socket operation ended.</summary>
     public SocketError Error { get; private set; }
 
@@ -51,12 +57,13 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
         {
             await _socket.Socket.ConnectAsync(address.Host, address.Port, token);
             PeerSockets.KeepAlive(_socket.Socket);
+            WasConnected = true;
         }
 
         Task SecureAsync(CancellationToken token) =>
             _socket.SecureAsync(stream => tls.HandshakeAsync(stream, address.Host, address.Port, token));
 
-        if (!await AttemptAsync(ConnectAsync, "connection", timeout, cancellation)
+        if (!await AttemptAsync(ConnectAsync, "connection", ConnectTimeout ?? timeout, cancellation)
             || (tls is not null && !await AttemptAsync(SecureAsync, "TLS handshake", timeout, cancellation)))
         {
             return false;
@@ -200,6 +207,8 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
             (Error, Failure) = error switch
             {
                 SocketException failed => (failed.SocketErrorCode, failed.Message),
+                OperationCanceledException when timeout == Timeout.InfiniteTimeSpan =>
+                    (SocketError.TimedOut, $"no {awaited}"),
                 OperationCanceledException => (SocketError.TimedOut, $"no {awaited} within {timeout.TotalSeconds:0.#} s"),
                 _ => (SocketError.OperationAborted, error.Message),
             };

@@ -78,9 +78,14 @@ internal sealed class NodeLogin : IAsyncDisposable
 
     /// <summary>An ordinary client's connection with this credential; null and the reason if there is none.</summary>
     public async Task<(RespSocket? Socket, string Failure)> DialAsync(
-        HostPort node, int protocol, string name, CancellationToken cancellation)
+        HostPort node, int protocol, string name, CancellationToken cancellation, bool isPatient = false)
     {
-        var (socket, timeout) = (new RespSocket(_time, _options.Dialer) { User = _options.User }, _options.ConnectTimeout);
+        var socket = new RespSocket(_time, _options.Dialer)
+        {
+            User = _options.User,
+            ConnectTimeout = _options.ConnectTimeout,
+        };
+        var timeout = isPatient ? Timeout.InfiniteTimeSpan : _options.ConnectTimeout;
         var naming = new RespCommand("CLIENT"u8.ToArray(), "SETNAME"u8.ToArray(), Encoding.Latin1.GetBytes(name));
         if (await socket.DialAsync(node, timeout, cancellation, _options.Password(), protocol)
             && (name.Length == 0 || (await socket.SendAsync(naming, timeout, cancellation)

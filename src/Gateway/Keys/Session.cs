@@ -381,8 +381,7 @@ internal sealed partial class Session : IDisposable
         var reserved = _tracking is null || _mayBlock ? null : _replies.Reserve();
         var (began, work) = (_proxy.Time.GetTimestamp(), _alone!(gone.Token));
         Done();
-        while (_mayBlock && !_inputEnded && _query.Length < ReplyQueue.PauseBytes
-            && await Task.WhenAny(work, Receiving()) != work)
+        while (_mayBlock && !_inputEnded && await Task.WhenAny(work, Receiving()) != work)
         {
             await ReceiveAsync();
         }

@@ -38,7 +38,7 @@ internal sealed class Tunnel : IDisposable
             if (seen.Topology.OwnerOf(0) is { } primary)
             {
                 var address = new HostPort(primary.Endpoints.Host, primary.Endpoints.RespPort);
-                var (socket, failure) = await login.DialAsync(address, protocol, name, stop);
+                var (socket, failure) = await DialAsync(primary.Id, address);
                 if (socket is not null)
                 {
                     return (new(proxy, primary.Id, socket), "");
@@ -62,6 +62,21 @@ internal sealed class Tunnel : IDisposable
         }
 
         return (null, "TRYAGAIN the cluster has just become sharded: connect again");
+
+        // A primary that is only busy is waited for, as long as the cluster keeps it.
+        async Task<(RespSocket?, string)> DialAsync(NodeId node, HostPort address)
+        {
+            using var abandon = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            var dialing = login.DialAsync(address, protocol, name, abandon.Token, isPatient: true);
+            while (await Task.WhenAny(dialing, Task.Delay(Pause, proxy.Time, abandon.Token)) != dialing
+                && !stop.IsCancellationRequested && proxy.Seen is { IsStandalone: true } now
+                && now.Topology.Owns(node, 0) && !now.Dead.Contains(node))
+            {
+            }
+
+            await abandon.CancelAsync();
+            return await dialing;
+        }
     }
 
     /// <summary>

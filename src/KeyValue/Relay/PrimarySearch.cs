@@ -1,5 +1,6 @@
 using Trefoil.Client;
 using Trefoil.Http;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
@@ -13,14 +14,14 @@ namespace Trefoil.KeyValue.Relay;
 /// <param name="closed">Ends the search, and closes the socket that it found.</param>
 internal sealed class PrimarySearch(KeyValueServer server, string client, string dialed, CancellationToken closed)
 {
-    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Where no failover would help, and for a node that awaits the answer for one step only.</summary>
+    /// <summary>Where no failover would help, and for a node that has other paths to try.</summary>
     private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
 
     private readonly PrimaryWatch _watch = server.Primary;
-    private readonly long _began = server.Time.GetTimestamp();
+    private long _began = server.Time.GetTimestamp(); // moves on while a live node has the connection
     private string? _failure;
 
     /// <summary>This node is the third node of another's detour, so it takes none itself.</summary>
@@ -83,12 +84,21 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
         }
 
         var address = new HostPort(hop.Node.Endpoints.Host, hop.Node.Endpoints.RespPort);
-        var socket = new RespSocket(server.Time, server.Tls?.Dialer);
+        var socket = new RespSocket(server.Time, server.Tls?.Dialer) { ConnectTimeout = ConnectTimeout };
         using var abandon = new CancellationTokenSource();
         var asking = AskAsync(socket, address, Preamble.For(server, hop, client, dialed), abandon.Token);
-        while (await Task.WhenAny(asking, _watch.Changed) != asking && !IsOver && !_watch.Paths.IsBroken(hop))
+        var (began, dialedAt) = (_began, server.Time.GetTimestamp());
+        while (await Task.WhenAny(asking, _watch.Changed) != asking && !_watch.Paths.IsBroken(hop))
         {
-            if (server.Time.GetElapsedTime(_began) > Slow)
+            // A node that lives and does not answer is busy, and its own clients wait for it too.
+            var isBusy = socket.WasConnected && server.Cluster.HealthOf(hop.Node.Id).State == NodeLiveness.Alive;
+            _began = isBusy ? began + (server.Time.GetTimestamp() - dialedAt) : _began;
+            if (IsOver)
+            {
+                break;
+            }
+
+            if (server.Time.GetElapsedTime(began) > Slow)
             {
                 _watch.Paths.Doubt(hop.Node.Id);
             }
@@ -96,6 +106,7 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
 
         await abandon.CancelAsync();
         var reply = await asking;
+        _began = reply is null ? _began : began; // A node that is no primary waits a while before it says so.
         if (reply is { IsError: false })
         {
             closed.UnsafeRegister(static socket => ((RespSocket)socket!).Dispose(), socket);
@@ -111,8 +122,8 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
 
     private static async Task<RespReply?> AskAsync(
         RespSocket socket, HostPort address, Preamble preamble, CancellationToken cancellation) =>
-        await socket.DialAsync(address, StepTimeout, cancellation)
-        && await socket.SendAsync(preamble.Encode(), StepTimeout, cancellation)
-            ? await socket.ReceiveAsync(StepTimeout, cancellation)
+        await socket.DialAsync(address, Timeout.InfiniteTimeSpan, cancellation)
+        && await socket.SendAsync(preamble.Encode(), Timeout.InfiniteTimeSpan, cancellation)
+            ? await socket.ReceiveAsync(Timeout.InfiniteTimeSpan, cancellation)
             : null;
 }

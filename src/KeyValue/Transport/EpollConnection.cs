@@ -69,10 +69,16 @@ internal sealed unsafe class EpollConnection : IDisposable
             return;
         }
 
+        if ((events & LibC.EpollReadHangUp) != 0)
+        {
+            using var offering = _loop.Loan.Offer(this);
+            Client.Blocked?.Abandon();
+        }
+
         if ((events & LibC.EpollIn) != 0)
         {
             // A client that does not read may be stuck in a write: its commands are taken, and run once it reads.
-            if (_state == LoopState.Hungry || (_state == LoopState.Full && !isWritable))
+            if (_state is LoopState.Hungry or LoopState.Deferred || (_state == LoopState.Full && !isWritable))
             {
                 OnReadable(_loop.Shared);
             }
@@ -80,11 +86,6 @@ internal sealed unsafe class EpollConnection : IDisposable
         else if ((events & (LibC.EpollError | LibC.EpollHangUp)) != 0)
         {
             Close();
-        }
-        else if ((events & LibC.EpollReadHangUp) != 0)
-        {
-            using var offering = _loop.Loan.Offer(this);
-            Client.Blocked?.Abandon();
         }
     }
 
@@ -121,7 +122,7 @@ internal sealed unsafe class EpollConnection : IDisposable
     private void OnReadable(byte[] shared)
     {
         _server.Statistics.ReadsProcessed++;
-        if (_query.Length > 0 || _state == LoopState.Full)
+        if (_query.Length > 0 || _state != LoopState.Hungry)
         {
             var needed = Client.Loop.Needed - _query.Length;
             var room = _query.Reserve((int)Math.Clamp(needed, EpollLoop.ReceiveBytes, 1 << 20), Client.Loop.Needed);
@@ -130,9 +131,14 @@ internal sealed unsafe class EpollConnection : IDisposable
             {
                 _query.Added(count);
                 _query.Report(Client);
-                Continue(_state == LoopState.Hungry ? RunQuery()
-                    : Client.Loop.MayHold(_query.Length) ? LoopState.Full
-                    : LoopState.Abort);
+                if (_state != LoopState.Hungry && !Client.Loop.MayHold(_query.Length))
+                {
+                    Close();
+                }
+                else if (_state != LoopState.Deferred)
+                {
+                    Continue(_state == LoopState.Hungry ? RunQuery() : LoopState.Full);
+                }
             }
 
             return;
@@ -327,13 +333,14 @@ internal sealed unsafe class EpollConnection : IDisposable
     }
 
     /// <summary>
-    /// Reads while commands may run or the client does not read; waits for room only while bytes are owed.
+    /// Reads while commands may run, or the client is blocked or does not read; waits for room only while bytes are
+    /// owed.
     /// </summary>
     private void UpdateInterest()
     {
-        var reading = !_inputEnded && (_state == LoopState.Hungry || (_state == LoopState.Full && _blocked));
-        // Who blocks may wait for ever, so its end must be noticed without reading on.
+        // A blocked client may wait for ever, and its end arrives only behind all that it has sent.
         var blocked = _state == LoopState.Deferred && Client.Blocked is not null;
+        var reading = !_inputEnded && (blocked || _state == LoopState.Hungry || (_state == LoopState.Full && _blocked));
         SetInterest((reading ? LibC.EpollIn : 0) | (_blocked ? LibC.EpollOut : 0) | (blocked ? LibC.EpollReadHangUp : 0));
     }
 

@@ -73,7 +73,9 @@ internal sealed class PipePump(
                 await SendAsync();
             }
 
-            await Task.WhenAny(work, bell.Rung);
+            // The end of a blocked client arrives only behind all that it has sent.
+            var news = Task.WhenAny(work, bell.Rung);
+            await (client.Blocked is null ? news : ReadAheadAsync(news));
         }
 
         await work;
@@ -109,14 +111,14 @@ internal sealed class PipePump(
     }
 
     /// <summary>
-    /// A client that does not read may be stuck in a write: takes its commands until the send is done.
+    /// A client that does not read may be stuck in a write: takes its commands until the wait is over.
     /// </summary>
-    private async Task ReadAheadAsync(Task sending)
+    private async Task ReadAheadAsync(Task waiting)
     {
-        while (!sending.IsCompleted && !_inputEnded)
+        while (!waiting.IsCompleted && !_inputEnded)
         {
             var reading = _input.ReadAsync().AsTask();
-            if (await Task.WhenAny(sending, reading) == sending)
+            if (await Task.WhenAny(waiting, reading) == waiting)
             {
                 _input.CancelPendingRead();
             }
@@ -128,7 +130,7 @@ internal sealed class PipePump(
             }
         }
 
-        await sending;
+        await waiting;
     }
 
     /// <summary>Waits until all of the output may leave.</summary>

@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+using System.Text;
 using Trefoil.Cluster.Harness;
 using Xunit;
 using static Trefoil.Cluster.Managed.SeededNodes;
@@ -18,6 +20,7 @@ public sealed class ShardedGatewayTests
 
         await RunsScriptsAsync(cluster, client, gateway.Port);
         await CountsSubscribersOfAllNodesAsync(cluster, client, gateway.Port);
+        await ForgetsABlockedClientAsync(cluster, client, gateway.Port);
         Assert.Equal("ssubscribe a 1, ssubscribe b 2, ssubscribe a 2", await resp2.CallAsync("SSUBSCRIBE a b a", 3));
         Assert.Equal("pong hi", await resp2.CallAsync("PING hi"));
         Assert.StartsWith("ERR Can't execute 'get'", await resp2.CallAsync("GET a"));
@@ -88,6 +91,23 @@ public sealed class ShardedGatewayTests
         // The gateway gives a script up after five seconds, which a busy machine may need.
         Assert.Matches("^(ERR Script killed|CONNECTIONLOST)", await running);
         await Eventually.Equals("a read", "2", () => client.CallAsync("GET {a}n"), Deadline);
+    }
+
+    private static async Task ForgetsABlockedClientAsync(LocalCluster cluster, Listener client, int port)
+    {
+        using (var gone = new TcpClient("127.0.0.1", port))
+        {
+            var set = $"*3\r\n$3\r\nSET\r\n$4\r\n{{b}}x\r\n$20000000\r\n{new string('v', 20_000_000)}\r\n";
+            var bytes = Encoding.ASCII.GetBytes("BLPOP {b}q 0\r\n" + set);
+            await gone.GetStream().WriteAsync(bytes).AsTask().WaitAsync(Deadline);
+            await BlockedAsync("1");
+        }
+
+        await BlockedAsync("0");
+        Assert.Equal("0", await client.CallAsync("EXISTS {b}x"));
+
+        Task BlockedAsync(string count) => Eventually.Equals(
+            "blocked_clients", count, () => cluster.FieldAsync(1, "blocked_clients", "INFO", "clients"), Deadline);
     }
 
     private static async Task CountsSubscribersOfAllNodesAsync(LocalCluster cluster, Listener client, int gateway)

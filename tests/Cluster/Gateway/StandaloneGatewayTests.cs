@@ -52,6 +52,26 @@ public sealed class StandaloneGatewayTests
         Assert.Equal("1 2", await routed.CallAsync("MGET a b"));
     }
 
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task A_client_waits_for_a_primary_that_is_only_busy()
+    {
+        using var nodes = new SeededNodes(
+            "start", 1, seeds: 0, "--requirepass", Password, "--enable-debug-command", "yes");
+        await StartAsync(nodes.All);
+        using var gateway = await GatewayProcess.StartAsync([nodes[0].Port], "--password", Password);
+        await using var sleeper = await Listener.ConnectAsync(gateway.Port);
+        await using var client = await Listener.ConnectAsync(gateway.Port);
+        await Task.WhenAll(sleeper.CallAsync($"AUTH {Password}"), client.CallAsync($"AUTH {Password}"));
+        Assert.Equal("1", await sleeper.CallAsync("INCR n"));
+
+        var sleeping = sleeper.CallAsync("DEBUG SLEEP 20");
+        await Eventually.Equals("a PING to the primary", "", async () =>
+            (await Tool.RunAsync("timeout", "1", "redis-cli", "-p", $"{nodes[0].Port}", "PING")).Output, Deadline);
+
+        Assert.Equal(("2", "OK"), (await client.CallAsync("INCR n"), await sleeping));
+    }
+
     [Theory]
     [InlineData("-KILL")]
     [InlineData("-STOP")]

@@ -18,8 +18,8 @@ internal static class ConnectionCommands
         new("select", Data.Databases.Select),
         new("quit", Quit),
         new("reset", Reset),
-        RelayCommands.ClusterOnly(new("readonly", context => ReadOnly(context, true))),
-        RelayCommands.ClusterOnly(new("readwrite", context => ReadOnly(context, false))),
+        new("readonly", context => ReadOnly(context, true)),
+        new("readwrite", context => ReadOnly(context, false)),
         RelayCommands.ClusterOnly(new("asking", Asking)),
     ];
 
@@ -193,7 +193,7 @@ internal static class ConnectionCommands
 
     private static void ReadOnly(CommandContext context, bool value)
     {
-        context.Client.ReadOnly = value;
+        context.Client.ReadOnly = value && !context.Client.SeesStandalone; // There, only the primary answers.
         context.Reply.Ok();
     }
 

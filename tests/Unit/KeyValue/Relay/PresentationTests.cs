@@ -16,11 +16,15 @@ public sealed class PresentationTests : IDisposable
     [InlineData("CLUSTER SLOTS")]
     [InlineData("CLUSTER INFO")]
     [InlineData("CLUSTER FAILOVER")]
-    [InlineData("READONLY")]
-    [InlineData("READWRITE")]
     [InlineData("ASKING")]
     public void Cluster_commands_are_refused_as_by_a_plain_redis(string command) =>
         Assert.Equal("-ERR This instance has cluster support disabled\r\n", _session.Call(command));
+
+    [Theory]
+    [InlineData("READONLY")]
+    [InlineData("READWRITE")]
+    public void The_read_modes_are_accepted_as_by_a_plain_valkey(string command) =>
+        Assert.Equal("+OK\r\n", _session.Call(command));
 
     [Fact]
     public void An_ordinary_connection_sees_a_plain_redis_and_cannot_change_that()

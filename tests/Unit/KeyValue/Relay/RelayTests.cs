@@ -175,6 +175,68 @@ public sealed class RelayTests : IDisposable
     }
 
     [Theory]
+    [MemberData(nameof(WithAndWithoutTls))]
+    public async Task A_blocked_client_that_closes_takes_nothing_however_much_it_has_sent(
+        RespTransport transport, bool usesTls)
+    {
+        var tls = usesTls ? StandaloneNodes.NewTls(_directory) : null;
+        await using var nodes = await StandaloneNodes.StartAsync(transport, tls);
+        var (primary, value) = (nodes[0].Server, new string('v', 20_000_000));
+        foreach (var (node, command) in new[] { (0, "BLPOP q 0"), (1, "BZPOPMIN q 0"), (1, "WAIT 9 0") })
+        {
+            using (var client = await nodes[node].ConnectAsync())
+            {
+                await client.SendAsync($"{command}\r\n*3\r\n$3\r\nSET\r\n$1\r\nx\r\n${value.Length}\r\n{value}\r\n")
+                    .WaitAsync(Deadline, TestContext.Current.CancellationToken);
+                await BlockedAsync(nodes[0]);
+            }
+
+            await Eventually.True("the primary has closed it", () => primary.Clients.Count == 0, Deadline);
+        }
+
+        Assert.Equal(0, primary.Store.Count);
+    }
+
+    [Theory]
+    [MemberData(nameof(Transports))]
+    public async Task What_a_blocked_client_sends_runs_after_it_and_counts_against_the_query_limit(
+        RespTransport transport)
+    {
+        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        using var client = await nodes[1].ConnectAsync();
+        using var other = await nodes[0].ConnectAsync();
+        var append = $"*3\r\n$6\r\nAPPEND\r\n$1\r\nx\r\n$900000\r\n{new string('v', 900_000)}\r\n";
+        await client.SendAsync("BLPOP q 0\r\n" + append + append);
+        await BlockedAsync(nodes[0]);
+
+        await other.CallAsync("RPUSH", "q", "job");
+        Assert.Equal("*[$q,$job] :900000 :1800000",
+            $"{await client.ReplyAsync()} {await client.ReplyAsync()} {await client.ReplyAsync()}");
+
+        await other.CallAsync("CONFIG", "SET", "client-query-buffer-limit", "1mb");
+        await client.SendAsync("BLPOP q 0\r\n" + append + append);
+        await Eventually.True(
+            "it is closed", () => nodes[0].Server.Statistics.QueryBufferLimitDisconnections.Value == 1, Deadline);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_new_connection_waits_for_a_primary_that_is_only_busy(bool usesTls)
+    {
+        var tls = usesTls ? StandaloneNodes.NewTls(_directory) : null;
+        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, tls);
+        nodes[1].Server.Primary.Patience = TimeSpan.FromSeconds(1);
+        using var sleeper = await nodes[0].ConnectAsync();
+        using var client = await nodes[1].ConnectAsync();
+
+        await sleeper.SendAsync("INCR n\r\nDEBUG SLEEP 3.5\r\n");
+        await Eventually.True("the primary sleeps", () => nodes[0].Server.Store.Count == 1, Deadline);
+
+        Assert.Equal(":2", await client.CallAsync("INCR", "n"));
+    }
+
+    [Theory]
     [MemberData(nameof(Transports))]
     public async Task A_relay_closes_its_clients_when_a_silent_primary_is_replaced_or_given_up(RespTransport transport)
     {
