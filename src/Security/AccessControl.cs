@@ -17,8 +17,7 @@ internal sealed class AccessControl
     /// <summary>Password checks that may wait. They run one at a time, so a flood of logins takes one core.</summary>
     private const int MaxWaitingChecks = 256;
 
-    /// <summary>Checked for an unknown user, so that the time of a refusal does not reveal which names exist.</summary>
-    private static readonly Lazy<string> Decoy = new(() => PasswordHash.Of(RandomNumberGenerator.GetBytes(32)));
+    private const int MaxRemembered = 1024;
 
     private readonly Lock _gate = new();
     private readonly byte[][] _nodeDigests;
@@ -26,6 +25,7 @@ internal sealed class AccessControl
     private readonly LoginThrottle _throttle;
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<string, byte[]> _verified = []; // a password's digest, by its stored hash
+    private readonly HashSet<(string Hash, string Attempt)> _wrong = []; // for the one check that runs
     private readonly ConcurrentExclusiveSchedulerPair _checks = new();
     private volatile UserTable _users = new([], null);
     private int _waitingChecks;
@@ -173,9 +173,11 @@ internal sealed class AccessControl
             }
 
             var began = _time.GetTimestamp();
-            IEnumerable<string> hashes = user is { Passwords: [_, ..] passwords } ? passwords : [Decoy.Value];
+
+            // The time of a refusal must not reveal which names exist.
+            IEnumerable<string> hashes = user is { Passwords: [_, ..] passwords } ? passwords : [PasswordHash.Decoy];
             var match = hashes.FirstOrDefault(stored => IsVerified(stored, digest))
-                ?? hashes.FirstOrDefault(stored => PasswordHash.Matches(stored, digest));
+                ?? hashes.FirstOrDefault(stored => Matches(stored, name, digest));
             if (match is not null)
             {
                 _verified[match] = digest;
@@ -183,6 +185,26 @@ internal sealed class AccessControl
 
             return Conclude(name, match, from, _time.GetElapsedTime(began));
         }
+    }
+
+    /// <summary>
+    /// A client that repeats one wrong password, as an agent does after a rotation, is hashed only once.
+    /// </summary>
+    private bool Matches(string stored, string name, byte[] digest)
+    {
+        var attempt = (stored, Convert.ToHexString(HMACSHA256.HashData(digest, Encoding.UTF8.GetBytes(name))));
+        if (!_wrong.Contains(attempt) && PasswordHash.Matches(stored, digest))
+        {
+            return true;
+        }
+
+        if (_wrong.Count == MaxRemembered)
+        {
+            _wrong.Clear();
+        }
+
+        _wrong.Add(attempt);
+        return false;
     }
 
     private Login Conclude(string name, string? credential, IPAddress? from, TimeSpan took = default)

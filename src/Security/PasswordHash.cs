@@ -16,9 +16,12 @@ internal static class PasswordHash
     public static string Of(ReadOnlySpan<byte> sha256)
     {
         var salt = RandomNumberGenerator.GetBytes(SaltBytes);
-        var hash = Derive(sha256, salt, Iterations);
-        return $"{Prefix}{Iterations}${Convert.ToHexStringLower(salt)}${Convert.ToHexStringLower(hash)}";
+        return Write(salt, Derive(sha256, salt, Iterations));
     }
+
+    /// <summary>Matches no password, and takes as long to check as any other.</summary>
+    public static string Decoy { get; } =
+        Write(new byte[SaltBytes], RandomNumberGenerator.GetBytes(SHA256.HashSizeInBytes));
 
     public static bool IsValid(string stored) => Read(stored) is not null;
 
@@ -30,6 +33,9 @@ internal static class PasswordHash
     /// <summary>The bytes of so many pairs of hex digits; null for any other text.</summary>
     public static byte[]? Hex(string text, int bytes) =>
         text.Length == 2 * bytes && text.All(char.IsAsciiHexDigitLower) ? Convert.FromHexString(text) : null;
+
+    private static string Write(byte[] salt, byte[] hash) =>
+        $"{Prefix}{Iterations}${Convert.ToHexStringLower(salt)}${Convert.ToHexStringLower(hash)}";
 
     private static (int Iterations, byte[] Salt, byte[] Hash)? Read(string stored) =>
         stored.Split('$') is ["", "pbkdf2", var count, var saltText, var hashText]

@@ -65,6 +65,18 @@ public sealed class AccessControlTests
     }
 
     [Fact]
+    public async Task A_password_that_was_wrong_logs_in_once_it_is_the_right_one()
+    {
+        _access.SetStored([Ann with { Passwords = [PasswordHash.Decoy] }]);
+        Assert.Null((await LoginAsync("ann", "right")).Caller);
+        Assert.Null((await LoginAsync("ann", "right")).Caller);
+
+        _access.SetStored([Ann]);
+
+        Assert.NotNull((await LoginAsync("ann", "right")).Caller);
+    }
+
+    [Fact]
     public async Task A_token_stands_only_for_its_user_until_it_is_revoked()
     {
         var (token, rule) = UserRules.NewToken("ci");
