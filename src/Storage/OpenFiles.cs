@@ -30,7 +30,9 @@ internal static class OpenFiles
                     throw new IOException(error.Message, error);
                 }
 
+#pragma warning disable RS0030 // Nothing signals that another program has closed a file.
                 Thread.Sleep(Pause);
+#pragma warning restore RS0030
             }
         }
     }

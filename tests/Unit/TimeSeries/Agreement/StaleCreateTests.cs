@@ -8,9 +8,6 @@ namespace Trefoil.Unit.TimeSeries.Agreement;
 /// <summary>Collectors repeat their CREATE statements at every start, at whichever node answers.</summary>
 public sealed class StaleCreateTests
 {
-    private const string Query =
-        "CREATE CONTINUOUS QUERY q ON {0} BEGIN SELECT {1}(v) INTO o FROM m GROUP BY time(1h) END";
-
     private static readonly string[] Repeated =
     [
         "CREATE DATABASE {0}", "CREATE DATABASE {0} WITH DURATION 1h NAME month", "CREATE DATABASE {0} WITH DURATION 2h",
@@ -47,13 +44,13 @@ public sealed class StaleCreateTests
         foreach (var database in databases)
         {
             await RunAsync(cluster, 0, $"CREATE DATABASE {database} WITH DURATION 720h NAME month");
-            await RunAsync(cluster, 0, string.Format(null, Query, database, "sum"));
+            await RunAsync(cluster, 0, Query(database, "sum"));
             for (var i = 0; i < 3; i++)
             {
                 await RunAsync(cluster, 1, string.Format(null, Repeated[random.Below(Repeated.Length)], database));
             }
 
-            await RunAsync(cluster, 1, string.Format(null, Query, database, "max"));
+            await RunAsync(cluster, 1, Query(database, "max"));
         }
 
         await HealAsync(cluster, databases);
@@ -94,6 +91,9 @@ public sealed class StaleCreateTests
 
         Assert.Equal("autogen 0h, default autogen", await cluster.SchemaAsync(0, "d"));
     }
+
+    private static string Query(string database, string function) =>
+        $"CREATE CONTINUOUS QUERY q ON {database} BEGIN SELECT {function}(v) INTO o FROM m GROUP BY time(1h) END";
 
     private static async Task SplitAsync(PointCluster cluster)
     {
