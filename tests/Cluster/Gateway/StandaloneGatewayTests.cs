@@ -53,6 +53,7 @@ public sealed class StandaloneGatewayTests
     }
 
     [Fact]
+    [Interop]
     [Trait(Soak.Trait, Soak.Only)]
     public async Task A_client_waits_for_a_primary_that_is_only_busy()
     {
