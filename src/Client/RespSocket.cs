@@ -21,6 +21,9 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     private const int ReceiveBytes = 4096;
     private const int SendBytes = 64 * 1024;
 
+    /// <summary>The least time for a login at a node that has just answered, and may have to hash the password.</summary>
+    public static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(15);
+
     private readonly SecureSocket _socket = new(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
     private readonly RespReplyReader _replies = new();
     private byte[]? _buffer;
@@ -85,6 +88,11 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
         if (Handshake(User, password, protocol) is not { } handshake)
         {
             return true;
+        }
+
+        if (reply is not null && password.Length > 0 && timeout != Timeout.InfiniteTimeSpan && timeout < LoginTimeout)
+        {
+            timeout = LoginTimeout;
         }
 
         reply = await CallAsync(handshake);

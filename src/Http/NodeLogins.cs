@@ -21,7 +21,7 @@ internal static class NodeLogins
         }
         else if (Credentials.Read(text, isInflux) is { } given && !IsIgnored(given, access))
         {
-            var login = await access.LoginAsync(given.Name, given.Secret, visitor.Address);
+            var login = await access.LoginAsync(given.Name, given.Secret, visitor.Address, visitor.Voucher);
             if (login.Caller is null)
             {
                 return login.IsThrottled ? Denial.TooManyLogins

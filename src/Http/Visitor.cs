@@ -7,7 +7,9 @@ namespace Trefoil.Http;
 /// <summary>The client of one request, as <see cref="HttpGuard"/> found it.</summary>
 internal sealed class Visitor
 {
-    /// <summary>From nodes and gateways: their proof, 1 if a rate limit counted the request, and its address.</summary>
+    /// <summary>
+    /// From nodes and gateways: their proof, 1 if a rate limit counted the request, its address, and perhaps a voucher.
+    /// </summary>
     public const string ForwardedHeader = "X-Trefoil-Forwarded";
 
     /// <summary>Tells a gateway which user a node took the credentials for.</summary>
@@ -19,10 +21,10 @@ internal sealed class Visitor
     {
         (_method, Rule, Access) = (context.Request.Method, rule, access);
         Address = proxies?.ClientOf(context) ?? context.Connection.RemoteIpAddress;
-        if (context.Request.Headers[ForwardedHeader] is [{ } text] && text.Split(' ') is [var proof, var counted, var from]
-            && access.IsForwardProof(proof))
+        if (context.Request.Headers[ForwardedHeader] is [{ } text]
+            && text.Split(' ') is [var proof, var counted, var from, .. var more] && access.IsForwardProof(proof))
         {
-            (IsForwarded, IsCounted) = (true, counted == "1");
+            (IsForwarded, IsCounted, Voucher) = (true, counted == "1", more.FirstOrDefault());
             Address = IPAddress.TryParse(from, out var address) ? address : Address;
         }
     }
@@ -37,6 +39,9 @@ internal sealed class Visitor
     public bool IsForwarded { get; }
 
     public bool IsCounted { get; set; }
+
+    /// <summary>See <see cref="AccessControl.VoucherFor"/>.</summary>
+    public string? Voucher { get; }
 
     /// <summary>A page of a foreign origin may have caused it, so it must change nothing.</summary>
     public bool IsForeign { get; init; }
@@ -56,7 +61,9 @@ internal sealed class Visitor
     private static User Nobody { get; } = new("-");
 
     /// <summary>The value of <see cref="ForwardedHeader"/> for passing this request on.</summary>
-    public string Forwarding(bool isCounted) => $"{Access.ForwardProof} {(isCounted ? '1' : '0')} {Address}";
+    public string Forwarding(bool isCounted, bool vouches = false) =>
+        $"{Access.ForwardProof} {(isCounted ? '1' : '0')} {Address}"
+        + (vouches && Caller is not null && Access.VoucherFor(Caller) is { } voucher ? $" {voucher}" : "");
 
     public void AuditRefusal(string reason) =>
         Access.Audit.Refused(Caller?.Name ?? ProvenName, Address, $"{_method} {Rule.Pattern}", reason);

@@ -22,6 +22,7 @@ internal sealed class AccessControl
     private readonly Lock _gate = new();
     private readonly byte[][] _nodeDigests;
     private readonly string[] _forwardProofs;
+    private readonly byte[][] _voucherKeys;
     private readonly LoginThrottle _throttle;
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<string, byte[]> _verified = []; // a password's digest, by its stored hash
@@ -40,6 +41,7 @@ internal sealed class AccessControl
         _nodeDigests = [.. passwords.Select(password => SHA256.HashData(Encoding.UTF8.GetBytes(password)))];
         _forwardProofs = [.. passwords.Select(password => NodePasswordOf($"forwarded {password}")[..32])
             .DefaultIfEmpty(RandomNumberGenerator.GetHexString(32))];
+        _voucherKeys = [.. passwords.Select(password => Encoding.UTF8.GetBytes(NodePasswordOf($"voucher {password}")))];
         (Audit, _throttle, _time) = (new(audit, time), new(burst: 20, TimeSpan.FromSeconds(1), time), time);
         Anonymous = new(this, User.DefaultName, UserTable.NoCredential);
     }
@@ -74,8 +76,16 @@ internal sealed class AccessControl
     public static string NodePasswordOf(string secret) =>
         Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), "trefoil node user"u8));
 
-    public bool IsForwardProof(string proof) => _forwardProofs.Any(known => CryptographicOperations.FixedTimeEquals(
-        MemoryMarshal.AsBytes(known.AsSpan()), MemoryMarshal.AsBytes(proof.AsSpan())));
+    public bool IsForwardProof(string proof) => _forwardProofs.Any(known => AreEqual(known, proof));
+
+    /// <summary>
+    /// Shows another node that this one has checked the caller's password, so that it need not hash it within the
+    /// timeout of a forwarded request. Null if no hash was checked, or the cluster has no secret.
+    /// </summary>
+    public string? VoucherFor(Caller caller) =>
+        NodePassword is not null && _verified.TryGetValue(caller.Credential, out var digest)
+            ? Voucher(_voucherKeys[0], caller.Credential, digest)
+            : null;
 
     public void SetStored(IReadOnlyList<User> stored) => Replace(table => new(stored, table.RequirePass));
 
@@ -87,7 +97,8 @@ internal sealed class AccessControl
     /// <param name="name">The user; null for a bearer credential, which is a token or the default user's password.</param>
     /// <param name="secret">The password or token.</param>
     /// <param name="from">The client's address.</param>
-    public ValueTask<Login> LoginAsync(string? name, ReadOnlySpan<byte> secret, IPAddress? from)
+    /// <param name="voucher">From another node's <see cref="VoucherFor"/>. One that does not fit is ignored.</param>
+    public ValueTask<Login> LoginAsync(string? name, ReadOnlySpan<byte> secret, IPAddress? from, string? voucher = null)
     {
         var (table, digest) = (_users, SHA256.HashData(secret));
 
@@ -122,9 +133,9 @@ internal sealed class AccessControl
         }
 
         var credential = user == table.Default && table.IsRequirePass(digest) ? UserTable.RequirePassCredential
-            : user?.Passwords.FirstOrDefault(stored => IsVerified(stored, digest));
+            : user?.Passwords.FirstOrDefault(stored => IsVerified(stored, digest) || Fits(voucher, stored, digest));
         return credential is not null || table.Stored.Count == 0 ? new(Conclude(name, credential, from))
-            : new(CheckAsync(name, user, digest, from));
+            : new(CheckAsync(name, table.HashesToCheck(user), digest, from));
     }
 
     /// <summary>Creates or changes a user on every node. Returns the problem, if any.</summary>
@@ -148,10 +159,19 @@ internal sealed class AccessControl
         ? Task.FromResult<string?>("The 'default' user cannot be removed")
         : Writer(name, stored => (null, stored is null ? "user not found" : null), cancellation);
 
+    private static bool AreEqual(string known, string given) => CryptographicOperations.FixedTimeEquals(
+        MemoryMarshal.AsBytes(known.AsSpan()), MemoryMarshal.AsBytes(given.AsSpan()));
+
+    private static string Voucher(byte[] key, string stored, byte[] digest) =>
+        Convert.ToHexStringLower(HMACSHA256.HashData(key, (byte[])[.. digest, .. Encoding.UTF8.GetBytes(stored)]));
+
+    private bool Fits(string? voucher, string stored, byte[] digest) =>
+        voucher is not null && _voucherKeys.Any(key => AreEqual(Voucher(key, stored, digest), voucher));
+
     private bool IsVerified(string stored, byte[] digest) =>
         _verified.TryGetValue(stored, out var known) && CryptographicOperations.FixedTimeEquals(known, digest);
 
-    private async Task<Login> CheckAsync(string name, User? user, byte[] digest, IPAddress? from)
+    private async Task<Login> CheckAsync(string name, IEnumerable<string> hashes, byte[] digest, IPAddress? from)
     {
         try
         {
@@ -173,9 +193,6 @@ internal sealed class AccessControl
             }
 
             var began = _time.GetTimestamp();
-
-            // The time of a refusal must not reveal which names exist.
-            IEnumerable<string> hashes = user is { Passwords: [_, ..] passwords } ? passwords : [PasswordHash.Decoy];
             var match = hashes.FirstOrDefault(stored => IsVerified(stored, digest))
                 ?? hashes.FirstOrDefault(stored => Matches(stored, name, digest));
             if (match is not null)

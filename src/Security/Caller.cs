@@ -7,6 +7,9 @@ internal sealed class Caller(AccessControl access, string name, string credentia
 
     public string Name => name;
 
+    /// <summary>The stored hash of the password or token, or the name of another credential.</summary>
+    public string Credential => credential;
+
     /// <summary>False for a client that gave no credentials, or needed none.</summary>
     public bool IsProven => credential != UserTable.NoCredential;
 

@@ -13,15 +13,18 @@ internal static class PasswordHash
     private const int MaxIterations = 2_000_000;
     private const int SaltBytes = 16;
 
+    private static readonly byte[] Unmatched = RandomNumberGenerator.GetBytes(SHA256.HashSizeInBytes);
+
     public static string Of(ReadOnlySpan<byte> sha256)
     {
         var salt = RandomNumberGenerator.GetBytes(SaltBytes);
-        return Write(salt, Derive(sha256, salt, Iterations));
+        return Write(Iterations, salt, Derive(sha256, salt, Iterations));
     }
 
-    /// <summary>Matches no password, and takes as long to check as any other.</summary>
-    public static string Decoy { get; } =
-        Write(new byte[SaltBytes], RandomNumberGenerator.GetBytes(SHA256.HashSizeInBytes));
+    /// <summary>Matches no password, and takes as long to check as any other with so many iterations.</summary>
+    public static string Decoy(int iterations) => Write(iterations, new byte[SaltBytes], Unmatched);
+
+    public static int IterationsOf(string stored) => Read(stored)?.Iterations ?? 0;
 
     public static bool IsValid(string stored) => Read(stored) is not null;
 
@@ -34,8 +37,8 @@ internal static class PasswordHash
     public static byte[]? Hex(string text, int bytes) =>
         text.Length == 2 * bytes && text.All(char.IsAsciiHexDigitLower) ? Convert.FromHexString(text) : null;
 
-    private static string Write(byte[] salt, byte[] hash) =>
-        $"{Prefix}{Iterations}${Convert.ToHexStringLower(salt)}${Convert.ToHexStringLower(hash)}";
+    private static string Write(int iterations, byte[] salt, byte[] hash) =>
+        $"{Prefix}{iterations}${Convert.ToHexStringLower(salt)}${Convert.ToHexStringLower(hash)}";
 
     private static (int Iterations, byte[] Salt, byte[] Hash)? Read(string stored) =>
         stored.Split('$') is ["", "pbkdf2", var count, var saltText, var hashText]

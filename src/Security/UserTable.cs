@@ -14,6 +14,7 @@ internal sealed class UserTable
 
     private readonly FrozenDictionary<string, User> _users;
     private readonly FrozenDictionary<string, User> _tokens;
+    private readonly int _mostIterations;
 
     /// <param name="stored">The stored users, with or without the default one.</param>
     /// <param name="requirePass">The SHA-256 of one more password of the default user, which then needs one.</param>
@@ -26,6 +27,7 @@ internal sealed class UserTable
         _users = users.ToFrozenDictionary();
         _tokens = stored.SelectMany(user => user.Tokens.Values, (user, hash) => (users[user.Name], hash))
             .DistinctBy(token => token.hash).ToFrozenDictionary(token => token.hash, token => token.Item1);
+        _mostIterations = stored.SelectMany(user => user.Passwords).Select(PasswordHash.IterationsOf).Append(0).Max();
     }
 
     public IReadOnlyList<User> Stored { get; }
@@ -42,6 +44,17 @@ internal sealed class UserTable
     public User? Find(string name) => _users.GetValueOrDefault(name);
 
     public User? OwnerOfToken(string hash) => _tokens.GetValueOrDefault(hash);
+
+    /// <summary>
+    /// The user's hashes, then a decoy that makes up the cost of the dearest stored hash. So the time of a refusal does
+    /// not reveal which names exist.
+    /// </summary>
+    public IEnumerable<string> HashesToCheck(User? user)
+    {
+        IEnumerable<string> own = user?.Passwords ?? [];
+        var missing = _mostIterations - own.Sum(hash => (long)PasswordHash.IterationsOf(hash));
+        return missing > 0 ? own.Append(PasswordHash.Decoy((int)missing)) : own;
+    }
 
     public bool IsRequirePass(ReadOnlySpan<byte> digest) =>
         RequirePass is not null && CryptographicOperations.FixedTimeEquals(RequirePass, digest);

@@ -61,6 +61,9 @@ internal static class FeatureLevel
     /// <summary>The topology rule that applies a change of some shards' states to the current ones.</summary>
     public const int ShardStateChanges = 3;
 
+    /// <summary>A forwarded HTTP request may say that its password has been checked.</summary>
+    public const int Vouchers = 3;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 3;
 

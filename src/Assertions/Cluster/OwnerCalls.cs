@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Http;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Cluster;
@@ -72,8 +73,9 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
     }
 
     /// <summary>Tells the other member who the client is, and that its request has been counted here.</summary>
-    public static KeyValuePair<string, string> Forwarding(Exchange exchange) =>
-        new(Visitor.ForwardedHeader, exchange.Visitor.Forwarding(isCounted: true));
+    public static KeyValuePair<string, string> Forwarding(Exchange exchange) => new(
+        Visitor.ForwardedHeader,
+        exchange.Visitor.Forwarding(isCounted: true, FeatureLevel.Of(exchange.Map.Topology) >= FeatureLevel.Vouchers));
 
     /// <summary>How long one of several may take.</summary>
     public static TimeSpan TurnOf(Exchange exchange)

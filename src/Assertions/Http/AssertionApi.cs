@@ -135,7 +135,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     async Task IHttpApi.HandleAsync(HttpContext context, Visitor visitor)
     {
         var (exchange, route, refusal, service) = context.Features.GetRequiredFeature<Routed>();
-        exchange.Visitor = visitor;
+        exchange.Admit(visitor);
         if (route is null && OperationRoutes.LeadsToDashboard(exchange))
         {
             return;

@@ -14,7 +14,7 @@ namespace Trefoil.Assertions.Http;
 /// <summary>One request and its answer.</summary>
 internal sealed class Exchange(HttpContext context, RequestTarget target)
 {
-    private readonly long _began = TimeProvider.System.GetTimestamp();
+    private long _began = TimeProvider.System.GetTimestamp();
     private RequestBody? _body;
 
     private static readonly Invalid Moved = new(ProblemCodes.StaleRoute, "", "the range has moved: retry");
@@ -73,6 +73,13 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 
     /// <summary>What stands in the path for {id} or {path}, undecoded.</summary>
     public string Variable { get; set; } = "";
+
+    /// <summary>Sets the client. Its login, which may take a slow hash, counts only against a timeout of its own.</summary>
+    public void Admit(Visitor visitor)
+    {
+        Visitor = visitor;
+        _began = context.Request.Headers.ContainsKey(PeerHttp.TimeoutHeader) ? _began : TimeProvider.System.GetTimestamp();
+    }
 
     /// <summary>The value of a query parameter; null if it is not given.</summary>
     public Utf8Text? Parameter(string name)

@@ -156,7 +156,9 @@ internal sealed class NodeLogin : IAsyncDisposable
     /// <summary>AUTH is sent again, since a node keeps open connections when <c>requirepass</c> changes.</summary>
     private async Task<RespReply?> AskAsync(HostPort node)
     {
-        using var deadline = new CancellationTokenSource(_options.ConnectTimeout, _time);
+        // A new connection gives up on a silent node by itself, but waits for its login.
+        var timeout = _clusters[0].OpenTo(node) is null ? RespSocket.LoginTimeout : _options.ConnectTimeout;
+        using var deadline = new CancellationTokenSource(timeout, _time);
         try
         {
             return _auth is not null && await SendAsync(_auth) is { IsError: true } refusal ? refusal

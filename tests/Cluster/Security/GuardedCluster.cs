@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Trefoil.Cluster.Gateway;
@@ -68,10 +69,16 @@ public sealed class GuardedCluster : IAsyncLifetime
     internal static string Basic(string name, string password) =>
         "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{password}"));
 
+    internal static string StoredHash(int rounds, byte[] hash) =>
+        $"$pbkdf2${rounds}${new string('0', 32)}${Convert.ToHexStringLower(hash)}";
+
     /// <summary>Creates a user, waits until all nodes have it, and returns its Authorization header.</summary>
+    /// <remarks>Its hash has one round, because each wrong login costs as much as the dearest hash.</remarks>
     internal async Task<string> UserAsync(string name, params string[] rules)
     {
-        await RedisAsync(["ACL", "SETUSER", name, "on", $">{name}-pw", .. rules]);
+        var digest = SHA256.HashData(Encoding.UTF8.GetBytes($"{name}-pw"));
+        var hash = Rfc2898DeriveBytes.Pbkdf2(digest, new byte[16], 1, HashAlgorithmName.SHA256, 32);
+        await RedisAsync(["ACL", "SETUSER", name, "on", .. rules, StoredHash(1, hash)]);
         await AwaitUserAsync(name);
         return Basic(name, $"{name}-pw");
     }

@@ -83,7 +83,12 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
 
         await cluster.AwaitAsync(200, cluster.Gateway + "/metrics", lacking[Need.Admin]);
         Assert.Equal(401, (await cluster.SendAsync(Node.Api + "/v1/nothing", null)).Status);
-        await Node.LogsAsync("audit: refused user=noAdmin address=127.0.0.1 action=\"POST /v1/admin/split\"");
+
+        // Sent again, since the walk exceeds the audit log's rate limit.
+        const string Line = "audit: refused user=noAdmin address=127.0.0.1 action=\"POST /v1/admin/split\"";
+        await Eventually.See(
+            "the audit log", Line, () => cluster.SendAsync(Node.Api + "/v1/admin/split", lacking[Need.Admin], ""),
+            _ => Node.Log.Contains(Line, StringComparison.Ordinal), SeededNodes.Deadline);
     }
 
     [Fact]
@@ -136,6 +141,19 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         var passed = await cluster.SendAsync(
             Node.Api + "/v1/query?prefix=lab/a", ann, null, ("X-Trefoil-Passed", "0;" + new string('1', 32)));
         Assert.DoesNotContain("\"ranges\"", passed.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_first_query_of_all_nodes_succeeds_although_its_password_takes_seconds_to_check()
+    {
+        string[] others = [StoredHash(2_000_000, new byte[32]), StoredHash(1_999_999, new byte[32])];
+        var slow = await cluster.UserAsync("slow", ["claims:read:", .. others]);
+        var id = await PostAsync(Node.Api, Admin, Claim("slow/x"));
+
+        var reply = await cluster.SendAsync(Node.Api + "/v1/query?prefix=slow", slow);
+
+        await cluster.RedisAsync("ACL", "SETUSER", "slow", "resetpass");
+        Assert.True(reply.Status == 200 && reply.Body.Contains(id, StringComparison.Ordinal), $"{reply}");
     }
 
     [Fact]

@@ -67,13 +67,46 @@ public sealed class AccessControlTests
     [Fact]
     public async Task A_password_that_was_wrong_logs_in_once_it_is_the_right_one()
     {
-        _access.SetStored([Ann with { Passwords = [PasswordHash.Decoy] }]);
+        _access.SetStored([Ann with { Passwords = [PasswordHash.Decoy(1)] }]);
         Assert.Null((await LoginAsync("ann", "right")).Caller);
         Assert.Null((await LoginAsync("ann", "right")).Caller);
 
         _access.SetStored([Ann]);
 
         Assert.NotNull((await LoginAsync("ann", "right")).Caller);
+    }
+
+    [Fact]
+    public void A_refusal_costs_the_same_for_an_unknown_user_and_for_old_and_new_hashes()
+    {
+        var old = new User("old") { Passwords = [PasswordHash.Decoy(100_000)] };
+        var table = new UserTable([Ann, old], null);
+
+        Assert.All([Ann, old, null], user =>
+            Assert.Equal(600_000, table.HashesToCheck(user).Sum(PasswordHash.IterationsOf)));
+    }
+
+    [Fact]
+    public async Task A_voucher_spares_the_hash_only_for_its_password_and_with_an_accepted_secret()
+    {
+        _access.SetStored([Ann]);
+        var voucher = _access.VoucherFor((await LoginAsync("ann", "right")).Caller!);
+        Assert.NotNull(voucher);
+
+        var changed = Ann with { Passwords = [PasswordHash.Decoy(1)] };
+        Assert.Equal((true, true), await AtAsync(["next", "new"], Ann, "right"));
+        Assert.Equal((false, true), await AtAsync(["other"], Ann, "right"));
+        Assert.Equal((false, false), await AtAsync(["new"], Ann, "wrong"));
+        Assert.Equal((false, false), await AtAsync(["new"], changed, "right"));
+
+        // A node vouches only for what it has hashed itself.
+        async Task<(bool IsSpared, bool IsAccepted)> AtAsync(string[] secrets, User user, string password)
+        {
+            var node = new AccessControl(secrets, _ => { }, _clock);
+            node.SetStored([user]);
+            var caller = (await node.LoginAsync("ann", Encoding.UTF8.GetBytes(password), null, voucher)).Caller;
+            return (caller is not null && node.VoucherFor(caller) is null, caller is not null);
+        }
     }
 
     [Fact]
