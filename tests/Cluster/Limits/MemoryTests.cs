@@ -76,6 +76,28 @@ public sealed class MemoryTests
 
     [Fact]
     [Trait(Soak.Trait, Soak.Only)]
+    public async Task The_memory_of_large_values_is_returned_after_they_are_deleted()
+    {
+        using var node = new LimitedProcess();
+        Assert.Null(await node.StartNodeAsync(":", Options));
+        var before = node.UnreclaimableKiB;
+        using var client = new RawConnection(node.RespPort);
+        for (var i = 0; i < 3; i++)
+        {
+            client.Send([["SET"u8.ToArray(), "large"u8.ToArray(), new byte[100_000_000]]]);
+            Assert.Equal("+OK\r\n"u8, client.ReadReply());
+            Assert.True(client.Call(["GET", "large"]).Length > 100_000_000);
+        }
+
+        Assert.Equal("1", await node.CallAsync("DEL", "large"));
+
+        await Eventually.See(
+            "the node's growth in KiB", "less than 100 MiB", () => Task.FromResult(node.UnreclaimableKiB - before),
+            growth => growth < 100 << 10, LimitedProcess.Deadline);
+    }
+
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_union_beyond_the_limit_is_refused_while_it_grows()
     {
         using var node = new LimitedProcess();
