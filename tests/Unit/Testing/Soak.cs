@@ -11,6 +11,8 @@ internal static class Soak
     /// <summary>Value of the trait for tests that only <c>./build.sh soak</c> runs.</summary>
     public const string Only = "only";
 
+    private static int _shares = 1;
+
     /// <summary>True under <c>./build.sh soak</c>.</summary>
     public static bool IsOn { get; private set; }
 
@@ -20,13 +22,16 @@ internal static class Soak
     /// <summary>Repetitions: <paramref name="inTest"/>, or <paramref name="inSoak"/> under soak.</summary>
     public static int Times(int inTest, int inSoak) => IsOn ? inSoak : inTest;
 
+    /// <summary>Random rounds, divided among the parts that share a line of <c>soak-parts.txt</c>.</summary>
+    public static int Share(int inTest, int inSoak) => Times(inTest, (inSoak + _shares - 1) / _shares);
+
     /// <summary>Removes the soak's variables, because verbs that run in this process refuse unknown ones.</summary>
     [ModuleInitializer]
     internal static void TakeVariables()
     {
         IsOn = Take("TREFOIL_SOAK") == "1";
         IoThreads = int.TryParse(Take("TREFOIL_TEST_IO_THREADS"), out var count) ? count : 1;
-        Take("TREFOIL_SOAK_SHARES");
+        _shares = int.TryParse(Take("TREFOIL_SOAK_SHARES"), out var shares) ? shares : 1;
     }
 
     private static string? Take(string name)

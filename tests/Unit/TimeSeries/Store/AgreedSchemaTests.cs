@@ -106,7 +106,7 @@ public sealed class AgreedSchemaTests
 
     [Fact]
     public void Nodes_that_exchange_what_they_were_told_are_the_same_whatever_was_said_where() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Converge).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(100, 10_000)));
+        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Converge).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(100, 10_000)));
 
     private static bool Converge(ulong seed)
     {

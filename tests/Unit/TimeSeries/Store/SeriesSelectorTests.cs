@@ -25,7 +25,7 @@ public sealed class SeriesSelectorTests
         {
             var selector = SeriesSelector.Of([], Condition(new Prng(seed), depth: 4));
             Assert.Equal(($"{selector.Where}", selector.Text), ($"{SeriesSelector.TryParse(selector.Text)?.Where}", SeriesSelector.TryParse(selector.Text)?.Text));
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(2000, 500_000)));
+        }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(2000, 500_000)));
 
     [Theory]
     [InlineData("nonsense")]
