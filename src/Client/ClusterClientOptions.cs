@@ -9,7 +9,7 @@ public sealed record ClusterClientOptions
     /// <summary>How long a command is tried again while nobody serves its slot. Longer rides out an election, shorter says sooner what is wrong.</summary>
     public TimeSpan Deadline { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a connection may take to open. A node that answers gets at least 15 s to check a password.</summary>
+    /// <summary>How long a connection may take to open. A node that answers gets 15 s or more for a login.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Pause before the second try; it doubles up to <see cref="LongestPause"/>.</summary>

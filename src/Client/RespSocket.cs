@@ -21,7 +21,7 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     private const int ReceiveBytes = 4096;
     private const int SendBytes = 64 * 1024;
 
-    /// <summary>The least time for a login at a node that has just answered, and may have to hash the password.</summary>
+    /// <summary>The least time for a login at a node that has just answered. It may have to hash.</summary>
     public static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(15);
 
     private readonly SecureSocket _socket = new(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });

@@ -46,8 +46,8 @@ internal sealed class UserTable
     public User? OwnerOfToken(string hash) => _tokens.GetValueOrDefault(hash);
 
     /// <summary>
-    /// The user's hashes, then a decoy that makes up the cost of the dearest stored hash. So the time of a refusal does
-    /// not reveal which names exist.
+    /// The user's hashes, padded with a decoy to the cost of the slowest stored hash, so that the time of a refusal
+    /// does not reveal which names exist.
     /// </summary>
     public IEnumerable<string> HashesToCheck(User? user)
     {

@@ -75,7 +75,8 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
     /// <summary>Tells the other member who the client is, and that its request has been counted here.</summary>
     public static KeyValuePair<string, string> Forwarding(Exchange exchange) => new(
         Visitor.ForwardedHeader,
-        exchange.Visitor.Forwarding(isCounted: true, FeatureLevel.Of(exchange.Map.Topology) >= FeatureLevel.Vouchers));
+        exchange.Visitor.Forwarding(
+            isCounted: true, vouches: FeatureLevel.Of(exchange.Map.Topology) >= FeatureLevel.Vouchers));
 
     /// <summary>How long one of several may take.</summary>
     public static TimeSpan TurnOf(Exchange exchange)

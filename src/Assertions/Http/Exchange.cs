@@ -74,11 +74,14 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>What stands in the path for {id} or {path}, undecoded.</summary>
     public string Variable { get; set; } = "";
 
-    /// <summary>Sets the client. Its login, which may take a slow hash, counts only against a timeout of its own.</summary>
+    /// <summary>Sets the client. The time of its login counts only if the client has sent a timeout.</summary>
     public void Admit(Visitor visitor)
     {
         Visitor = visitor;
-        _began = context.Request.Headers.ContainsKey(PeerHttp.TimeoutHeader) ? _began : TimeProvider.System.GetTimestamp();
+        if (!context.Request.Headers.ContainsKey(PeerHttp.TimeoutHeader))
+        {
+            _began = TimeProvider.System.GetTimestamp();
+        }
     }
 
     /// <summary>The value of a query parameter; null if it is not given.</summary>

@@ -73,7 +73,7 @@ public sealed class GuardedCluster : IAsyncLifetime
         $"$pbkdf2${rounds}${new string('0', 32)}${Convert.ToHexStringLower(hash)}";
 
     /// <summary>Creates a user, waits until all nodes have it, and returns its Authorization header.</summary>
-    /// <remarks>Its hash has one round, because each wrong login costs as much as the dearest hash.</remarks>
+    /// <remarks>Its hash has one round, because each wrong login costs as much as the slowest hash.</remarks>
     internal async Task<string> UserAsync(string name, params string[] rules)
     {
         var digest = SHA256.HashData(Encoding.UTF8.GetBytes($"{name}-pw"));
