@@ -24,6 +24,7 @@ public sealed class ReplacementTests
             shard[0].Destroy();
 
             await StartAsync(successor);
+            await load.AwaitWritesAsync(shard[1]); // A primary cannot be forgotten until a replica has taken over.
             (await shard[1].ClusterAsync("forget", shard[0].Address, "--yes")).Ok();
             await load.AwaitWritesAsync(shard[1], shard[2], successor);
         }
