@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Claims;

@@ -1,6 +1,6 @@
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -17,7 +17,7 @@ internal sealed record PartRun(long Records, SlotSection? Section, bool IsServed
 
 /// <summary>The format of a part, which has 256 slots, the catalog, or one further database.</summary>
 /// <remarks>
-/// A record is a version (1) and a WAL record of a plain <see cref="KeyValue.SlotMigration.SlotCopy"/>. The note is a
+/// A record is a version (1) and a WAL record of a plain <c>SlotCopy</c>. The note is a
 /// version (1) and for each run: the number of records (varint), a kind (0 broken off, 1 other, 2 served) and, unless
 /// it broke off, a <see cref="SlotSection"/>.
 /// </remarks>

@@ -1,6 +1,5 @@
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,6 +1,5 @@
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;

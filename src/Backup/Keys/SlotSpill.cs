@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;

@@ -1,8 +1,8 @@
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 
 namespace Trefoil.Backup.Keys;
 
@@ -31,7 +31,7 @@ internal sealed class StoredCatalog
         {
             var record = new EffectWriter();
             record.Begin(Tables.Catalog, EffectKind.SetString, key);
-            record.Number(KeyedValue.NoExpiry);
+            record.Number(Entry.NoExpiry);
             record.Bytes(value);
             await sender.AddAsync(Tables.Catalog, record.Written.ToArray());
         }

@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.Wire.Resp;
 

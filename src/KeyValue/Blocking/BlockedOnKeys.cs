@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -11,16 +12,14 @@ namespace Trefoil.KeyValue.Blocking;
 /// <param name="keys">What it waits for.</param>
 /// <param name="target">A further key that it writes to.</param>
 internal abstract class BlockedOnKeys(Connection client, byte[][] keys, byte[]? target = null)
-    : BlockedCommand(client, static reply => reply.NullArray())
+    : BlockedCommand(client, static reply => reply.NullArray()), IKeyWaiter
 {
     private readonly Keyspace _store = client.Context.Store;
     private readonly int _database = client.Database;
     private readonly HashSet<SlotTable> _tables = [];
 
-    /// <summary>In the order in which they were given.</summary>
     public IReadOnlyList<byte[]> Keys => keys;
 
-    /// <summary>Its keys and target may be in different tables, so serving it needs <see cref="SlotLocks"/>.</summary>
     public bool SpansSlots { get; } =
         keys.Append(target ?? keys[0]).Any(key => HashSlot.Of(key) != HashSlot.Of(keys[0]));
 

@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;

@@ -1,7 +1,9 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Streams;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Blocking;

@@ -98,7 +98,7 @@ internal static class ReadyKeys
         while (table.NextReadyKey() is { } key)
         {
             var entry = table.Look(key, nowMs);
-            foreach (var blocked in table.WaitingFor(key))
+            foreach (BlockedOnKeys blocked in table.WaitingFor(key))
             {
                 if (isReplica && !blocked.MayReadReplica)
                 {

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;

@@ -1,7 +1,9 @@
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Cluster;
 
@@ -71,6 +73,14 @@ internal sealed class ClusterView
     public string? LevelProblem(int level, string features) => Supports(level)
         ? null
         : $"{features} need feature level {level}. Upgrade all nodes, then run 'trefoil cluster upgrade'";
+
+    /// <summary>Why values that need this RDB version cannot be stored yet; null if they can.</summary>
+    public string? RdbLevelProblem(int version) => version switch
+    {
+        RdbVersion.Plain => null,
+        RdbVersion.Streams => LevelProblem(FeatureLevel.Streams, "Streams"),
+        _ => LevelProblem(FeatureLevel.FieldExpiry, "Hash field expiry times"),
+    };
 
     /// <summary>True when this node owns <paramref name="slot"/>.</summary>
     /// <remarks>Asks the topology's own map: a table of this node's slots would cost a walk over all slots at every change.</remarks>

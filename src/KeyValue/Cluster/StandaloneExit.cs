@@ -1,8 +1,8 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Cluster;

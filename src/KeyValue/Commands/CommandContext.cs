@@ -3,9 +3,9 @@ using System.Text;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;

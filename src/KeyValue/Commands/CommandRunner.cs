@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;

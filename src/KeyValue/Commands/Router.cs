@@ -2,6 +2,7 @@ using System.Globalization;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands.Transactions;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Geo;

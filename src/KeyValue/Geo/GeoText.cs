@@ -1,7 +1,7 @@
 using System.Globalization;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Geo;

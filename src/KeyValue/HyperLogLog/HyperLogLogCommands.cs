@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.HyperLogLog;
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.HyperLogLog;

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.SlotMigration;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

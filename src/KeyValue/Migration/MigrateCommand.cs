@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Connections;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
 using Trefoil.Wire.Rdb;

@@ -1,8 +1,8 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Migration;
@@ -245,7 +245,7 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Li
             writer.Array(request.Replace ? 5 : 4);
             writer.Bulk("RESTORE-ASKING"u8);
             writer.Bulk(key.Key);
-            writer.BulkInteger(key.ExpireAtMs == KeyedValue.NoExpiry ? 0 : Math.Max(1, key.ExpireAtMs - nowMs));
+            writer.BulkInteger(key.ExpireAtMs == Entry.NoExpiry ? 0 : Math.Max(1, key.ExpireAtMs - nowMs));
             writer.Bulk(key.Payload);
             if (request.Replace)
             {

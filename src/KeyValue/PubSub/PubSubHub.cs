@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Connections;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

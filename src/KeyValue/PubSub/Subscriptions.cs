@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Encodings;
 
 namespace Trefoil.KeyValue.PubSub;
 

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -88,7 +89,7 @@ internal sealed class KeyImport(KeyValueServer server, KeyStorage storage)
             ? "it has keys in databases other than 0, which only a standalone cluster has"
             : aside.Layout.Physical(0) > 0 && !server.View.IsStandalone
             ? "its database 0 was swapped, so only a standalone cluster can load it"
-            : ValueCodec.LevelProblem(server.View, aside.SnapshotVersion);
+            : server.View.RdbLevelProblem(aside.SnapshotVersion);
     }
 
     /// <summary>The store has no keys, so it can take the file's layout.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;

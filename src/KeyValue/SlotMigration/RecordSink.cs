@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -43,7 +44,7 @@ internal sealed class RecordSink(SlotCopy copy, int slot, ByteWriter frames) : I
         }
 
         // Adding the expiry afterwards would copy the string.
-        if (head.ExpireAtMs != KeyedValue.NoExpiry)
+        if (head.ExpireAtMs != Entry.NoExpiry)
         {
             var record = Effect(EffectKind.SetString, head, 0);
             record.Number(head.ExpireAtMs);
@@ -86,7 +87,7 @@ internal sealed class RecordSink(SlotCopy copy, int slot, ByteWriter frames) : I
 
     void ISlotSink.End(ValueHead head)
     {
-        if (head.Type != EntryType.String && head.ExpireAtMs != KeyedValue.NoExpiry)
+        if (head.Type != EntryType.String && head.ExpireAtMs != Entry.NoExpiry)
         {
             Effect(EffectKind.SetExpiry, head, 0).Number(head.ExpireAtMs);
         }

@@ -1,4 +1,3 @@
-using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 

@@ -26,7 +26,7 @@ internal sealed class AuthorityWatch(KeyValueServer server)
     {
         var before = _gate;
         _gate = (server.Gate.Term, server.Gate.MayRun, server.Gate.Changed);
-        if (server.Store.Tracking is not { } table)
+        if (server.Store.Tracking is not TrackingTable table)
         {
             return;
         }

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Tracking;
 

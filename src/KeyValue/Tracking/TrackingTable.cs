@@ -1,8 +1,9 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Tracking;
 
@@ -12,7 +13,7 @@ namespace Trefoil.KeyValue.Tracking;
 /// its entry. Locks nest as slot, table, tracker. As in Valkey, a name stands for the key in every database.
 /// The store knows of the table only while somebody tracks.
 /// </remarks>
-internal sealed class TrackingTable(KeyValueServer server)
+internal sealed class TrackingTable(KeyValueServer server) : IKeyObserver
 {
     /// <summary>The table's size if the process has no memory limit. With one, it takes at most a sixteenth.</summary>
     private const long MaxBytes = 512L << 20;

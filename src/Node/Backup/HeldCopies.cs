@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.SlotMigration;
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Backup;

@@ -2,7 +2,6 @@ using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;

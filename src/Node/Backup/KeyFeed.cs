@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.Storage;

@@ -2,6 +2,8 @@ using Trefoil.Assertions.Model;
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -94,7 +96,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
     }
 
     private static bool IsCatalogEntry(CopyReader entry) =>
-        entry is { Kind: EffectKind.SetString, ExpireAtMs: KeyedValue.NoExpiry }
+        entry is { Kind: EffectKind.SetString, ExpireAtMs: Entry.NoExpiry }
         && (entry.Key.SequenceEqual(DatabaseLayout.Key)
             ? DatabaseLayout.TryRead(entry.Bytes, out _)
             : entry.Key.StartsWith(Tables.FunctionPrefix));

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 using Trefoil.Replication;
 using Trefoil.Sharding;
@@ -43,7 +44,7 @@ internal static class KeyBugs
     /// <summary>Every command counts as too long for one record, so each of its parts is logged alone.</summary>
     internal sealed class PartsLoggedApart : Sabotage
     {
-        public override void Opened(KeyValue.Persistence.KeyLog log) => log.SplitBytes = 1;
+        public override void Opened(KeyValue.Log.KeyLog log) => log.SplitBytes = 1;
     }
 
     /// <summary>A lease is never looked at again once it was given.</summary>
@@ -188,7 +189,7 @@ internal static class KeyBugs
         {
             var effect = new EffectReader(record);
             if (!effect.IsClearAll && !effect.Failed && effect.Next() && effect.Kind is EffectKind.SetString or EffectKind.SetInteger or EffectKind.SetExpiry
-                && effect.Number() is var atMs && atMs != KeyedValue.NoExpiry)
+                && effect.Number() is var atMs && atMs != Entry.NoExpiry)
             {
                 _due.TryAdd(node.Index, []);
                 _due[node.Index].Add((atMs, effect.Slot, effect.Key.ToArray()));

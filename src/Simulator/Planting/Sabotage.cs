@@ -1,6 +1,6 @@
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Connections;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Log;
 using Trefoil.Membership;
 using Trefoil.Migration;
 using Trefoil.Replication;

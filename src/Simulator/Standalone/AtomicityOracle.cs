@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 
 namespace Trefoil.Simulator.Standalone;
 

@@ -10,11 +10,11 @@ internal static class PublicApi
         | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
     public static IEnumerable<string> Of(Assembly assembly) =>
-        assembly.GetExportedTypes().SelectMany(type => Facts(type).Select(fact => $"api {type} {fact}"));
+        assembly.GetExportedTypes().Concat(assembly.GetForwardedTypes().Where(type => type.IsVisible))
+            .SelectMany(type => Facts(type).Append($"in {assembly.GetName().Name}").Select(fact => $"api {type} {fact}"));
 
     private static IEnumerable<string> Facts(Type type) =>
     [
-        $"in {type.Assembly.GetName().Name}",
         .. type.GetInterfaces().Append(type.BaseType).Where(parent => parent is { IsVisible: true })
             .Select(parent => $"is {parent}"),
         .. type.IsSealed ? [] : new[] { $"can be extended, with {type.GetMethods(Declared).Count(m => m.IsAbstract)} abstract" },

@@ -11,6 +11,7 @@ using Trefoil.Client;
 using Trefoil.Consensus;
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Values;
 using Trefoil.Membership;
 using Trefoil.Migration;

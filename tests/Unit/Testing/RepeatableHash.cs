@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Encodings;
 
 namespace Trefoil.Unit.Testing;
 

@@ -26,13 +26,14 @@ public sealed class ArchitectureTests
         ["ControlPlane"] = ["Consensus", "Primitives", "Sharding", "Storage"],
         ["Drivers"] = ["ControlPlane", "Membership", "Migration", "Primitives", "Replication", "Security", "Sharding", "Wire"],
         ["Client"] = ["Primitives", "Security", "Wire"],
-        ["KeyValue"] = ["Client", "Http", "Migration", "Primitives", "Replication", "Security", "Sharding", "Storage", "Wire"],
+        ["KeyValue.Engine"] = ["Primitives", "Replication", "Sharding", "Storage", "Wire"],
+        ["KeyValue"] = ["Client", "Http", "KeyValue.Engine", "Migration", "Primitives", "Replication", "Security", "Sharding", "Storage", "Wire"],
         ["Assertions"] = ["Http", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "Wire"],
         ["TimeSeries"] = ["Http", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "Wire"],
-        ["Node"] = ["Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "TimeSeries", "Wire"],
+        ["Node"] = ["Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Gateway"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries", "Wire"],
-        ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
-        ["Backup"] = ["Assertions", "KeyValue", "Primitives", "Sharding", "Storage", "TimeSeries"],
+        ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
+        ["Backup"] = ["Assertions", "KeyValue.Engine", "Primitives", "Sharding", "Storage", "TimeSeries"],
         ["Cli"] = ["Assertions", "Backup", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 

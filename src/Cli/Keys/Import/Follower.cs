@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.Cli.Assert;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.Cli.Keys.Import;
 

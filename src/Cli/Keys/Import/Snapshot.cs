@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 
@@ -56,7 +57,7 @@ internal static class BitOperation
             var result = new byte[length];
             Combine(context, operation, result);
             table.Look(context[2], context.NowMs); // Removes an expired destination, with its event.
-            table.SetRaw(context[2], result, KeyedValue.NoExpiry);
+            table.SetRaw(context[2], result, Entry.NoExpiry);
             context.Notify(KeyEvents.String, "set"u8, context[2]);
         }
 

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
@@ -73,7 +74,7 @@ internal static class DataContext
         }
 
         context.Table().SetExpiry(context[1], expireAtMs, context.NowMs);
-        context.Notify(KeyEvents.Generic, expireAtMs == KeyedValue.NoExpiry ? "persist"u8 : "expire"u8, context[1]);
+        context.Notify(KeyEvents.Generic, expireAtMs == Entry.NoExpiry ? "persist"u8 : "expire"u8, context[1]);
     }
 
     /// <summary>Removes the key at an argument and raises <c>del</c>; false if there was none.</summary>

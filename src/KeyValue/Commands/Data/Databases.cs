@@ -1,3 +1,5 @@
+using Trefoil.KeyValue.Blocking;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.Wire.Resp;
 
@@ -176,7 +178,7 @@ internal static class Databases
         // Clients wait in a database by its number, so they change tables.
         foreach (var (key, waiting) in tables.SelectMany(table => table.TakeWaits()).ToList())
         {
-            foreach (var blocked in waiting)
+            foreach (BlockedOnKeys blocked in waiting)
             {
                 blocked.Await(key).Recheck();
             }

@@ -58,7 +58,7 @@ internal static class DumpCommands
         }
 
         // A time to live beyond the end of time wraps, as in Redis, and so has passed.
-        var expireAtMs = ttl == 0 ? KeyedValue.NoExpiry : Math.Min(unchecked(absolute ? ttl : ttl + context.NowMs), KeyedValue.NoExpiry - 1);
+        var expireAtMs = ttl == 0 ? Entry.NoExpiry : Math.Min(unchecked(absolute ? ttl : ttl + context.NowMs), Entry.NoExpiry - 1);
         var dialect = DumpPayload.DialectOf(context[3]);
         if (ReadValue(context, value, dialect, expireAtMs) is not { } entry)
         {
@@ -109,7 +109,7 @@ internal static class DumpCommands
             return null;
         }
 
-        if (ValueCodec.LevelProblem(context.Server.View, ValueCodec.VersionOf(entry)) is { } problem)
+        if (context.Server.View.RdbLevelProblem(ValueCodec.VersionOf(entry)) is { } problem)
         {
             Garbage.Retire(entry);
             context.Reply.Error("ERR " + problem);

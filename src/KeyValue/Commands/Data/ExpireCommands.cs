@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Commands.Data;
 
@@ -38,7 +38,7 @@ internal static class ExpireCommands
             return;
         }
 
-        var expireAtMs = Math.Min((time * unit) + startMs, KeyedValue.NoExpiry - 1);
+        var expireAtMs = Math.Min((time * unit) + startMs, Entry.NoExpiry - 1);
         var entry = context.Find();
         if (!entry.Exists || !Holds(condition, entry.ExpireAtMs, expireAtMs))
         {
@@ -53,7 +53,7 @@ internal static class ExpireCommands
     /// <summary>No expiry counts as infinitely far, which is what its number says.</summary>
     public static bool Holds(Condition condition, long before, long after)
     {
-        var has = before != KeyedValue.NoExpiry;
+        var has = before != Entry.NoExpiry;
         return !((condition.HasFlag(Condition.Nx) && has)
             || (condition.HasFlag(Condition.Xx) && !has)
             || (condition.HasFlag(Condition.Gt) && after <= before)

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Commands.Data;
 
@@ -9,7 +9,7 @@ internal static class GetAndChange
     {
         if (TryReply(context, out _))
         {
-            context.Assign(1, context[2], KeyedValue.NoExpiry);
+            context.Assign(1, context[2], Entry.NoExpiry);
         }
     }
 
@@ -40,7 +40,7 @@ internal static class GetAndChange
         }
 
         context.Reply.StringOrNull(entry);
-        if (options.HasExpiry || (options.Persist && entry.ExpireAtMs != KeyedValue.NoExpiry))
+        if (options.HasExpiry || (options.Persist && entry.ExpireAtMs != Entry.NoExpiry))
         {
             context.ChangeExpiry(expireAtMs);
         }

@@ -1,6 +1,5 @@
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Commands.Data;
@@ -67,13 +66,13 @@ internal static class HashArguments
             return false;
         }
 
-        if (ValueCodec.LevelProblem(context.Server.View, RdbVersion.FieldExpiry) is { } problem)
+        if (context.Server.View.RdbLevelProblem(RdbVersion.FieldExpiry) is { } problem)
         {
             context.Reply.Error("ERR " + problem);
             return false;
         }
 
-        expireAtMs = Math.Min((time * unit) + startMs, KeyedValue.NoExpiry - 1);
+        expireAtMs = Math.Min((time * unit) + startMs, Entry.NoExpiry - 1);
         return true;
     }
 }

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 
@@ -40,12 +41,12 @@ internal struct HashEdit
     public readonly bool TryGet(ReadOnlySpan<byte> field, out ReadOnlySpan<byte> value, out long expireAtMs)
     {
         value = default;
-        expireAtMs = KeyedValue.NoExpiry;
+        expireAtMs = Entry.NoExpiry;
         return _hash is { } hash && hash.TryGet(field, _context.ExpiredByMs(), out value, out expireAtMs);
     }
 
     /// <summary>True if the field is new. A command that sets fields removes none.</summary>
-    public bool Set(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAtMs = KeyedValue.NoExpiry)
+    public bool Set(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAtMs = Entry.NoExpiry)
     {
         var hadExpired = HasExpired(field);
         if (hadExpired)
@@ -84,7 +85,7 @@ internal struct HashEdit
     /// <summary>Raises the event for calls of <see cref="SetExpiry"/> with this time.</summary>
     public readonly void NotifyExpiry(long expireAtMs) => NotifyRemoval(
         expireAtMs <= _context.ExpiredByMs() ? "hexpired"u8
-        : expireAtMs == KeyedValue.NoExpiry ? "hpersist"u8
+        : expireAtMs == Entry.NoExpiry ? "hpersist"u8
         : "hexpire"u8);
 
     private readonly bool HasExpired(ReadOnlySpan<byte> field) =>

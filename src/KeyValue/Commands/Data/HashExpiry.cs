@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Commands.Data;
@@ -40,18 +41,18 @@ internal static class HashExpiry
         for (var i = FieldsAt + 2; i < context.Count; i++)
         {
             var exists = hash.TryGet(context[i], out _, out var before);
-            if (before != KeyedValue.NoExpiry)
+            if (before != Entry.NoExpiry)
             {
-                hash.SetExpiry(context[i], KeyedValue.NoExpiry);
+                hash.SetExpiry(context[i], Entry.NoExpiry);
                 changed = true;
             }
 
-            context.Reply.Integer(!exists ? NoField : before == KeyedValue.NoExpiry ? NoExpiry : Changed);
+            context.Reply.Integer(!exists ? NoField : before == Entry.NoExpiry ? NoExpiry : Changed);
         }
 
         if (changed)
         {
-            hash.NotifyExpiry(KeyedValue.NoExpiry);
+            hash.NotifyExpiry(Entry.NoExpiry);
         }
     }
 
@@ -102,7 +103,7 @@ internal static class HashExpiry
         {
             context.Reply.Integer(
                 found is not { } hash || !hash.TryGet(context[i], nowMs, out _, out var expireAtMs) ? NoField
-                : expireAtMs == KeyedValue.NoExpiry ? NoExpiry
+                : expireAtMs == Entry.NoExpiry ? NoExpiry
                 : (long)(((ulong)Math.Max(0, expireAtMs - startMs) + (uint)(unit / 2)) / (uint)unit));
         }
     }

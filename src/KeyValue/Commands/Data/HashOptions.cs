@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Commands.Data;
 
@@ -67,10 +67,10 @@ internal struct HashOptions
         return HashArguments.TryCount(context, fieldsAt, wordsEach: sets ? 2 : 1);
     }
 
-    /// <summary>The time that was given, or <see cref="KeyedValue.NoExpiry"/>; false after an error reply.</summary>
+    /// <summary>The time that was given, or <see cref="Entry.NoExpiry"/>; false after an error reply.</summary>
     public readonly bool TryTime(CommandContext context, out long expireAtMs)
     {
-        expireAtMs = KeyedValue.NoExpiry;
+        expireAtMs = Entry.NoExpiry;
         var startMs = Expiry is Option.Ex or Option.Px ? context.NowMs : 0;
         var unit = Expiry is Option.Ex or Option.ExAt ? 1000 : 1;
         return Expiry < Option.Ex || HashArguments.TryTime(context, _timeAt, startMs, unit, out expireAtMs);

@@ -1,5 +1,5 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using static Trefoil.KeyValue.Commands.Data.HashOptions;
 
 namespace Trefoil.KeyValue.Commands.Data;
@@ -87,7 +87,7 @@ internal static class HashWrites
         for (var i = options.FirstField; i < context.Count; i++)
         {
             if (ReplyValue(context, hash, context[i], out var before)
-                && (options.Expiry >= Option.Ex || (options.Expiry == Option.Persist && before != KeyedValue.NoExpiry)))
+                && (options.Expiry >= Option.Ex || (options.Expiry == Option.Persist && before != Entry.NoExpiry)))
             {
                 hash.SetExpiry(context[i], expireAtMs);
                 changed = true;

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Blocking;
+using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.KeyValue.Commands.Data;
 
@@ -20,7 +21,7 @@ internal static class KeyspaceCommands
         if (context.Locks is { IsAtomic: true } locks && !(isAll && context.IsAlone()))
         {
             var physical = context.Store.Layout.Physical(context.Client.Database);
-            foreach (var database in isAll ? Enumerable.Range(0, Store.Tables.Databases) : [physical])
+            foreach (var database in isAll ? Enumerable.Range(0, Tables.Databases) : [physical])
             {
                 locks.JoinDatabase(database).ForEach(table => table.RemoveAll());
             }

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Commands.Session;
-using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Commands.Data;

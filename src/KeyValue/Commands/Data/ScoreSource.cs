@@ -1,4 +1,3 @@
-using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Commands.Data;

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 
@@ -10,7 +11,7 @@ internal static class SetCommands
     {
         if (context.Count == 3)
         {
-            context.Assign(1, context[2], KeyedValue.NoExpiry);
+            context.Assign(1, context[2], Entry.NoExpiry);
             context.Reply.Ok();
             return;
         }
@@ -116,7 +117,7 @@ internal static class SetCommands
         var absent = !context.Find().Exists;
         if (absent)
         {
-            context.Assign(1, context[2], KeyedValue.NoExpiry);
+            context.Assign(1, context[2], Entry.NoExpiry);
         }
 
         context.Reply.Integer(absent ? 1 : 0);

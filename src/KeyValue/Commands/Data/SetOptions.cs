@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Commands.Data;
 
@@ -63,10 +63,10 @@ internal struct SetOptions
         return true;
     }
 
-    /// <summary>The expiry in unix milliseconds (<see cref="KeyedValue.NoExpiry"/> without one), or replies that it is invalid.</summary>
+    /// <summary>The expiry in unix milliseconds (<see cref="Entry.NoExpiry"/> without one), or replies that it is invalid.</summary>
     public readonly bool TryExpireAt(CommandContext context, out long expireAtMs)
     {
-        expireAtMs = KeyedValue.NoExpiry;
+        expireAtMs = Entry.NoExpiry;
         if (_expiry == Expiry.None)
         {
             return true;
@@ -92,7 +92,7 @@ internal struct SetOptions
         }
 
         // The last millisecond of the range means "no expiry" here; 292 million years from now nobody will tell the difference.
-        expireAtMs = Math.Min((expireAtMs * unit) + start, KeyedValue.NoExpiry - 1);
+        expireAtMs = Math.Min((expireAtMs * unit) + start, Entry.NoExpiry - 1);
         return true;
     }
 

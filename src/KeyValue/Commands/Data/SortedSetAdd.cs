@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 

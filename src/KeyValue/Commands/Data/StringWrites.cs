@@ -1,5 +1,5 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Commands.Data;
 
@@ -19,7 +19,7 @@ internal static class StringWrites
 
         if (!entry.Exists)
         {
-            context.Table().SetString(context[1], context[2], KeyedValue.NoExpiry);
+            context.Table().SetString(context[1], context[2], Entry.NoExpiry);
             context.Reply.Integer(context[2].Length);
             context.Notify(KeyEvents.String, "append"u8, context[1]);
         }
@@ -105,7 +105,7 @@ internal static class StringWrites
     {
         for (var i = 1; i < context.Count; i += 2)
         {
-            context.Assign(i, context[i + 1], KeyedValue.NoExpiry);
+            context.Assign(i, context[i + 1], Entry.NoExpiry);
         }
     }
 

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Commands.Data;
 
@@ -18,10 +18,10 @@ internal static class TimeToLiveCommands
 
     public static void Persist(CommandContext context)
     {
-        var expires = context.Find().ExpireAtMs != KeyedValue.NoExpiry;
+        var expires = context.Find().ExpireAtMs != Entry.NoExpiry;
         if (expires)
         {
-            context.ChangeExpiry(KeyedValue.NoExpiry);
+            context.ChangeExpiry(Entry.NoExpiry);
         }
 
         context.Reply.Integer(expires ? 1 : 0);
@@ -33,7 +33,7 @@ internal static class TimeToLiveCommands
         var entry = context.Peek();
         var left = entry.ExpireAtMs - startMs;
         context.Reply.Integer(!entry.Exists ? NoKey
-            : entry.ExpireAtMs == KeyedValue.NoExpiry ? NoExpiry
+            : entry.ExpireAtMs == Entry.NoExpiry ? NoExpiry
             : unit == 1 ? left
             : (left / unit) + (left % unit >= unit / 2 ? 1 : 0));
     }

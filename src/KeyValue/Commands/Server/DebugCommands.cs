@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Commands.Session;
-using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Scripting;
 using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Commands.Server;

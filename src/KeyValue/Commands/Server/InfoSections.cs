@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.PubSub;
 using Trefoil.KeyValue.Relay;
@@ -288,7 +289,7 @@ internal static class InfoSections
 
     public static void Keyspace(InfoText text, KeyValueServer server)
     {
-        for (var database = 0; database < Store.Tables.Databases; database++)
+        for (var database = 0; database < Tables.Databases; database++)
         {
             if (server.Store.CountsOf(database) is ( > 0 and var keys, var expiring))
             {

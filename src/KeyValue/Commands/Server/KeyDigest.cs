@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
@@ -119,7 +121,7 @@ internal struct KeyDigest
                 break;
         }
 
-        if (entry.ExpireAtMs != KeyedValue.NoExpiry)
+        if (entry.ExpireAtMs != Entry.NoExpiry)
         {
             Include("!!expire!!"u8);
         }

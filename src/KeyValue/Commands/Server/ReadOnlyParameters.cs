@@ -1,4 +1,5 @@
 using System.Net;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
 using static Trefoil.KeyValue.Commands.Server.ConfigParameter;
 using static Trefoil.KeyValue.Commands.Server.SettingType;
@@ -70,7 +71,7 @@ internal static class ReadOnlyParameters
         .. Because("Every node is part of a cluster. The setting sharded decides what clients see",
             Always("cluster-enabled", "yes")),
         .. Because("There are 16 databases in standalone mode, and one in a sharded cluster",
-            Fixed("databases", server => server.View.IsStandalone ? Format(Store.Tables.Databases) : "1"),
+            Fixed("databases", server => server.View.IsStandalone ? Format(Tables.Databases) : "1"),
             Always("cluster-databases", "1")),
         .. Because("The cluster assigns replicas. Use seeds to join one, or 'trefoil kv import' to follow a Redis server",
             Always("replicaof", "", "slaveof")),

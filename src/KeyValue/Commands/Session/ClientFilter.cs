@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Connections;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;
 

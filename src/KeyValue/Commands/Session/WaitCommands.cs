@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
 

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;
 

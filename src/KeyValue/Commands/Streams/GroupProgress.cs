@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Commands.Streams;

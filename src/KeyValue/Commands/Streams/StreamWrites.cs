@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Commands.Streams;

@@ -2,7 +2,7 @@ using System.Text;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Commands.Data;
 using Trefoil.KeyValue.Commands.Session;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Scripting.Functions;

@@ -1,4 +1,6 @@
 using System.Text;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -173,7 +175,7 @@ internal sealed class FunctionLibraries(KeyValueServer server) : IDisposable
 
         foreach (var library in added.Values)
         {
-            _catalog!.SetString(KeyOf(library.Name), library.Code, KeyedValue.NoExpiry);
+            _catalog!.SetString(KeyOf(library.Name), library.Code, Entry.NoExpiry);
             Forget(library.Name);
             _libraries.Add(library.Name, library);
         }

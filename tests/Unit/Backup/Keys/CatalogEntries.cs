@@ -1,6 +1,6 @@
 using System.Text;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
 using Trefoil.Unit.KeyValue.Replication;
 
 namespace Trefoil.Unit.Backup.Keys;
@@ -13,7 +13,7 @@ internal static class CatalogEntries
         using (node.Keys.Locks.Enter())
         {
             node.Keys.Locks.Join(Tables.Catalog).SetString(
-                [.. Tables.FunctionPrefix, .. Encoding.UTF8.GetBytes(name)], Encoding.UTF8.GetBytes(code), KeyedValue.NoExpiry);
+                [.. Tables.FunctionPrefix, .. Encoding.UTF8.GetBytes(name)], Encoding.UTF8.GetBytes(code), Entry.NoExpiry);
         }
 
         node.Server.CommitLog();

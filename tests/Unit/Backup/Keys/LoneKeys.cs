@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Sharding;
 using Trefoil.Storage;
 using Trefoil.Unit.KeyValue.Replication;

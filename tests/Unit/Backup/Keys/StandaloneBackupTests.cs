@@ -2,8 +2,7 @@ using System.Text;
 using Trefoil.Backup;
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Memory;
 using Trefoil.Primitives;
 using Xunit;
 
@@ -119,7 +118,7 @@ public sealed class StandaloneBackupTests
         using var node = new LoneKeys(standalone: standalone);
         var record = new EffectWriter();
         record.Begin(table, EffectKind.SetString, Encoding.UTF8.GetBytes(key));
-        record.Number(KeyedValue.NoExpiry);
+        record.Number(Entry.NoExpiry);
         record.Bytes("text"u8);
         byte[] request = [KeyCallNames.Version, 0, .. BitConverter.GetBytes(record.Length), .. record.Written];
 

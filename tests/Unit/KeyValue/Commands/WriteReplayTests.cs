@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Storage;

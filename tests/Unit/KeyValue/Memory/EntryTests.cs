@@ -12,7 +12,7 @@ public sealed class EntryTests
     public void An_entry_keeps_its_parts_apart_in_every_layout_and_when_it_changes_to_another()
     {
         using var heap = new HeapWatch();
-        var layouts = Lengths.SelectMany(key => new[] { (key, -1L), (key, KeyedValue.NoExpiry) }).ToList();
+        var layouts = Lengths.SelectMany(key => new[] { (key, -1L), (key, Entry.NoExpiry) }).ToList();
         foreach (var ((keyLength, expiry), length) in layouts.SelectMany(one => Lengths.Select(value => (one, value))))
         {
             var (key, value) = (Filled(keyLength, 'k'), Filled(length, 'v'));
@@ -35,7 +35,7 @@ public sealed class EntryTests
     public void A_growing_string_is_padded_with_zeros_as_far_as_its_room_goes()
     {
         using var heap = new HeapWatch();
-        var entry = Entry.CreateZeroed("k"u8, 10, KeyedValue.NoExpiry, grows: true);
+        var entry = Entry.CreateZeroed("k"u8, 10, Entry.NoExpiry, grows: true);
         entry.Value.Fill((byte)'v');
         var moved = entry.With("other"u8, 5);
 

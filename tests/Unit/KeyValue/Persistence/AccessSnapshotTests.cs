@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Memory;
 using Trefoil.Primitives;
 using Trefoil.Storage;
 using Xunit;
@@ -52,7 +52,7 @@ public sealed class AccessSnapshotTests
         var table = book.Keys.Table(HashSlot.Of("k"u8));
         lock (table)
         {
-            table.SetString("k"u8, "value"u8, KeyedValue.NoExpiry);
+            table.SetString("k"u8, "value"u8, Entry.NoExpiry);
             table.SetClock("k"u8, clock);
         }
 

@@ -1,7 +1,8 @@
 using System.Text;
+using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Storage;
 using Xunit;
@@ -111,7 +112,7 @@ internal sealed class KeyBook
     {
         const long Never = long.MinValue;
         var value = Encoding.ASCII.GetBytes(new string((char)('a' + random.Below(26)), (int)random.Below(30)));
-        var expiry = random.Below(3) == 0 ? 1_000_000 + (long)random.Below(1000) : KeyedValue.NoExpiry;
+        var expiry = random.Below(3) == 0 ? 1_000_000 + (long)random.Below(1000) : Entry.NoExpiry;
         var entry = table.Find(key, Never);
         switch (random.Below(10))
         {

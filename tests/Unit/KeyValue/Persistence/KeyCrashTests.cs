@@ -1,5 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.Primitives;
 using Trefoil.Storage;
@@ -37,7 +38,7 @@ public class KeyCrashTests
         {
             lock (table)
             {
-                table.SetString("a"u8, new byte[300_000], Trefoil.KeyValue.Values.KeyedValue.NoExpiry);
+                table.SetString("a"u8, new byte[300_000], Entry.NoExpiry);
             }
 
             book.Log.Commit();

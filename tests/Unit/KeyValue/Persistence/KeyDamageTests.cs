@@ -1,6 +1,7 @@
 using System.Text;
+using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Storage;
 using Trefoil.Unit.Testing;
@@ -197,7 +198,7 @@ public class KeyDamageTests
             table.BeginRecord();
             for (var i = 0; i < 20; i++)
             {
-                table.SetString(Encoding.ASCII.GetBytes($"{{x}}{i}"), "a value of some length"u8, KeyedValue.NoExpiry);
+                table.SetString(Encoding.ASCII.GetBytes($"{{x}}{i}"), "a value of some length"u8, Entry.NoExpiry);
             }
 
             table.EndRecord();
@@ -255,7 +256,7 @@ public class KeyDamageTests
         var table = book.Keys.Table(HashSlot.Of(key));
         lock (table)
         {
-            table.SetString(key, Encoding.ASCII.GetBytes(new string('v', length)), KeyedValue.NoExpiry);
+            table.SetString(key, Encoding.ASCII.GetBytes(new string('v', length)), Entry.NoExpiry);
         }
 
         book.Log.Commit();

@@ -3,7 +3,6 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
@@ -30,7 +29,7 @@ public sealed class ValueCodecTests : IDisposable
     public void Strings_come_back_with_their_expiry() => Prop.ForAll<byte[], int>((bytes, ttl) =>
     {
         var table = NewTable();
-        var expireAtMs = ttl > 0 ? Now + ttl : KeyedValue.NoExpiry;
+        var expireAtMs = ttl > 0 ? Now + ttl : Entry.NoExpiry;
         table.SetString("k"u8, bytes ?? [], expireAtMs);
         var copy = Copy(table);
         return copy.ExpireAtMs == expireAtMs && copy.Text(new byte[20]).SequenceEqual(bytes ?? []);
@@ -40,7 +39,7 @@ public sealed class ValueCodecTests : IDisposable
     public void Integers_come_back_as_integers() => Prop.ForAll<long>(value =>
     {
         var table = NewTable();
-        table.SetInteger("k"u8, value, KeyedValue.NoExpiry);
+        table.SetInteger("k"u8, value, Entry.NoExpiry);
         var copy = Copy(table);
         return copy.IsInteger && copy.Integer == value;
     }).QuickCheckThrowOnFailure();
@@ -82,7 +81,7 @@ public sealed class ValueCodecTests : IDisposable
         }
 
         var table = NewTable();
-        table.Restore(ValueCodec.Read(writer.Written, "k"u8, KeyedValue.NoExpiry)!.Value, default);
+        table.Restore(ValueCodec.Read(writer.Written, "k"u8, Entry.NoExpiry)!.Value, default);
         var (before, after) = (table.Find("k"u8, Now), Copy(table));
         return before.Type == after.Type && Elements(before).SequenceEqual(Elements(after))
             && Elements(after).Order(StringComparer.Ordinal).SequenceEqual(distinct.Order(StringComparer.Ordinal));
@@ -99,7 +98,7 @@ public sealed class ValueCodecTests : IDisposable
     public void What_is_no_value_is_refused(string hex, string why)
     {
         using var heap = new HeapWatch();
-        Assert.True(ValueCodec.Read(Convert.FromHexString(hex), "k"u8, KeyedValue.NoExpiry) is null, why);
+        Assert.True(ValueCodec.Read(Convert.FromHexString(hex), "k"u8, Entry.NoExpiry) is null, why);
         Assert.Equal(0, heap.Bytes);
     }
 
@@ -126,7 +125,7 @@ public sealed class ValueCodecTests : IDisposable
         Assert.Throws<IOException>(() =>
         {
             var reader = new RdbReader(100, (_, _) => reads++ == 0 ? new byte[] { 2, 1, (byte)'a' } : throw new IOException());
-            ValueCodec.ReadBody(ref reader, RdbType.List, "k"u8, KeyedValue.NoExpiry);
+            ValueCodec.ReadBody(ref reader, RdbType.List, "k"u8, Entry.NoExpiry);
         });
         Assert.Equal(0, heap.Bytes);
     }
@@ -141,7 +140,7 @@ public sealed class ValueCodecTests : IDisposable
         SlabHeap.Limit = 0;
         var effect = new EffectWriter();
         effect.Begin(HashSlot.Of("k"u8), EffectKind.Restore, "k"u8);
-        effect.Number(KeyedValue.NoExpiry);
+        effect.Number(Entry.NoExpiry);
         effect.Bytes([RdbType.List, 1, 1, (byte)'a']);
         Assert.True(space.Apply(1, effect.Written));
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
+using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;

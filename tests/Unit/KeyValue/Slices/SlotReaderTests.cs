@@ -4,6 +4,7 @@ using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Storage;
 using Trefoil.Unit.KeyValue.Memory;

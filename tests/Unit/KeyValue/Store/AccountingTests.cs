@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Streams;
 using Trefoil.KeyValue.Values;
@@ -74,10 +75,10 @@ public sealed class AccountingTests
         switch (kind)
         {
             case "integer":
-                table.SetInteger(key, random.Below(int.MaxValue), KeyedValue.NoExpiry);
+                table.SetInteger(key, random.Below(int.MaxValue), Entry.NoExpiry);
                 return;
             case "string":
-                table.SetString(key, Text(size, random), KeyedValue.NoExpiry);
+                table.SetString(key, Text(size, random), Entry.NoExpiry);
                 return;
             case "expiring":
                 table.SetString(key, Text(size, random), 1_000_000 + random.Below(1_000_000));
@@ -101,7 +102,7 @@ public sealed class AccountingTests
             switch (kind)
             {
                 case "hash" or "fields":
-                    var expireAtMs = kind == "hash" ? KeyedValue.NoExpiry : 1_000_000 + random.Below(1_000_000);
+                    var expireAtMs = kind == "hash" ? Entry.NoExpiry : 1_000_000 + random.Below(1_000_000);
                     table.SetField(key, hash, member, Text(random.Below(30), random), expireAtMs);
                     hash ??= table.Find(key, 0).Hash;
                     break;

@@ -1,6 +1,6 @@
 using System.Text;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Xunit;
 
@@ -74,7 +74,7 @@ public sealed class EvictionTests
         var space = new Keyspace();
         for (var i = 0; i < Keys; i++)
         {
-            space.Table(i < Keys / 2 ? 0 : i).SetString(Key(i), "value"u8, KeyedValue.NoExpiry);
+            space.Table(i < Keys / 2 ? 0 : i).SetString(Key(i), "value"u8, Entry.NoExpiry);
         }
 
         Evict(space, EvictionPolicy.AllKeysRandom, Keys / 2);
@@ -101,7 +101,7 @@ public sealed class EvictionTests
     public void An_eviction_breaks_a_watch()
     {
         var space = new Keyspace();
-        space.Table(3).SetString("key"u8, "value"u8, KeyedValue.NoExpiry);
+        space.Table(3).SetString("key"u8, "value"u8, Entry.NoExpiry);
         var watch = new KeyWatch(3, "key"u8.ToArray());
         space.Table(3).Watch(watch);
         Assert.True(space.EvictOne(EvictionPolicy.AllKeysRandom, 5));
@@ -113,7 +113,7 @@ public sealed class EvictionTests
     {
         var space = new Keyspace();
         space.Clock.CountsAccesses = true;
-        space.Table(0).SetString("key"u8, "value"u8, KeyedValue.NoExpiry);
+        space.Table(0).SetString("key"u8, "value"u8, Entry.NoExpiry);
         for (var i = 0; i < 100_000; i++)
         {
             space.Table(0).Read("key"u8, 0);
@@ -137,7 +137,7 @@ public sealed class EvictionTests
     {
         for (var i = 0; i < Keys; i++)
         {
-            space.Table(HashSlot.Of(Key(i))).SetString(Key(i), "value"u8, expiring(i) ? 1_000_000 + i : KeyedValue.NoExpiry);
+            space.Table(HashSlot.Of(Key(i))).SetString(Key(i), "value"u8, expiring(i) ? 1_000_000 + i : Entry.NoExpiry);
         }
     }
 

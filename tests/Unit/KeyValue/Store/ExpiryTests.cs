@@ -1,6 +1,6 @@
 using System.Text;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Store;
@@ -88,7 +88,7 @@ public sealed class ExpiryTests
     {
         var table = new Keyspace().Table(9);
         table.SetString("key"u8, "value"u8, 100);
-        table.SetExpiry("key"u8, KeyedValue.NoExpiry, 0);
+        table.SetExpiry("key"u8, Entry.NoExpiry, 0);
         Assert.Equal(0, table.QueuedExpiries);
     }
 

@@ -1,6 +1,6 @@
 using System.Text;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Xunit;
 
@@ -13,8 +13,8 @@ public sealed class KeyspaceTests
     {
         var table = new Keyspace().Table(1);
         var value = new byte[64];
-        table.SetString("key"u8, value, KeyedValue.NoExpiry);
-        table.SetString("counter"u8, "1"u8, KeyedValue.NoExpiry);
+        table.SetString("key"u8, value, Entry.NoExpiry);
+        table.SetString("counter"u8, "1"u8, Entry.NoExpiry);
         table.SetField("hash"u8, null, "field"u8, value);
         Work();
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -26,7 +26,7 @@ public sealed class KeyspaceTests
             for (var i = 0; i < 1000; i++)
             {
                 value[0] = (byte)i;
-                table.SetString("key"u8, value, KeyedValue.NoExpiry);
+                table.SetString("key"u8, value, Entry.NoExpiry);
                 table.Increment("counter"u8, 1, 0, out _);
                 table.SetField("hash"u8, table.Find("hash"u8, 0).Hash, "field"u8, value);
                 Assert.True(table.Read("key"u8, 0).Exists);
@@ -72,7 +72,7 @@ public sealed class KeyspaceTests
                 var table = space.Table(HashSlot.Of(key));
                 lock (table)
                 {
-                    table.SetString(key, key, random.Below(2) == 0 ? 10 : KeyedValue.NoExpiry);
+                    table.SetString(key, key, random.Below(2) == 0 ? 10 : Entry.NoExpiry);
                 }
 
                 if (i % 1000 == 0 && thread == 0)

@@ -1,5 +1,5 @@
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Xunit;
 
@@ -43,7 +43,7 @@ public sealed class MemoryGoalTests
         for (var i = 0; i < Keys; i++)
         {
             i.TryFormat(key.AsSpan(4), out _, "D12");
-            space.Table(HashSlot.Of(key)).SetString(key, value, KeyedValue.NoExpiry);
+            space.Table(HashSlot.Of(key)).SetString(key, value, Entry.NoExpiry);
         }
     }
 }

@@ -23,7 +23,7 @@ public sealed class ReclaimTests
     {
         using var heap = new HeapWatch();
         var table = new Keyspace().Table(0);
-        table.SetString("key"u8, "value"u8, KeyedValue.NoExpiry);
+        table.SetString("key"u8, "value"u8, Entry.NoExpiry);
         using (Garbage.Defer())
         {
             var entry = table.Find("key"u8, 0);
@@ -44,7 +44,7 @@ public sealed class ReclaimTests
         var (table, value) = (space.Table(0), new byte[500]);
         for (var i = 0; i < Keys; i++)
         {
-            table.SetString(BitConverter.GetBytes(i), value, KeyedValue.NoExpiry);
+            table.SetString(BitConverter.GetBytes(i), value, Entry.NoExpiry);
         }
 
         var (full, resident) = (SlabHeap.ActiveBytes, Environment.WorkingSet);

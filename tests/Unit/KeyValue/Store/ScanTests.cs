@@ -1,6 +1,6 @@
 using System.Text;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Xunit;
 
@@ -90,12 +90,12 @@ public sealed class ScanTests
         var space = new Keyspace(3);
         for (var i = 0; i < 900; i++)
         {
-            space.Table(1).SetString(Encoding.ASCII.GetBytes($"many:{i}"), "x"u8, KeyedValue.NoExpiry);
+            space.Table(1).SetString(Encoding.ASCII.GetBytes($"many:{i}"), "x"u8, Entry.NoExpiry);
         }
 
         for (var i = 0; i < 100; i++)
         {
-            space.Table(16383).SetString(Encoding.ASCII.GetBytes($"few:{i}"), "x"u8, KeyedValue.NoExpiry);
+            space.Table(16383).SetString(Encoding.ASCII.GetBytes($"few:{i}"), "x"u8, Entry.NoExpiry);
         }
 
         var drawn = Enumerable.Range(0, 2000).Select(_ => Encoding.ASCII.GetString(space.RandomKey(0)!)).ToList();
@@ -109,7 +109,7 @@ public sealed class ScanTests
     private static void Set(Keyspace space, string name, int slots)
     {
         var key = Encoding.ASCII.GetBytes(name);
-        space.Table(HashSlot.Of(key) % slots).SetString(key, "value"u8, KeyedValue.NoExpiry);
+        space.Table(HashSlot.Of(key) % slots).SetString(key, "value"u8, Entry.NoExpiry);
     }
 
     private static void Remove(Keyspace space, string name, int slots)

@@ -1,8 +1,8 @@
 using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Unit.KeyValue.Memory;
 using Xunit;
 
@@ -76,12 +76,12 @@ public sealed class SlotTableModelTests
         var name = $"key:{step.Key}" + new string('k', step.Key == 40 ? 300 : 0);
         var key = Encoding.ASCII.GetBytes(name);
         var existing = model.TryGetValue(name, out var before);
-        var expiry = existing ? before.ExpireAt : KeyedValue.NoExpiry;
+        var expiry = existing ? before.ExpireAt : Entry.NoExpiry;
         switch (step.Kind)
         {
             case 0 or 1:
                 var value = step.Argument % 2 == 0 ? $"{step.Argument}" : new string('v', step.Argument);
-                var expireAt = step.Kind == 1 ? now + step.Argument : KeyedValue.NoExpiry;
+                var expireAt = step.Kind == 1 ? now + step.Argument : Entry.NoExpiry;
                 table.SetString(key, Encoding.ASCII.GetBytes(value), expireAt);
                 model[name] = (value, expireAt);
                 break;
@@ -100,10 +100,10 @@ public sealed class SlotTableModelTests
 
                 break;
             case 4:
-                Assert.Equal(existing, table.SetExpiry(key, KeyedValue.NoExpiry, now));
+                Assert.Equal(existing, table.SetExpiry(key, Entry.NoExpiry, now));
                 if (existing)
                 {
-                    model[name] = before with { ExpireAt = KeyedValue.NoExpiry };
+                    model[name] = before with { ExpireAt = Entry.NoExpiry };
                 }
 
                 break;
@@ -160,7 +160,7 @@ public sealed class SlotTableModelTests
         if (integer)
         {
             Assert.Equal(number + delta, result);
-            model[name] = ($"{result}", existing ? before.ExpireAt : KeyedValue.NoExpiry);
+            model[name] = ($"{result}", existing ? before.ExpireAt : Entry.NoExpiry);
         }
     }
 
@@ -170,7 +170,7 @@ public sealed class SlotTableModelTests
         Assert.Equal(model.Count, table.Count);
         Assert.Equal(model.Count, space.Count);
         Assert.Equal(model.Count, space.CountIn(3));
-        Assert.Equal(model.Values.Count(value => value.ExpireAt != KeyedValue.NoExpiry), table.ExpiringCount);
+        Assert.Equal(model.Values.Count(value => value.ExpireAt != Entry.NoExpiry), table.ExpiringCount);
         Assert.Equal(model.Keys.Order(), table.Keys(int.MaxValue).Select(Encoding.ASCII.GetString).Order());
         Assert.True(model.Count > 0 || table.Bytes == 0, $"an empty table accounts for {table.Bytes} bytes");
         Span<byte> digits = stackalloc byte[20];

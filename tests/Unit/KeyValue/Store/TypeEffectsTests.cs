@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
@@ -59,7 +60,7 @@ public sealed class TypeEffectsTests
     {
         using var heap = new HeapWatch();
         var space = new Keyspace();
-        space.Table(Slot).SetString("k"u8, "v"u8, KeyedValue.NoExpiry);
+        space.Table(Slot).SetString("k"u8, "v"u8, Entry.NoExpiry);
 
         Assert.True(space.Apply(1, Effect((EffectKind)kind, score: 1)));
 

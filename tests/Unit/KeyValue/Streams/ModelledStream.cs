@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 using Xunit;

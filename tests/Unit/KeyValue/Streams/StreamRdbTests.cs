@@ -1,6 +1,6 @@
 using System.Text;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Memory;
@@ -124,7 +124,7 @@ public sealed class StreamRdbTests
         listpack.MoveTo(writer);
         using var heap = new HeapWatch();
         Assert.Throws<InsufficientMemoryException>(
-            () => ValueCodec.Read(writer.Written, "k"u8, KeyedValue.NoExpiry, needsRoom: true));
+            () => ValueCodec.Read(writer.Written, "k"u8, Entry.NoExpiry, needsRoom: true));
         Assert.Equal(0, heap.Bytes);
     }
 
@@ -145,7 +145,7 @@ public sealed class StreamRdbTests
     private static (StreamValue? Stream, string? Problem, string? LeftOut) Read(ReadOnlySpan<byte> bytes)
     {
         var reader = new RdbReader(bytes[1..]) { Dialect = RdbDialect.Redis };
-        var entry = ValueCodec.ReadRest(ref reader, bytes[0], "k"u8, KeyedValue.NoExpiry, needsRoom: false);
+        var entry = ValueCodec.ReadRest(ref reader, bytes[0], "k"u8, Entry.NoExpiry, needsRoom: false);
         return (StreamValue.Of(entry ?? default), reader.Failure?.What, reader.LeftOut);
     }
 }

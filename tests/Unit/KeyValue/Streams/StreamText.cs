@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.Unit.KeyValue.Streams;

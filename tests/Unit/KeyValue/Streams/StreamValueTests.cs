@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Streams;
 using Trefoil.KeyValue.Values;
@@ -170,7 +170,7 @@ public sealed class StreamValueTests
         var other = new Keyspace().Table(0);
         ValueTransfer.Write(source, other, "effects"u8, 0);
         other.Load(KeyedValue.Copy(source.Entry, "copy"u8), null);
-        other.Load(ValueCodec.Read(rdb.Written, "rdb"u8, KeyedValue.NoExpiry)!.Value, null);
+        other.Load(ValueCodec.Read(rdb.Written, "rdb"u8, Entry.NoExpiry)!.Value, null);
         Assert.Equal(3, other.Count);
         foreach (var copy in other.Entries())
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
@@ -40,7 +41,7 @@ public sealed class FieldExpiriesTests
                 space.ExpireCycle(now, TimeSpan.MaxValue));
             Assert.Equal(model.DistinctBy(field => field.Key.Key).Count(), table.Count);
             Assert.Equal(
-                model.Where(field => field.Value != KeyedValue.NoExpiry).DistinctBy(field => field.Key.Key).Count(),
+                model.Where(field => field.Value != Entry.NoExpiry).DistinctBy(field => field.Key.Key).Count(),
                 space.VolatileHashesOf(0));
             heap.AssertAccountedBy(table);
         }
@@ -58,7 +59,7 @@ public sealed class FieldExpiriesTests
         var bytes = hash.Bytes;
         hash.SetExpiry("f"u8, 5);
         Assert.True(hash.Bytes > bytes);
-        hash.SetExpiry("f"u8, KeyedValue.NoExpiry);
+        hash.SetExpiry("f"u8, Entry.NoExpiry);
         Assert.Equal((bytes, 28), (hash.Bytes, hash.Entry.Value.Length));
         heap.Free(hash.Entry);
     }
@@ -70,7 +71,7 @@ public sealed class FieldExpiriesTests
         using var scope = Garbage.Defer();
         var (key, field) = (Bytes(at.Key), Bytes(at.Field));
         var (hash, time) =
-            (table.Find(key, now).Hash, random.Chance(0.2) ? KeyedValue.NoExpiry : now + (50 * random.Below(60)));
+            (table.Find(key, now).Hash, random.Chance(0.2) ? Entry.NoExpiry : now + (50 * random.Below(60)));
         switch (random.Below(8))
         {
             case 0 when hash is not null:
@@ -81,7 +82,7 @@ public sealed class FieldExpiriesTests
                 break;
             case 3 when hash is not null && random.Chance(0.1):
                 // The value moves to another entry, is replaced by its copy, and moves back.
-                table.SetExpiry(key, random.Chance(0.5) ? KeyedValue.NoExpiry : 1L << 40, now);
+                table.SetExpiry(key, random.Chance(0.5) ? Entry.NoExpiry : 1L << 40, now);
                 table.Rename(key, "other"u8, now);
                 table.Copy("other"u8, key, now);
                 table.Rename("other"u8, key, now);

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;

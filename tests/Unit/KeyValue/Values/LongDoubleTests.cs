@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Encodings;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Values;

@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Commands.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 using Trefoil.Unit.KeyValue.Streams;
 
@@ -18,7 +18,7 @@ internal static class ValueText
 
         List<HashField> fields = [];
         entry.Hash?.Scan(0, int.MaxValue, fields);
-        return KeyDigest.OfValue(entry) + string.Concat(fields.Where(field => field.ExpireAtMs != KeyedValue.NoExpiry)
+        return KeyDigest.OfValue(entry) + string.Concat(fields.Where(field => field.ExpireAtMs != Entry.NoExpiry)
             .Select(field => $" {Encoding.Latin1.GetString(field.Field)}@{field.ExpireAtMs}")
             .Order(StringComparer.Ordinal));
     }

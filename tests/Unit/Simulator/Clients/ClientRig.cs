@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;

@@ -1,0 +1,66 @@
+using Trefoil.KeyValue.Effects;
+using Trefoil.Primitives;
+
+namespace Trefoil.KeyValue.Backup;
+
+/// <summary>Where in its shard's log each of some consecutive slots was copied.</summary>
+/// <remarks>
+/// Stored in backups as: shard (16 bytes), epoch, topology version, role (1), first slot, number of slots, and then
+/// runs of slots with one position: its distance from the position before, and the run's length. Numbers are varints.
+/// </remarks>
+/// <param name="Shard">Whose log it is.</param>
+/// <param name="Epoch">The epoch of that log's end.</param>
+/// <param name="Version">The topology in which the shard had this role.</param>
+/// <param name="Role">The same for all these slots.</param>
+/// <param name="First">The first slot.</param>
+/// <param name="Positions">For each slot, the LSN up to which its copy has all records. They never decrease.</param>
+internal sealed record SlotSection(
+    NodeId Shard, ulong Epoch, ulong Version, SlotRole Role, int First, IReadOnlyList<ulong> Positions)
+{
+    public int Last => First + Positions.Count - 1;
+
+    public static SlotSection Read(ref ByteReader reader)
+    {
+        var (shard, epoch, version, role) = (reader.Node(), reader.Varint(), reader.Varint(), (SlotRole)reader.Byte());
+        var (first, count) = (reader.Varint(), reader.Varint());
+        if (role > SlotRole.Importer || first >= Tables.Count || count == 0 || count > Tables.Count - first)
+        {
+            reader.Fail();
+            (first, count) = (0, 0);
+        }
+
+        var positions = new ulong[count];
+        for (var (at, position) = (0, 0UL); at < positions.Length && !reader.Failed;)
+        {
+            position += reader.Varint();
+            var run = reader.Varint();
+            if (run == 0 || run > (ulong)(positions.Length - at))
+            {
+                reader.Fail();
+                break;
+            }
+
+            positions.AsSpan(at, (int)run).Fill(position);
+            at += (int)run;
+        }
+
+        return new SlotSection(shard, epoch, version, role, (int)first, positions);
+    }
+
+    public void Write(ByteWriter writer)
+    {
+        writer.Node(Shard);
+        writer.Varint(Epoch);
+        writer.Varint(Version);
+        writer.Byte((byte)Role);
+        writer.Varint((ulong)First);
+        writer.Varint((ulong)Positions.Count);
+        var before = 0UL;
+        foreach (var (position, run) in Positions.CountBy(position => position).OrderBy(run => run.Key))
+        {
+            writer.Varint(position - before);
+            writer.Varint((ulong)run);
+            before = position;
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using System.Buffers.Binary;
+using Trefoil.Primitives;
+
+namespace Trefoil.KeyValue.Effects;
+
+/// <summary>The single-table records in a record: its parts if it spans tables, else the record itself.</summary>
+/// <remarks>
+/// <code>record = [65532 u16][part] ...    part = [varint length][an ordinary record]</code>
+/// A table has at most one part. No part depends on another, so each is applied or skipped by its own table's LSN.
+/// </remarks>
+internal ref struct RecordParts(ReadOnlySpan<byte> record)
+{
+    /// <summary>Stands where other records name their table.</summary>
+    public const ushort Spanning = 65532;
+
+    private readonly bool _spans = Spans(record);
+    private ByteReader _rest = new(Spans(record) ? record[sizeof(ushort)..] : record);
+    private bool _hasBegun;
+
+    /// <summary>A malformed part is empty, which is no valid record.</summary>
+    public ReadOnlySpan<byte> Current { get; private set; }
+
+    public static bool Spans(ReadOnlySpan<byte> record) => TableOf(record) == Spanning;
+
+    /// <summary>The number in front of a record; <see cref="Tables.Count"/> or more if it is not of one table.</summary>
+    public static int TableOf(ReadOnlySpan<byte> record) =>
+        BinaryPrimitives.TryReadUInt16LittleEndian(record, out var table) ? table : int.MaxValue;
+
+    public readonly RecordParts GetEnumerator() => this;
+
+    public bool MoveNext()
+    {
+        if (_hasBegun && (_rest.Failed || _rest.Remaining == 0))
+        {
+            return false;
+        }
+
+        _hasBegun = true;
+        var part = _spans ? _rest.Bytes(int.MaxValue) : _rest.Raw(_rest.Remaining);
+        Current = _spans && TableOf(part) >= Tables.Count ? default : part;
+        return true;
+    }
+}

@@ -1,0 +1,17 @@
+namespace Trefoil.KeyValue.Memory;
+
+/// <summary>A field with its value, where they lie: valid under the slot's lock until the next mutation.</summary>
+internal readonly ref struct HashFieldView()
+{
+    /// <summary>The field's name.</summary>
+    public required ReadOnlySpan<byte> Field { get; init; }
+
+    /// <summary>The field's value.</summary>
+    public required ReadOnlySpan<byte> Value { get; init; }
+
+    /// <summary>Unix milliseconds, or <see cref="Entry.NoExpiry"/>.</summary>
+    public long ExpireAtMs { get; init; } = Entry.NoExpiry;
+
+    public static HashFieldView Of(Entry entry) =>
+        new() { Field = entry.Key, Value = entry.Value, ExpireAtMs = entry.ExpireAtMs };
+}

@@ -1,0 +1,50 @@
+using System.Globalization;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Store;
+using Trefoil.Wire.Rdb;
+
+namespace Trefoil.KeyValue.Persistence;
+
+/// <summary>The catalog in a snapshot: its LSN and the layout as metadata, and libraries as Redis writes them.</summary>
+/// <remarks>Readers that know none of it step over all of it.</remarks>
+internal sealed record CatalogSection(ulong Lsn, DatabaseLayout Layout, List<byte[]> Libraries)
+{
+    public static ReadOnlySpan<byte> LsnField => "trefoil-catalog"u8;
+
+    public static ReadOnlySpan<byte> LayoutField => "trefoil-databases"u8;
+
+    public static CatalogSection Of(Keyspace keys)
+    {
+        if (keys.ExistingTable(Tables.Catalog) is not { } catalog)
+        {
+            return new(0, default, []);
+        }
+
+        lock (catalog)
+        {
+            var libraries = catalog.Entries().Where(entry => entry.Key.StartsWith(Tables.FunctionPrefix))
+                .Select(entry => entry.Text(new byte[IntegerText.MaxLength]).ToArray());
+            return new(catalog.LastLsn, Catalog.LayoutOf(catalog), [.. libraries.Order(Comparer<byte[]>.Create(
+                static (left, right) => left.AsSpan().SequenceCompareTo(right)))]);
+        }
+    }
+
+    public void Write(RdbWriter rdb)
+    {
+        if (Lsn > 0)
+        {
+            rdb.Aux(LsnField, System.Text.Encoding.ASCII.GetBytes(Lsn.ToString(CultureInfo.InvariantCulture)));
+        }
+
+        if (!Layout.IsIdentity)
+        {
+            rdb.Aux(LayoutField, Layout.ToBytes());
+        }
+
+        foreach (var code in Libraries)
+        {
+            rdb.Byte(RdbOpcode.Function);
+            rdb.String(code);
+        }
+    }
+}

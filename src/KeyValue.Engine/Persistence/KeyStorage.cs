@@ -1,0 +1,265 @@
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Log;
+using Trefoil.Primitives;
+using Trefoil.Replication;
+using Trefoil.Storage;
+
+namespace Trefoil.KeyValue.Persistence;
+
+/// <summary>What keeps the keys of a store: recovery at the start, then the log, its thread and the snapshots, sealed at the end.</summary>
+/// <remarks>
+/// <code>Open: snapshot → records of the log that are newer, slot by slot → the log is attached → changes are recorded</code>
+/// Nothing expires while records are applied: a key whose time came had its removal recorded, and one that was made persistent
+/// in time must still be there when that record comes.
+/// </remarks>
+public sealed class KeyStorage : IDisposable
+{
+    private readonly TimeProvider _time;
+    private KeyLogThread? _thread;
+
+    private KeyStorage(IDisk disk, Keyspace keys, KeyLog log, KeyRecovery recovery, TimeProvider time, KeyStorageOptions options)
+    {
+        Log = log;
+        _time = time;
+        Disk = disk;
+        Mark = new AckMarkFile(disk, options.AppendOnly ? options.PageCache : "");
+        RunsInPlace = options.Background is not null;
+        Snapshots = new Snapshots(disk, keys, log, time, recovery.SnapshotBytes, options.Background ?? OnThread);
+        Recovery = recovery;
+    }
+
+    /// <summary>What <see cref="Open"/> did.</summary>
+    public KeyRecovery Recovery { get; }
+
+    /// <summary>The node's data directory.</summary>
+    internal IDisk Disk { get; }
+
+    internal KeyLog Log { get; }
+
+    internal AckMarkFile Mark { get; }
+
+    /// <summary>Nothing here has a thread of its own (<see cref="KeyStorageOptions.Background"/>).</summary>
+    internal bool RunsInPlace { get; }
+
+    internal Snapshots Snapshots { get; }
+
+    /// <summary>Syncs of the log that took longer than a second.</summary>
+    internal long DelayedSyncs => _thread?.DelayedSyncs ?? 0;
+
+    /// <summary>Brings an empty store back to what was acknowledged and attaches the log.</summary>
+    /// <param name="disk">The node's data directory.</param>
+    /// <param name="options">How keys are kept.</param>
+    /// <param name="keys">The store: empty, and nobody uses it yet.</param>
+    /// <param name="random">For the log's salt.</param>
+    /// <param name="time">Measures how long it took, and the second between syncs.</param>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public static KeyStorageResult Open(IDisk disk, KeyStorageOptions options, Keyspace keys, Prng random, TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(keys);
+        ArgumentNullException.ThrowIfNull(random);
+        ArgumentNullException.ThrowIfNull(time);
+        var started = time.GetTimestamp();
+        keys.Clock.Advance(time.GetUtcNow().ToUnixTimeMilliseconds());
+        using var workers = new ReplayWorkers(options.Background is not null);
+        SnapshotFiles.Forget(disk);
+        var isIncoming = disk.Exists(SnapshotFiles.Incoming);
+        var limit = options.MemoryRoom > 0 ? new LoadLimit(keys, options.MemoryRoom) : null;
+        var snapshot = SnapshotReader.Load(
+            disk, isIncoming ? SnapshotFiles.Incoming : SnapshotFiles.Current, keys, workers, limit);
+        if (snapshot.Refusal is not null)
+        {
+            return new KeyStorageResult.Refused(snapshot.Refusal);
+        }
+
+        foreach (var note in snapshot.Notes)
+        {
+            options.Warn(note);
+        }
+
+        var replay = new LogReplay(keys, workers, snapshot, limit);
+        var opened = Wal.Open(
+            disk, KeyStorageOptions.LogDirectory, WalOptionsOf(options, random),
+            isIncoming ? static (_, _, _) => { }
+        : replay.Visit);
+        if (opened is not WalOpenResult.Opened { Wal: var wal, Recovery: var found })
+        {
+            return new KeyStorageResult.Refused(((WalOpenResult.Refused)opened).Refusal);
+        }
+
+        replay.Finish();
+        var wasLogged = !disk.Exists(SnapshotFiles.Unlogged);
+        if (!isIncoming && options.HasPeers && replay.Refusal is null
+            && IsPlaced(snapshot, replay, wal, options, wasLogged))
+        {
+            // No other copy knows these keys. This one starts as empty, and KeyImport writes them through the primary.
+            wal.Reset(1);
+            wal.Dispose();
+            SnapshotFiles.Publish(disk, SnapshotFiles.Current, SnapshotFiles.Import);
+            keys.Adopt(new Keyspace());
+            return Open(disk, options, keys, random, time);
+        }
+
+        var gap = isIncoming ? null : Gap(found, snapshot, replay);
+        if ((replay.Refusal ?? TooLarge(limit, options, wal, snapshot) ?? gap) is { } refusal)
+        {
+            wal.Dispose();
+            return new KeyStorageResult.Refused(refusal);
+        }
+
+        if (isIncoming)
+        {
+            // The log is of the state that this snapshot replaced.
+            wal.Reset(snapshot.Lsn + 1);
+            SnapshotFiles.Publish(disk, SnapshotFiles.Incoming, SnapshotFiles.Current);
+        }
+
+        var log = LogOf(wal, snapshot, replay, limit, options, random);
+        SnapshotFiles.MarkUnlogged(disk, !options.AppendOnly);
+        keys.Log = log;
+        var recovery = new KeyRecovery(
+            snapshot.Keys, snapshot.Bytes, snapshot.Lsn, replay.Records, replay.Bytes, found.TornBytes, found.TornAt, keys.Count,
+            time.GetElapsedTime(started));
+        return new KeyStorageResult.Opened(new KeyStorage(disk, keys, log, recovery, time, options));
+    }
+
+    /// <summary>Starts the thread that syncs, rolls and trims the log.</summary>
+    /// <param name="fatal">Told of a failing disk; must end the process, for nothing may be acknowledged any more.</param>
+    public void Start(Action<IOException> fatal) => _thread = Log.IsWritten ? new KeyLogThread(Log, _time, fatal) : null;
+
+    /// <summary>A clean stop: the log is synced and marked as whole. Nobody may use the store any more.</summary>
+    public void Dispose()
+    {
+        Snapshots.Dispose();
+        _thread?.Dispose();
+        Log.Close();
+        if (Mark.Mark == AckMark.Unsynced && (Log.IsWritten || Log.Changes == 0))
+        {
+            Mark.Mark = AckMark.Synced;
+        }
+    }
+
+    /// <summary>For a log without a file: durably drops the records that an older start with one left behind.</summary>
+    internal void DropLogFiles(ulong nextLsn)
+    {
+        if (Wal.Open(Disk, KeyStorageOptions.LogDirectory, new WalOptions(), static (_, _, _) => { }) is WalOpenResult.Opened { Wal: var wal })
+        {
+            wal.Reset(nextLsn);
+            wal.Dispose();
+        }
+    }
+
+    /// <summary>Nothing is written or rolled as a side effect of an append: <see cref="KeyLog"/> says when.</summary>
+    private static WalOptions WalOptionsOf(KeyStorageOptions options, Prng random) => new()
+    {
+        SegmentBytes = options.SegmentBytes,
+        RollsByItself = false,
+        GroupBytes = int.MaxValue,
+        MayPreallocate = true,
+        Salt = (uint)random.Next(),
+    };
+
+    private static KeyLog LogOf(
+        Wal wal, SnapshotLoad snapshot, LogReplay replay, LoadLimit? limit, KeyStorageOptions options, Prng random)
+    {
+        var history = Place(wal, snapshot, replay.History, options, random);
+        history = limit is { IsExceeded: true } ? Evict(wal, limit, history, options, random) : history;
+        var log = new KeyLog(options.AppendOnly ? wal : null, wal.NextLsn)
+        {
+            Policy = options.Sync,
+            MaxWaitingBytes = Math.Clamp(options.MemoryRoom > 0 ? options.MemoryRoom / 16 : long.MaxValue, 4 << 20, 256 << 20),
+            SavedLsn = snapshot.Lsn,
+            Size = replay.Bytes,
+            History = history,
+            ConsistentLsn = snapshot.LastLsn,
+            IsFollowing = options.Follows,
+        };
+        if (!options.AppendOnly)
+        {
+            wal.Dispose();
+        }
+
+        return log;
+    }
+
+    /// <summary>
+    /// Whether an operator put this snapshot here: another server's file, or a backup that is ahead of the log.
+    /// </summary>
+    private static bool IsPlaced(
+        SnapshotLoad snapshot, LogReplay replay, Wal wal, KeyStorageOptions options, bool wasLogged)
+    {
+        if (snapshot.IsForeign && replay.HasChanges)
+        {
+            options.Warn($"{SnapshotFiles.Current} is another server's, and the log was applied on top of it. "
+                + "If the file is new, replicas do not get its keys: import it as docs/operating/durability.md says");
+        }
+
+        return snapshot.IsForeign ? !replay.HasChanges
+            : snapshot.Keys > 0 && options.AppendOnly && wasLogged && wal.NextLsn <= snapshot.Lsn;
+    }
+
+    private static Action OnThread(string name, Action work)
+    {
+        var thread = new Thread(() => work()) { IsBackground = true, Name = name };
+        thread.Start();
+        return thread.Join;
+    }
+
+    /// <summary>Has the log go on where the snapshot ends, if the log was off; returns its epochs.</summary>
+    private static EpochHistory Place(Wal wal, SnapshotLoad snapshot, EpochHistory history, KeyStorageOptions options, Prng random)
+    {
+        if (wal.NextLsn <= snapshot.Lsn)
+        {
+            // Its records are all in the snapshot, and LSNs may not be given twice.
+            wal.Reset(snapshot.Lsn + 1);
+        }
+
+        if (wal.NextLsn > snapshot.LastLsn || (snapshot.IsShipped && options.Follows))
+        {
+            return history;
+        }
+
+        // Slots were written one after the other, and no record says what those that were written first missed: what is here is no
+        // state that any copy of the log was ever in. It counts as an epoch of its own, which no other copy can share.
+        wal.Reset(snapshot.LastLsn + 1);
+        history = OwnEpoch(wal, history, random);
+        wal.Commit(sync: true);
+        return history;
+    }
+
+    /// <summary>
+    /// Appends the record of an epoch that no other copy shares: from here on this one differs from all.
+    /// </summary>
+    private static EpochHistory OwnEpoch(Wal wal, EpochHistory history, Prng random)
+    {
+        var (cluster, lsn) = (ClusterId.Draw(random), wal.NextLsn);
+        wal.Append(EpochRecord.Of(cluster, 0));
+        return KeyLog.After(history, cluster, 0, lsn);
+    }
+
+    private static EpochHistory Evict(
+        Wal wal, LoadLimit limit, EpochHistory history, KeyStorageOptions options, Prng random)
+    {
+        history = options.Follows ? OwnEpoch(wal, history, random) : history;
+        options.Warn($"the stored keys do not fit in memory: those of {limit.Record(wal)} slots were evicted during "
+            + "recovery, as maxmemory-policy allows");
+        return history;
+    }
+
+    /// <summary>Half a copy cannot evict: the records that say so would make it look whole.</summary>
+    private static string? TooLarge(LoadLimit? limit, KeyStorageOptions options, Wal wal, SnapshotLoad snapshot) =>
+        limit is { IsExceeded: true } && (!options.MayEvict || (snapshot.IsShipped && wal.NextLsn <= snapshot.LastLsn))
+            ? $"the keys in {KeyStorageOptions.SnapshotDirectory} and {KeyStorageOptions.LogDirectory} need more "
+                + $"than the {options.MemoryRoom >> 20} MiB that this process has for them. Nothing was changed. "
+                + "Raise the memory limit, or set maxmemory_policy to allkeys-lru if keys may be lost."
+            : null;
+
+    /// <summary>A log that begins after the snapshot ends is another's, unless <see cref="Place"/> began it.</summary>
+    private static string? Gap(WalRecovery log, SnapshotLoad snapshot, LogReplay replay) =>
+        log.FirstLsn <= snapshot.Lsn + 1
+        || (log.FirstLsn <= snapshot.LastLsn + 1 && (log.FirstLsn == log.NextLsn || replay.BeginsWithOwnEpoch))
+        ? null
+        : $"{KeyStorageOptions.LogDirectory} begins at LSN {log.FirstLsn}, but {SnapshotFiles.Current} covers only up to LSN {snapshot.Lsn}: "
+            + "the snapshot is older than the log, or missing. Put the newest snapshot back; without one, restore this node from a backup.";
+}

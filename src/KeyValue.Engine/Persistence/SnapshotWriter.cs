@@ -1,0 +1,274 @@
+using System.Globalization;
+using System.Text.Unicode;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Slices;
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
+using Trefoil.Replication;
+using Trefoil.Storage;
+using Trefoil.Wire.Rdb;
+
+namespace Trefoil.KeyValue.Persistence;
+
+/// <summary>Writes all keys as an RDB file that a Redis loads too; each slot as it is at one LSN, which stands in front of it.</summary>
+/// <remarks>No fork: a <see cref="SlotReader"/> reads each slot in slices. The file is written between them.</remarks>
+internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink, IDisposable
+{
+    private const int FlushBytes = 1 << 20;
+    private readonly RdbWriter _rdb = new();
+    private readonly RdbWriter _section = new();
+    private readonly RdbWriter _slice = new();
+    private ulong _crc;
+    private SlotReader?[]? _readers;
+
+    /// <summary>A slot is buffered up to about this length; a longer one goes to the file as it is read.</summary>
+    public int SectionBytes { get; init; } = 7 << 20;
+
+    /// <summary>Keys written so far.</summary>
+    public long Keys { get; private set; }
+
+    /// <summary>Bytes handed to the file so far.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>The newest record that is in it so far.</summary>
+    public ulong LastLsn { get; private set; }
+
+    /// <summary>The epochs up to the LSN that it covers.</summary>
+    public EpochHistory History { get; init; } = EpochHistory.Empty;
+
+    /// <summary>It goes to a replica: the log that belongs to it begins behind the covered LSN, and slots may be ahead of that log.</summary>
+    public bool IsShipped { get; init; }
+
+    /// <summary>All slots are of one LSN, so that the file needs no log to be consistent. It costs memory under writes.</summary>
+    public bool IsOfOneLsn { get; init; }
+
+    /// <summary>Writes the whole file and syncs it. False if <paramref name="cancelled"/> said so first.</summary>
+    /// <param name="coveredLsn">Every record up to here is in it, whatever the slots' own LSNs.</param>
+    /// <param name="nowMs">For the field that says when it was made, milliseconds since 1970.</param>
+    /// <param name="cancelled">Asked before each slot and between its slices, with no lock held.</param>
+    public bool Run(ulong coveredLsn, long nowMs, Func<bool> cancelled)
+    {
+        CatalogSection? catalog = null;
+        _readers = IsOfOneLsn ? keys.ReadAll(() => catalog = CatalogSection.Of(keys)) : null;
+        _rdb.Header(keys.SnapshotVersion);
+        _rdb.Aux("redis-ver", "7.0.15");
+        _rdb.Aux("redis-bits", 64);
+        _rdb.Aux("ctime", nowMs / 1000);
+        _rdb.Aux("trefoil-lsn", coveredLsn.ToString(CultureInfo.InvariantCulture));
+        if (History.Entries.Count > 0)
+        {
+            _rdb.Aux("trefoil-epochs", History.ToString());
+        }
+
+        if (IsShipped)
+        {
+            _rdb.Aux("trefoil-shipped", 1);
+        }
+
+        catalog ??= CatalogSection.Of(keys);
+        catalog.Write(_rdb);
+        LastLsn = catalog.Lsn;
+        for (var database = 0; database < Tables.Databases; database++)
+        {
+            if (!WriteDatabase(database, catalog.Layout.Physical(database), cancelled))
+            {
+                return false;
+            }
+        }
+
+        _rdb.End(_crc);
+        Flush();
+        file.Sync();
+        return true;
+    }
+
+    /// <summary>Gives the buffer back; the file stays its owner's.</summary>
+    public void Dispose()
+    {
+        Array.ForEach(_readers ?? [], reader => reader?.Dispose());
+        _rdb.Dispose();
+        _section.Dispose();
+        _slice.Dispose();
+    }
+
+    bool ISlotSink.TakesRdb => true;
+
+    void ISlotSink.Write(KeyEntry entry)
+    {
+        WriteKey(entry.Key, ValueCodec.TypeOf(entry), entry.ExpireAtMs, entry.Clock);
+        ValueCodec.WriteBody(_slice, entry);
+    }
+
+    void ISlotSink.Begin(ValueHead head)
+    {
+        WriteKey(head.Key, ValueCodec.TypeOf(head), head.ExpireAtMs, head.Clock);
+        if (head.Type != EntryType.Stream)
+        {
+            _slice.Count((ulong)head.Count);
+        }
+    }
+
+    void ISlotSink.Add(ValueHead head, ReadOnlySpan<byte> element, ReadOnlySpan<byte> value, long expireAtMs)
+    {
+        if (head.Type is EntryType.String or EntryType.Stream)
+        {
+            _slice.Raw(element);
+            return;
+        }
+
+        _slice.String(element);
+        if (head.Type == EntryType.Hash)
+        {
+            _slice.String(value);
+            if (head.HasFieldExpiries)
+            {
+                ValueCodec.WriteFieldExpiry(_slice, expireAtMs);
+            }
+        }
+        else
+        {
+            _slice.Raw(value);
+        }
+    }
+
+    void ISlotSink.End(ValueHead head)
+    {
+    }
+
+    /// <summary>False if it was cancelled.</summary>
+    private bool WriteDatabase(int database, int physical, Func<bool> cancelled)
+    {
+        var (first, end) = Tables.Of(physical);
+        if (physical == 0)
+        {
+            var (count, expiring) = keys.CountsOf(keys.Layout.Logical(0));
+            _rdb.SelectDb(database);
+            _rdb.ResizeDb(count, expiring);
+        }
+
+        for (var slot = first; slot < end; slot++)
+        {
+            if (cancelled())
+            {
+                return false;
+            }
+
+            using var reader = _readers is not null ? Interlocked.Exchange(ref _readers[slot], null)
+                : keys.ExistingTable(slot) is { } table ? new SlotReader(table) : null;
+
+            if (reader is null or { Lsn: 0, Count: 0 })
+            {
+                continue;
+            }
+
+            if (physical > 0)
+            {
+                _rdb.SelectDb(database);
+            }
+
+            if (!WriteSlot(slot, reader, cancelled))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private bool WriteSlot(int slot, SlotReader reader, Func<bool> cancelled)
+    {
+        LastLsn = Math.Max(LastLsn, reader.Lsn);
+        var (more, isStreamed) = (true, false);
+        while (more)
+        {
+            more = reader.Read(this);
+            _section.Raw(_slice.Written);
+            _slice.Clear();
+            if (!isStreamed && (!more || _section.Length >= SectionBytes))
+            {
+                // The length lets a loader hand the slot to another thread. After 0 it reads the keys itself.
+                WriteSlotField(slot, reader.Lsn, more ? 0 : _section.Length);
+                isStreamed = more;
+            }
+
+            if (isStreamed || !more)
+            {
+                Append(_section.Written);
+                _section.Clear();
+            }
+
+            if (more && cancelled())
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private void WriteSlotField(int slot, ulong lsn, int bytes)
+    {
+        Span<byte> value = stackalloc byte[3 * 21];
+        Utf8.TryWrite(value, CultureInfo.InvariantCulture, $"{slot} {lsn} {bytes}", out var length);
+        _rdb.Aux("trefoil-slot"u8, value[..length]);
+    }
+
+    private void WriteKey(ReadOnlySpan<byte> key, byte type, long expireAtMs, uint clock)
+    {
+        if (expireAtMs != Entry.NoExpiry)
+        {
+            _slice.ExpireTimeMs(expireAtMs);
+        }
+
+        Use(clock);
+        _slice.Byte(type);
+        _slice.String(key);
+        Keys++;
+    }
+
+    /// <summary>As Redis does: how long idle or how often used, if evictions go by it.</summary>
+    private void Use(uint clock)
+    {
+        if (!keys.Clock.IsUsed)
+        {
+            return;
+        }
+
+        if (keys.Clock.CountsAccesses)
+        {
+            _slice.Byte(RdbOpcode.Frequency);
+            _slice.Byte((byte)keys.Clock.Frequency(clock));
+        }
+        else
+        {
+            _slice.Byte(RdbOpcode.Idle);
+            _slice.Count((ulong)keys.Clock.IdleSeconds(clock));
+        }
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        if (_rdb.Length + bytes.Length < FlushBytes)
+        {
+            _rdb.Raw(bytes);
+            return;
+        }
+
+        Flush();
+        Put(bytes);
+    }
+
+    private void Flush()
+    {
+        Put(_rdb.Written);
+        _rdb.Clear();
+    }
+
+    private void Put(ReadOnlySpan<byte> bytes)
+    {
+        file.Write(Bytes, bytes);
+        _crc = Crc64.Append(_crc, bytes);
+        Bytes += bytes.Length;
+    }
+}

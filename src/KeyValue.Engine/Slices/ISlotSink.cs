@@ -1,0 +1,40 @@
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
+
+namespace Trefoil.KeyValue.Slices;
+
+/// <summary>What precedes the elements of a large value.</summary>
+/// <param name="Key">Its key.</param>
+/// <param name="Type">Its type.</param>
+/// <param name="Count">Its elements, or the bytes of a string; 1 for a stream.</param>
+/// <param name="ExpireAtMs">As <see cref="KeyEntry.ExpireAtMs"/>.</param>
+/// <param name="Clock">As <see cref="KeyEntry.Clock"/>.</param>
+internal sealed record ValueHead(byte[] Key, EntryType Type, int Count, long ExpireAtMs, uint Clock)
+{
+    /// <summary>It is a hash, and a field of it has an expiry.</summary>
+    public bool HasFieldExpiries { get; init; }
+}
+
+/// <summary>Encodes what a <see cref="SlotReader"/> reads. It runs under the slot's lock, so it does no I/O.</summary>
+/// <remarks>No other key comes between <see cref="Begin"/> and <see cref="End"/>.</remarks>
+internal interface ISlotSink
+{
+    /// <summary>A large stream comes as the bytes of its RDB body, and not as effects.</summary>
+    bool TakesRdb => false;
+
+    /// <summary>A small value, whole.</summary>
+    void Write(KeyEntry entry);
+
+    void Begin(ValueHead head);
+
+    /// <summary>The next element of a large value, or the next bytes of a string.</summary>
+    /// <param name="head">What <see cref="Begin"/> got.</param>
+    /// <param name="element">A field, member or list element, the bytes, or the arguments of a stream's effect.</param>
+    /// <param name="value">A field's value, a score as a little-endian double, or an effect's kind; else empty.</param>
+    /// <param name="expireAtMs">A field's expiry.</param>
+    void Add(
+        ValueHead head, ReadOnlySpan<byte> element, ReadOnlySpan<byte> value, long expireAtMs = Entry.NoExpiry);
+
+    void End(ValueHead head);
+}

@@ -1,0 +1,36 @@
+using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Values;
+
+namespace Trefoil.KeyValue.Slices;
+
+/// <summary>A position in an index, as a hash: it stays valid whatever happens to the index.</summary>
+internal sealed class IndexCursor
+{
+    private const int Batch = 32;
+
+    private readonly List<Entry> _found = [];
+    private ulong _next;
+
+    public bool HasPassed(ReadOnlySpan<byte> key) => KeyHash.Of(key) < _next;
+
+    /// <summary>Passes the next entries: several, unless that is more than <paramref name="work"/>.</summary>
+    public List<Entry> Next(HashIndex index, long work)
+    {
+        if (_next == HashIndex.End)
+        {
+            throw new InvalidOperationException("An index ended before all that it held was read.");
+        }
+
+        _found.Clear();
+        var next = index.Collect(_next, Batch, _found);
+        if (_found.Sum(KeyedValue.BytesOf) > work)
+        {
+            _found.Clear();
+            next = index.Collect(_next, 1, _found);
+        }
+
+        _next = next;
+        return _found;
+    }
+}

@@ -1,0 +1,84 @@
+using Trefoil.KeyValue.Encodings;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>A blocked command, as the store sees it.</summary>
+internal interface IKeyWaiter
+{
+    /// <summary>In the order in which they were given.</summary>
+    IReadOnlyList<byte[]> Keys { get; }
+
+    /// <summary>Its keys may be in different tables, so serving it needs <see cref="SlotLocks"/>.</summary>
+    bool SpansSlots { get; }
+}
+
+/// <summary>Who waits for which keys of one slot, and which of these keys have changed since somebody looked. Guarded by the slot's lock.</summary>
+internal sealed class KeyWaits(SlotTable table)
+{
+    private readonly Dictionary<byte[], List<IKeyWaiter>> _waiting = new(ByteComparer.Instance);
+    private readonly Queue<byte[]> _ready = new();
+
+    public bool IsEmpty => _waiting.Count == 0;
+
+    public bool HasReady => _ready.Count > 0;
+
+    /// <summary>Somebody has waited here for keys of other tables too.</summary>
+    public bool HasSpanning { get; private set; }
+
+    public IEnumerable<(byte[] Key, List<IKeyWaiter> Waiting)> All => _waiting.Select(pair => (pair.Key, pair.Value));
+
+    /// <summary>Puts a command behind those that wait for the same key already.</summary>
+    public void Add(IKeyWaiter blocked, byte[] key)
+    {
+        if (!_waiting.TryGetValue(key, out var line))
+        {
+            _waiting.Add(key, line = []);
+        }
+
+        // The same key may be named twice.
+        if (line.Count == 0 || line[^1] != blocked)
+        {
+            line.Add(blocked);
+        }
+
+        HasSpanning |= blocked.SpansSlots;
+    }
+
+    public void Remove(IKeyWaiter blocked)
+    {
+        foreach (var key in blocked.Keys)
+        {
+            if (_waiting.TryGetValue(key, out var line) && line.Remove(blocked) && line.Count == 0)
+            {
+                _waiting.Remove(key);
+            }
+        }
+    }
+
+    /// <summary>A key has changed: ready, if somebody waits for it.</summary>
+    public void Changed(ReadOnlySpan<byte> key)
+    {
+        if (_waiting.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var own, out _) && !_ready.Contains(own))
+        {
+            _ready.Enqueue(own);
+            table.Owner.Woken.Add(table);
+        }
+    }
+
+    /// <summary>As if every key that somebody waits for had changed.</summary>
+    public void AllReady()
+    {
+        _ready.Clear();
+        foreach (var key in _waiting.Keys)
+        {
+            _ready.Enqueue(key);
+        }
+
+        table.Owner.Woken.Add(table);
+    }
+
+    public byte[]? NextReady() => _ready.TryDequeue(out var key) ? key : null;
+
+    /// <summary>A copy: who is served leaves.</summary>
+    public IKeyWaiter[] Of(byte[] key) => _waiting.TryGetValue(key, out var line) ? [.. line] : [];
+}

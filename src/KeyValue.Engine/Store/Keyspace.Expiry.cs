@@ -1,0 +1,96 @@
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>The active half of expiry: removing keys and hash fields that nobody asks for any more.</summary>
+public sealed partial class Keyspace
+{
+    /// <summary>
+    /// Keys or fields removed per turn at a slot's lock, so that a slot full of expired keys delays its clients by
+    /// microseconds.
+    /// </summary>
+    internal const int ExpiredPerTurn = 64;
+
+    private readonly long[] _nextExpiries = NoExpiries();
+    private readonly SlotCounts _volatileHashes = new();
+    private int _expirySlot;
+    private long _expiredFields;
+
+    /// <summary>
+    /// Hash fields removed because their time had come, since start or <see cref="ResetStatistics"/>.
+    /// </summary>
+    internal long ExpiredFields => Volatile.Read(ref _expiredFields);
+
+    /// <summary>
+    /// Removes keys and fields whose expiry is at or before <paramref name="nowMs"/> (unix milliseconds) until none is
+    /// left or <paramref name="budget"/> is spent by <paramref name="time"/> (the machine's own unless given); goes on
+    /// next time with the next slot. One caller at a time. Returns how many it removed.
+    /// </summary>
+    public int ExpireCycle(long nowMs, TimeSpan budget, TimeProvider? time = null)
+    {
+        time ??= TimeProvider.System;
+        var start = time.GetTimestamp();
+        var removed = 0;
+        if (IsFollowing)
+        {
+            return 0;
+        }
+
+        for (var visited = 0; visited < Tables.Count; visited++)
+        {
+            // Where nothing can expire, which is in most places of most nodes, ten times a second should cost nothing.
+            if (Math.Min(_expiring.ZerosFrom(_expirySlot), _volatileHashes.ZerosFrom(_expirySlot)) is var zeros and > 0)
+            {
+                _expirySlot = (_expirySlot + zeros) % Tables.Count;
+                visited += zeros - 1;
+                continue;
+            }
+
+            while (Volatile.Read(ref _nextExpiries[_expirySlot]) <= nowMs)
+            {
+                var table = Table(_expirySlot);
+                int gone;
+                lock (table)
+                {
+                    gone = table.RemoveExpired(nowMs, ExpiredPerTurn);
+                }
+
+                removed += gone;
+                if (IsFollowing || time.GetElapsedTime(start) >= budget)
+                {
+                    // A slot in which millions expire together must not keep the others waiting.
+                    _expirySlot = (_expirySlot + 1) % Tables.Count;
+                    return removed;
+                }
+
+                if (table.IsHeld || IsHidden(_expirySlot))
+                {
+                    break;
+                }
+            }
+
+            _expirySlot = (_expirySlot + 1) % Tables.Count;
+        }
+
+        return removed;
+    }
+
+    /// <summary>How many hashes of a database have a field with an expiry.</summary>
+    internal long VolatileHashesOf(int database) => Layout.Physical(database) is > 0 and var physical
+        ? _volatileHashes[Tables.Of(physical).First]
+        : Visible(_volatileHashes) - _volatileHashes.OtherDatabases;
+
+    internal void VolatileHashesChanged(int slot, int delta) => _volatileHashes.Add(slot, delta);
+
+    internal void FieldsExpired(int count) => Interlocked.Add(ref _expiredFields, count);
+
+    internal void NextExpiryChanged(int slot, long atMs) => Volatile.Write(ref _nextExpiries[slot], atMs);
+
+    private static long[] NoExpiries()
+    {
+        var times = new long[Tables.Count];
+        Array.Fill(times, Entry.NoExpiry);
+        return times;
+    }
+}

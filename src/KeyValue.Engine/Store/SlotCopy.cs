@@ -1,0 +1,228 @@
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Values;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Wire.Rdb;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>A slot's contents as records: what makes an empty slot equal to it. For one thread.</summary>
+/// <remarks>
+/// Records of many keys, so that each costs little, and none much longer than <see cref="RecordBytes"/>, so that nobody waits long for whoever applies one: a
+/// value that is larger comes in pieces, as the commands that could have made it. An element or member is never cut, and
+/// a string only by a <c>RecordSink</c>.
+/// How long ago or how often a key was used stays behind.
+/// </remarks>
+internal sealed class SlotCopy : IDisposable
+{
+    /// <summary>A record is closed once it is so long.</summary>
+    public const int RecordBytes = 64 << 10;
+
+    /// <summary>Stands where other records name their slot: an older source cannot go on, and the rest says why.</summary>
+    private const ushort Excuse = 65533;
+
+    private readonly EffectWriter _record = new();
+    private readonly RdbWriter _value = new();
+    private readonly List<Entry> _entries = [];
+
+    /// <summary>Every collection comes element by element, whatever its size: the form that backups store.</summary>
+    public bool IsPlain { get; init; }
+
+    /// <summary>Keys, and the elements of unordered collections, are sorted: equal data gives equal bytes.</summary>
+    public bool IsSorted { get; init; }
+
+    /// <summary>What the source says instead of a copy, if this is that; null for any other record.</summary>
+    public static string? ExcuseIn(ReadOnlySpan<byte> record)
+    {
+        var reader = new ByteReader(record);
+        return reader.UInt16() == Excuse && reader.Text(MigrationRecord.MaxMessageBytes) is var text && reader.Ended ? text : null;
+    }
+
+    /// <summary>Appends all of the slot, framed (<c>[u32 length][record]</c>); the slot's lock is held.</summary>
+    public void Write(SlotTable table, ByteWriter target)
+    {
+        table.Collect(0, int.MaxValue, _entries);
+        if (IsSorted)
+        {
+            _entries.Sort(static (left, right) => left.Key.SequenceCompareTo(right.Key));
+        }
+
+        foreach (var entry in _entries)
+        {
+            Write(table.Slot, new KeyEntry(entry), target);
+        }
+
+        _entries.Clear();
+        Close(target);
+    }
+
+    /// <summary>Appends "the slot has no key", framed.</summary>
+    public void WriteEmpty(int slot, ByteWriter target)
+    {
+        _record.Begin(slot, EffectKind.ClearSlot, default);
+        Close(target);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _value.Dispose();
+
+    /// <summary>Appends one key; its last record stays open until <see cref="Close"/>.</summary>
+    public void Write(int slot, KeyEntry entry, ByteWriter target)
+    {
+        if (entry.IsString && entry.IsInteger)
+        {
+            _record.Begin(slot, EffectKind.SetInteger, entry.Key);
+            _record.Number(entry.ExpireAtMs);
+            _record.Number(entry.Integer);
+        }
+        else if (entry.IsString)
+        {
+            var text = entry.Text(default);
+            Room(text.Length, target);
+            _record.Begin(slot, EffectKind.SetString, entry.Key);
+            _record.Number(entry.ExpireAtMs);
+            _record.Bytes(text);
+        }
+        else if (!IsPlain && KeyedValue.BytesOf(entry.Entry) <= RecordBytes)
+        {
+            WriteWhole(slot, entry, target);
+        }
+        else
+        {
+            if (entry.Stream is { } stream)
+            {
+                WritePieces(slot, stream, target);
+            }
+            else
+            {
+                WritePieces(slot, entry, target);
+            }
+
+            WriteExpiry(slot, entry);
+        }
+
+        Room(0, target);
+    }
+
+    private void WriteWhole(int slot, KeyEntry entry, ByteWriter target)
+    {
+        _value.Clear();
+        _value.Byte(ValueCodec.TypeOf(entry));
+        ValueCodec.WriteBody(_value, entry);
+        Room(_value.Length, target);
+        _record.Begin(slot, EffectKind.Restore, entry.Key);
+        _record.Number(entry.ExpireAtMs);
+        _record.Bytes(_value.Written);
+    }
+
+    private void WritePieces(int slot, StreamValue stream, ByteWriter target)
+    {
+        foreach (var (kind, arguments) in StreamPieces.Of(stream))
+        {
+            Piece(slot, kind, stream.Key, arguments.Length, target).Bytes(arguments.Span);
+        }
+    }
+
+    /// <summary>Element by element.</summary>
+    private void WritePieces(int slot, KeyEntry entry, ByteWriter target)
+    {
+        switch (entry.Type)
+        {
+            case EntryType.Hash when IsSorted && !entry.Hash!.Value.IsPacked:
+                var fields = new List<HashField>(entry.Hash.Value.Count);
+                entry.Hash.Value.Scan(0, int.MaxValue, fields);
+                fields.Sort(static (left, right) => left.Field.AsSpan().SequenceCompareTo(right.Field));
+                foreach (var field in fields)
+                {
+                    var bytes = field.Field.Length + field.Value.Length;
+                    Piece(slot, EffectWriter.KindOfField(field.ExpireAtMs), entry.Key, bytes, target)
+                        .Field(field.Field, field.Value, field.ExpireAtMs);
+                }
+
+                break;
+            case EntryType.Set when IsSorted && !entry.Set!.Value.IsIntegers:
+                var members = new List<byte[]>(entry.Set.Value.Count);
+                entry.Set.Value.Scan(0, int.MaxValue, members);
+                members.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+                foreach (var member in members)
+                {
+                    Piece(slot, EffectKind.AddMember, entry.Key, member.Length, target);
+                    _record.Bytes(member);
+                }
+
+                break;
+            case EntryType.Hash:
+                foreach (var field in entry.Hash!)
+                {
+                    var bytes = field.Field.Length + field.Value.Length;
+                    Piece(slot, EffectWriter.KindOfField(field.ExpireAtMs), entry.Key, bytes, target)
+                        .Field(field.Field, field.Value, field.ExpireAtMs);
+                }
+
+                break;
+            case EntryType.List:
+                foreach (var element in entry.List!)
+                {
+                    Piece(slot, EffectKind.PushTail, entry.Key, element.Length, target);
+                    _record.Bytes(element);
+                }
+
+                break;
+            case EntryType.Set:
+                foreach (var member in entry.Set!)
+                {
+                    Piece(slot, EffectKind.AddMember, entry.Key, member.Length, target);
+                    _record.Bytes(member);
+                }
+
+                break;
+            default:
+                foreach (var member in entry.SortedSet!)
+                {
+                    Piece(slot, EffectKind.SetScore, entry.Key, member.Member.Length, target);
+                    _record.Number(BitConverter.DoubleToInt64Bits(member.Score));
+                    _record.Bytes(member.Member);
+                }
+
+                break;
+        }
+    }
+
+    private void WriteExpiry(int slot, KeyEntry entry)
+    {
+        if (entry.ExpireAtMs != Entry.NoExpiry)
+        {
+            _record.Begin(slot, EffectKind.SetExpiry, entry.Key);
+            _record.Number(entry.ExpireAtMs);
+        }
+    }
+
+    /// <summary>Begins an effect whose arguments take about so many bytes, and returns where they go.</summary>
+    public EffectWriter Piece(int slot, EffectKind kind, ReadOnlySpan<byte> key, int bytes, ByteWriter target)
+    {
+        Room(bytes, target);
+        _record.Begin(slot, kind, key);
+        return _record;
+    }
+
+    /// <summary>Closes the record if so much more would make it too long.</summary>
+    private void Room(int bytes, ByteWriter target)
+    {
+        if (_record.Length > 0 && _record.Length + bytes >= RecordBytes)
+        {
+            Close(target);
+        }
+    }
+
+    /// <summary>Appends the open record, if there is one.</summary>
+    public void Close(ByteWriter target)
+    {
+        if (!_record.IsEmpty)
+        {
+            target.UInt32((uint)_record.Length);
+            target.Raw(_record.Written);
+            _record.Clear();
+        }
+    }
+}

@@ -1,0 +1,227 @@
+using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Slices;
+using Trefoil.KeyValue.Values;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>Reads a slot as it was at one LSN, in slices, between which the slot's lock is free.</summary>
+/// <remarks>
+/// One thread at a time calls <see cref="Read"/> and <see cref="Dispose"/>, which take the lock. The other members are
+/// for <see cref="SlotReaders"/>, which holds it. Every key is given once, expired ones too, in no particular order.
+/// </remarks>
+internal sealed class SlotReader : IDisposable
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
+
+    private readonly SlotTable _table;
+    private readonly SliceLimits _limits;
+    private readonly IndexCursor _cursor = new();
+
+    /// <summary>Keys ahead of the cursor that were written since the start, and still exist.</summary>
+    private readonly ByteSet _written = new();
+
+    /// <summary>Small values as they were before they were written.</summary>
+    private readonly Queue<Entry> _copies = [];
+
+    /// <summary>Large values that were reached or written. The first is the one being read.</summary>
+    private readonly Queue<ValueWalk> _walks = [];
+
+    /// <summary>The walks whose values are still in the slot, by their present key.</summary>
+    private readonly Dictionary<byte[], ValueWalk> _following = new(ByteComparer.Instance);
+
+    private (HashIndex Keys, Retained Memory)? _flushed;
+    private int _keysLeft;
+    private bool _isWithinValue;
+    private (long Uses, long Contentions)? _lastSlice;
+
+    /// <summary>Starts at the slot's present state. The caller may hold its lock.</summary>
+    public SlotReader(SlotTable table)
+    {
+        (_table, _limits) = (table, table.SliceLimits);
+        lock (table)
+        {
+            (Lsn, Count) = (table.LastLsn, table.Count);
+            _keysLeft = Count;
+            if (Count > 0)
+            {
+                (table.Readers ??= new SlotReaders()).Add(this);
+            }
+        }
+    }
+
+    /// <summary>The newest record of the slot that is in what this reads.</summary>
+    public ulong Lsn { get; }
+
+    /// <summary>How many keys it gives.</summary>
+    public int Count { get; }
+
+    private long Uses => _table.Hits + _table.Misses + (long)_table.LastLsn;
+
+    private HashIndex Keys => _flushed?.Keys ?? _table.Index;
+
+    /// <summary>Gives the sink the next slice. Returns whether there is more.</summary>
+    public bool Read(ISlotSink sink)
+    {
+        if (_keysLeft == 0)
+        {
+            return false;
+        }
+
+        var contentions = Monitor.LockContentionCount;
+        lock (_table)
+        {
+            LetOthersIn(contentions);
+            for (long work = _limits.Work; work > 0 && _keysLeft > 0;)
+            {
+                work -= Step(sink, work);
+            }
+
+            if (_keysLeft == 0)
+            {
+                _table.Readers?.Remove(this, _table);
+            }
+        }
+
+        return _keysLeft > 0;
+    }
+
+    public void Dispose()
+    {
+        lock (_table)
+        {
+            _table.Readers?.Remove(this, _table);
+        }
+
+        // Nobody else reaches these any more, so the lock is not needed.
+        _keysLeft = 0;
+        _written.Dispose();
+        while (_copies.TryDequeue(out var copy))
+        {
+            Garbage.Retire(copy);
+        }
+
+        while (_walks.TryDequeue(out var walk))
+        {
+            walk.Dispose();
+        }
+
+        _flushed?.Memory.Release();
+        _flushed = null;
+    }
+
+    /// <summary>The key, which need not exist, is about to change. Returns its walk, if it has one.</summary>
+    public ValueWalk? Changing(ReadOnlySpan<byte> key)
+    {
+        if (!_cursor.HasPassed(key) && _written.Add(key) && Keys.Find(key) is { Found: true } found
+            && !TryWalk(found.Entry))
+        {
+            var copy = KeyedValue.Copy(found.Entry, key);
+            copy.Clock = found.Entry.Clock;
+            _copies.Enqueue(copy);
+        }
+
+        return WalkOf(key);
+    }
+
+    public ValueWalk? WalkOf(ReadOnlySpan<byte> key) =>
+        _following.Count > 0 && Following.TryGetValue(key, out var walk) ? walk : null;
+
+    /// <summary>The key has left the index.</summary>
+    public void Removed(ReadOnlySpan<byte> key) => _written.Remove(key);
+
+    /// <summary>The value of the key is leaving it. Returns its walk, if it has one.</summary>
+    public ValueWalk? Unfollow(ReadOnlySpan<byte> key) =>
+        _following.Count > 0 && Following.Remove(key, out _, out var walk) ? walk : null;
+
+    public void Follow(ValueWalk walk, byte[] key) => _following.Add(walk.Key = key, walk);
+
+    /// <summary>All keys have moved from the slot to <paramref name="keys"/>, where nothing changes them.</summary>
+    public void Flushed(HashIndex keys, Retained memory) => _flushed = (keys, memory.Hold());
+
+    private Dictionary<byte[], ValueWalk>.AlternateLookup<ReadOnlySpan<byte>> Following =>
+        _following.GetAlternateLookup<ReadOnlySpan<byte>>();
+
+    /// <summary>
+    /// A monitor is not fair: a thread that leaves it and comes straight back gets in ahead of the thread that it has
+    /// just woken. So the reader gives the lock up for a while if the slot is in use, or any lock was contended.
+    /// </summary>
+    private void LetOthersIn(long contentions)
+    {
+        if (_limits.Pauses && _lastSlice is { } last && last != (Uses, contentions))
+        {
+            Monitor.Wait(_table, Pause);
+        }
+
+        _lastSlice = (Uses, contentions);
+    }
+
+    /// <summary>What is saved goes first, which frees it.</summary>
+    private long Step(ISlotSink sink, long work)
+    {
+        if (!_isWithinValue && _copies.TryDequeue(out var copy))
+        {
+            var done = Write(copy, sink);
+            Garbage.Retire(copy);
+            return done;
+        }
+
+        return _walks.TryPeek(out var walk) ? Continue(walk, sink, work) : Advance(sink, work);
+    }
+
+    private long Advance(ISlotSink sink, long work)
+    {
+        var done = (long)SliceLimits.ItemWork;
+        foreach (var entry in _cursor.Next(Keys, work / 3))
+        {
+            done += _written.Remove(entry.Key) || TryWalk(entry) ? SliceLimits.ItemWork : Write(entry, sink);
+        }
+
+        return done;
+    }
+
+    private long Write(Entry small, ISlotSink sink)
+    {
+        sink.Write(new KeyEntry(small));
+        _keysLeft--;
+
+        // A collection is encoded element by element.
+        return SliceLimits.ItemWork + (KeyedValue.BytesOf(small) * (small.Type == EntryType.String ? 1 : 3));
+    }
+
+    private bool TryWalk(Entry entry)
+    {
+        if (ValueWalk.Of(new KeyEntry(entry), _limits.LargeBytes) is not { } walk)
+        {
+            return false;
+        }
+
+        _walks.Enqueue(walk);
+        Follow(walk, walk.Key);
+        return true;
+    }
+
+    private long Continue(ValueWalk walk, ISlotSink sink, long work)
+    {
+        if (!_isWithinValue)
+        {
+            sink.Begin(walk.Head);
+        }
+
+        var done = walk.Read(walk.Removed ?? new KeyEntry(Keys.Find(walk.Key).Entry), sink, work);
+        _isWithinValue = walk.Left > 0;
+        if (!_isWithinValue)
+        {
+            sink.End(walk.Head);
+            if (walk.Removed is null)
+            {
+                Unfollow(walk.Key);
+            }
+
+            _walks.Dequeue().Dispose();
+            _keysLeft--;
+        }
+
+        return done;
+    }
+}

@@ -1,0 +1,47 @@
+using Trefoil.KeyValue.Encodings;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>Keys that clients watch. Every change is an effect, so effects are what break a watch; a slot that nobody watches pays a null check.</summary>
+public sealed partial class SlotTable
+{
+    private List<KeyWatch>? _watches;
+
+    internal void Watch(KeyWatch watch) => (_watches ??= []).Add(watch);
+
+    internal void Unwatch(KeyWatch watch)
+    {
+        if (_watches?.Remove(watch) == true && _watches.Count == 0)
+        {
+            _watches = null;
+        }
+    }
+
+    /// <summary>Gives up the watches of keys that are not here, not even as expired ones.</summary>
+    internal List<KeyWatch> TakeWatchesOfAbsentKeys()
+    {
+        var taken = _watches?.FindAll(IsOfAbsentKey) ?? [];
+        _watches?.RemoveAll(IsOfAbsentKey);
+        _watches = _watches is [] ? null : _watches;
+        return taken;
+
+        bool IsOfAbsentKey(KeyWatch watch) => !watch.CoversTable && !_index.Find(watch.Key).Found;
+    }
+
+    private void BreakWatches(ReadOnlySpan<byte> key)
+    {
+        foreach (var watch in _watches!)
+        {
+            watch.IsBroken |= watch.CoversTable || key.SequenceEqual(watch.Key);
+        }
+    }
+
+    /// <summary>All keys go: those that are here change.</summary>
+    private void BreakWatches()
+    {
+        foreach (var watch in _watches!)
+        {
+            watch.IsBroken |= watch.CoversTable || _index.Find(KeyHash.Of(watch.Key), watch.Key).Found;
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using System.Runtime.CompilerServices;
+using Trefoil.KeyValue.Effects;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>
+/// Raises keyspace notifications where there is a table but no command: expiry, eviction, a served pop.
+/// </summary>
+/// <remarks>
+/// The caller holds the table's lock, so the events of one key are published in the order of its changes.
+/// </remarks>
+internal static class TableEvents
+{
+    /// <summary>Raises the event <paramref name="name"/> if its class is switched on.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Notify(this SlotTable table, KeyEvents kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    {
+        if ((table.Owner.Events & kind) != 0)
+        {
+            Raise(table, name, key);
+        }
+    }
+
+    /// <summary>
+    /// As <see cref="Notify"/>, after elements were removed: <c>del</c> follows if the key went with them.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void NotifyRemoval(
+        this SlotTable table, KeyEvents kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    {
+        if (table.Owner.Events != 0)
+        {
+            RaiseRemoval(table, kind, name, key);
+        }
+    }
+
+    /// <summary>
+    /// Before RENAME, COPY or RESTORE overwrites a key in place: what they create is <c>new</c> all the same.
+    /// </summary>
+    public static void NotifyIfReplaced(this SlotTable table, ReadOnlySpan<byte> key, long nowMs)
+    {
+        if (table.Owner.Events != 0 && table.Contains(key, nowMs))
+        {
+            table.Notify(KeyEvents.New, "new"u8, key);
+        }
+    }
+
+    private static void RaiseRemoval(SlotTable table, KeyEvents kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    {
+        table.Notify(kind, name, key);
+        if (table.Owner.Events.HasFlag(KeyEvents.Generic) && !table.Contains(key, long.MinValue))
+        {
+            Raise(table, "del"u8, key);
+        }
+    }
+
+    private static void Raise(SlotTable table, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    {
+        var store = table.Owner;
+        if (table.Slot != Tables.Catalog)
+        {
+            store.EventRaised!(store.Layout.Logical(Tables.DatabaseOf(table.Slot)), name, key);
+        }
+    }
+}

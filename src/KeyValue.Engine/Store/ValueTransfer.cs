@@ -1,0 +1,105 @@
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Values;
+
+namespace Trefoil.KeyValue.Store;
+
+/// <summary>Copies and moves values between tables, whose locks the caller holds.</summary>
+/// <remarks>
+/// Within a table an effect names the two keys. Between tables the contents are logged, because a snapshot may have
+/// the source from a later LSN than the target.
+/// </remarks>
+internal static class ValueTransfer
+{
+    /// <summary>The source key exists. The target gets its value and expiry, whatever it held.</summary>
+    public static void Copy(SlotTable from, ReadOnlySpan<byte> key, SlotTable to, ReadOnlySpan<byte> name, long nowMs)
+    {
+        SlabHeap.RequireRoom(from.BytesOf(key, nowMs));
+        if (from == to)
+        {
+            to.NotifyIfReplaced(name, nowMs);
+            from.Copy(key, name, nowMs);
+        }
+        else
+        {
+            Write(from.Look(key, nowMs), to, name, nowMs);
+        }
+    }
+
+    /// <summary>As <see cref="Copy"/>, and the source key is removed.</summary>
+    public static void Move(SlotTable from, ReadOnlySpan<byte> key, SlotTable to, ReadOnlySpan<byte> name, long nowMs)
+    {
+        if (from == to)
+        {
+            to.NotifyIfReplaced(name, nowMs);
+            from.Rename(key, name, nowMs);
+            return;
+        }
+
+        Copy(from, key, to, name, nowMs);
+        to.SetClock(name, from.Look(key, nowMs).Clock);
+        from.Remove(key, nowMs);
+    }
+
+    /// <summary>Makes <paramref name="name"/> a copy of an entry of another table.</summary>
+    public static void Write(KeyEntry entry, SlotTable to, ReadOnlySpan<byte> name, long nowMs)
+    {
+        to.Remove(name, nowMs);
+        if (!entry.IsString)
+        {
+            WriteElements(entry, to, name, nowMs);
+            _ = entry.ExpireAtMs != Entry.NoExpiry && to.SetExpiry(name, entry.ExpireAtMs, nowMs);
+        }
+        else if (entry.IsRaw)
+        {
+            to.SetRaw(name, entry.Text(default), entry.ExpireAtMs);
+        }
+        else
+        {
+            to.SetString(name, entry.Text(stackalloc byte[IntegerText.MaxLength]), entry.ExpireAtMs);
+        }
+    }
+
+    private static void WriteElements(KeyEntry entry, SlotTable to, ReadOnlySpan<byte> name, long nowMs)
+    {
+        if (entry.Hash is { } fields)
+        {
+            HashValue? hash = null;
+            foreach (var field in fields)
+            {
+                to.SetField(name, hash, field.Field, field.Value, field.ExpireAtMs);
+                hash ??= to.Look(name, nowMs).Hash;
+            }
+        }
+        else if (entry.List is { } elements)
+        {
+            ListValue? list = null;
+            foreach (var element in elements)
+            {
+                list = to.Push(name, list, element, atHead: false);
+            }
+        }
+        else if (entry.Set is { } members)
+        {
+            SetValue? set = null;
+            foreach (var member in members)
+            {
+                to.AddMember(name, ref set, member);
+            }
+        }
+        else if (entry.Stream is { } stream)
+        {
+            foreach (var (kind, arguments) in StreamPieces.Of(stream))
+            {
+                to.ApplyToStream(kind, name, arguments.Span);
+            }
+        }
+        else
+        {
+            SortedSetValue? sorted = null;
+            foreach (var member in entry.SortedSet!.Value)
+            {
+                to.SetScore(name, ref sorted, member.Member, member.Score);
+            }
+        }
+    }
+}
