@@ -43,26 +43,9 @@ internal enum Treatment
     ShardSubscription,
 }
 
-/// <summary>Each command's treatment, from the table of commands: its keys, flags and tips.</summary>
+/// <summary>Each command's treatment, from its row: the field <c>gateway</c>, or else its keys, flags and tips.</summary>
 internal sealed class Treatments
 {
-    private static readonly string[] Own =
-        ["ping", "echo", "hello", "auth", "select", "quit", "reset", "readonly", "readwrite", "info", "client|id", "client|getname", "client|setname",
-         "client|setinfo", "client|info", "client|list", "client|no-evict", "client|no-touch", "acl|whoami",
-         "client|capa", "client|tracking", "client|caching", "client|getredir", "client|trackinginfo"];
-
-    private static readonly string[] ForAnyNode =
-        ["time", "publish", "lolwut", "object|help", "pubsub|help", "script|help", "function|help", "function|dump",
-         "xgroup|help", "xinfo|help"];
-
-    private static readonly string[] Scripts = ["eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro"];
-    private static readonly string[] ForAllNodes = ["keys", "scan", "dbsize", "randomkey", "flushall", "flushdb"];
-    private static readonly string[] Transactions = ["multi", "exec", "discard", "watch", "unwatch"];
-    private static readonly string[] Subscriptions = ["subscribe", "unsubscribe", "psubscribe", "punsubscribe"];
-
-    /// <summary>They work on one node's keys, for its operators or for other nodes.</summary>
-    private static readonly string[] ForOperators = ["migrate", "restore-asking", "script|debug", "clusterscan"];
-
     private readonly CommandTable _table = CommandTable.Served();
     private readonly Dictionary<CommandSpec, Treatment> _treatments;
 
@@ -102,22 +85,9 @@ internal sealed class Treatments
         : Joining.Elements;
 
     private static Treatment Classify(CommandSpec spec) =>
-        Own.Contains(spec.Name) ? Treatment.Here
-        : Transactions.Contains(spec.Name) ? Treatment.Transaction
-        : Subscriptions.Contains(spec.Name) ? Treatment.Subscription
-        : spec.Name is "ssubscribe" or "sunsubscribe" ? Treatment.ShardSubscription
-        : Scripts.Contains(spec.Name) ? Treatment.Script
-        : ForAllNodes.Contains(spec.Name) ? Treatment.Everywhere
-        : ForAnyNode.Contains(spec.Name) || spec.Name.Split('|')[0] == "command" ? Treatment.Anywhere
-        : ForOperators.Contains(spec.Name) ? Treatment.Refused
-        : spec.Name.Split('|')[0] is "script" or "function" ? Treatment.Everywhere
-        : spec.Name.Split('|')[0] == "pubsub" ? Treatment.EveryNode
+        spec.GatewayPolicy.Length > 0 ? Enum.Parse<Treatment>(spec.GatewayPolicy, ignoreCase: true)
         : spec.KeySpecs.Count == 0 ? Treatment.Refused
         : spec.Has(CommandFlags.Blocking) ? Treatment.Waiting
-        : IsDivisible(spec) ? Treatment.ByEachKey
+        : spec.Tips.Contains("request_policy:multi_shard") ? Treatment.ByEachKey
         : Treatment.ByKey;
-
-    /// <summary>The table says so of MSETEX too, but its NX and XX are conditions on all keys together.</summary>
-    private static bool IsDivisible(CommandSpec spec) =>
-        spec.Tips.Contains("request_policy:multi_shard") && spec.Name != "msetex";
 }

@@ -8,19 +8,6 @@ namespace Trefoil.KeyValue.Acl;
 /// <summary>Writes admin commands to the audit log: their names and those of users or parameters, never values.</summary>
 internal static class AdminAudit
 {
-    /// <summary>Admin commands that change nothing, or that nodes send all the time.</summary>
-    private static readonly string[] Quiet =
-    [
-        "acl|dryrun", "acl|getuser", "acl|list", "acl|users", "client|list", "client|no-evict",
-        "cluster|count-failure-reports", "cluster|getslotmigrations", "cluster|replicas", "cluster|slaves", "config|get",
-        "lastsave", "latency|doctor", "latency|graph", "latency|histogram", "latency|history", "latency|latest",
-        "module|list", "replconf", "role", "slowlog|get", "slowlog|len", "trefoil.deliver", "trefoil.topology",
-        "commandlog|get", "commandlog|len",
-    ];
-
-    public static bool Covers(string name, string[] categories) =>
-        name is "flushall" or "flushdb" || (categories.Contains("admin") && !Quiet.Contains(name));
-
     public static void Record(CommandContext context, CommandSpec spec)
     {
         var client = context.Client;

@@ -1,5 +1,4 @@
 using System.Text;
-using Trefoil.KeyValue.Commands.Session;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Commands;
@@ -65,7 +64,7 @@ internal sealed class CommandChecks(KeyValueServer server)
             return true;
         }
 
-        if (!context.Client.IsSubscribed || context.Reply.Protocol == 3 || PubSubCommands.MaySubscriberSay(spec))
+        if (!context.Client.IsSubscribed || context.Reply.Protocol == 3 || spec.Has(CommandTraits.ForSubscribers))
         {
             return false;
         }

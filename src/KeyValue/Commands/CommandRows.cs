@@ -1,9 +1,9 @@
 using System.Text.Json;
-using Trefoil.KeyValue.Acl;
 
 namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Reads the command table: one JSON object per line, with the facts of Valkey's COMMAND and COMMAND DOCS.</summary>
+/// <remarks>The fields <c>traits</c>, <c>reach</c> and <c>gateway</c> are Trefoil's own.</remarks>
 internal static class CommandRows
 {
     private static readonly Dictionary<string, CommandFlags> FlagNames = CommandFlagNames.All.ToDictionary(pair => pair.Name, pair => pair.Flag);
@@ -34,14 +34,17 @@ internal static class CommandRows
     private static CommandSpec Row(JsonElement row, int index)
     {
         var flags = Strings(row, "flags").Aggregate(CommandFlags.None, (sum, name) => sum | FlagNames[name]);
+        var traits = Strings(row, "traits")
+            .Aggregate(CommandTraits.None, (sum, name) => sum | Enum.Parse<CommandTraits>(name, ignoreCase: true));
         return new CommandSpec
         {
             Name = Text(row, "name"),
             Index = index,
-            IsAudited = AdminAudit.Covers(Text(row, "name"), Strings(row, "acl")),
-            IsConcurrent = Isolation.IsConcurrent(Text(row, "name")),
-            IsScriptable = IsScriptable(Text(row, "name"), flags),
-            Reach = Isolation.ReachOf(Text(row, "name")),
+            Traits = traits,
+            IsAudited = traits.HasFlag(CommandTraits.Audited)
+                || (Strings(row, "acl").Contains("admin") && !traits.HasFlag(CommandTraits.Unaudited)),
+            Reach = Text(row, "reach") is [_, ..] reach ? Enum.Parse<CommandReach>(reach, ignoreCase: true) : default,
+            GatewayPolicy = Text(row, "gateway"),
             Arity = row.GetProperty("arity").GetInt32(),
             Flags = flags,
             Keys = row.TryGetProperty("keys", out var keys) ? new KeySpec(keys[0].GetInt32(), keys[1].GetInt32(), keys[2].GetInt32()) : KeySpec.None,
@@ -55,12 +58,6 @@ internal static class CommandRows
             Documentation = row.TryGetProperty("docs", out var docs) ? docs : default,
         };
     }
-
-    /// <summary>As in Valkey, less what must wait for another node or thread. Blocking commands answer at once.</summary>
-    private static bool IsScriptable(string name, CommandFlags flags) =>
-        !(flags.HasFlag(CommandFlags.NoScript) || name is "migrate" or "memory|purge"
-            || name.StartsWith("trefoil.", StringComparison.Ordinal)
-            || (name.StartsWith("cluster|", StringComparison.Ordinal) && flags.HasFlag(CommandFlags.Admin)));
 
     private static KeySpecification Specification(JsonElement spec)
     {

@@ -54,26 +54,30 @@ public sealed class CommandSpec
     /// <summary>It goes to the audit log when it runs.</summary>
     internal bool IsAudited { get; init; }
 
-    /// <summary>It needs no isolation from other event loops, although it has no keys.</summary>
-    internal bool IsConcurrent { get; init; }
+    internal CommandTraits Traits { get; init; }
+
+    /// <summary>How a gateway routes it; empty if that follows from its keys, flags and tips.</summary>
+    internal string GatewayPolicy { get; init; } = "";
 
     /// <summary>A script may call it.</summary>
-    internal bool IsScriptable { get; init; }
+    internal bool IsScriptable => !Has(CommandFlags.NoScript) && !Has(CommandTraits.Unscriptable);
 
     internal CommandReach Reach { get; init; }
 
-    /// <summary>It has a key and takes about constant time: what Redis calls fast, and SET.</summary>
+    /// <summary>It has a key and takes about constant time.</summary>
     internal bool IsQuick { get; set; }
 
     internal NameIndex? SubcommandIndex { get; set; }
 
-    /// <summary>It changes keys, or would be sent to replicas all the same: Redis has a flag for that (may_replicate), but COMMAND does not show it.</summary>
-    internal bool IsReplicated => Has(CommandFlags.Write) || Name is "publish" or "spublish" or "pfcount" or "eval" or "evalsha" or "fcall";
+    /// <summary>It may change keys or publish.</summary>
+    internal bool IsReplicated => Has(CommandFlags.Write) || Has(CommandTraits.Replicated);
 
     /// <summary>True when <paramref name="count"/> arguments (with the name) satisfy <see cref="Arity"/>.</summary>
     public bool AcceptsArity(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
 
     public bool Has(CommandFlags flag) => (Flags & flag) != 0;
+
+    internal bool Has(CommandTraits trait) => (Traits & trait) != 0;
 
     /// <summary>This row for another table, which binds its own handlers.</summary>
     internal CommandSpec Copy() => (CommandSpec)MemberwiseClone();

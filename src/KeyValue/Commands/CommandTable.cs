@@ -62,7 +62,7 @@ public sealed class CommandTable
             }
 
             row.Subcommands = children;
-            row.IsQuick = row.Keys.First == 1 && (row.Has(CommandFlags.Fast) || row.Name == "set");
+            row.IsQuick = row.Keys.First == 1 && (row.Has(CommandFlags.Fast) || row.Has(CommandTraits.Quick));
             served.Add(row);
         }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Cluster;
@@ -49,10 +50,7 @@ internal sealed class Dispatcher
             return;
         }
 
-        if (spec is null || _checks.Refuse(context, spec)
-            || (context.Slot = _router.Route(context, spec, view)) == Router.Refused
-            || (_server.Memory.IsExceeded && _checks.RefuseGrowth(context, spec)) || _copies.Refuse(context, spec, view)
-            || !MayQueue(context, spec, view) || CommandChecks.RefuseListener(context, spec))
+        if (spec is null || !Admit(context, spec, view))
         {
             if (context.Parked is not null)
             {
@@ -76,7 +74,7 @@ internal sealed class Dispatcher
             context.Command = context.Client.LastCommand = spec;
         }
 
-        if (context.Client.Transaction is not null && !TransactionCommands.IsImmediate(spec))
+        if (context.Client.Transaction is not null && !spec.Has(CommandTraits.Immediate))
         {
             Transactions.Queue(context, spec, view.IsStandalone);
             return;
@@ -106,6 +104,22 @@ internal sealed class Dispatcher
         EndAsking(context, spec);
     }
 
+    /// <summary>The checks, in Valkey's order. The first that fails writes its error, or parks the command.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool Admit(CommandContext context, CommandSpec spec, ClusterView view) =>
+        !_checks.Refuse(context, spec)
+        && TryRoute(context, spec, view)
+        && HasMemory(context, spec)
+        && !_copies.Refuse(context, spec, view)
+        && MayQueue(context, spec, view)
+        && !CommandChecks.RefuseListener(context, spec);
+
+    private bool TryRoute(CommandContext context, CommandSpec spec, ClusterView view) =>
+        (context.Slot = _router.Route(context, spec, view)) != Router.Refused;
+
+    private bool HasMemory(CommandContext context, CommandSpec spec) =>
+        !_server.Memory.IsExceeded || !_checks.RefuseGrowth(context, spec);
+
     /// <summary>While a script is busy, perhaps on its thread: nothing here takes a slot's lock, evicts or runs alone.</summary>
     private bool TryRunBesideScript(CommandContext context, CommandSpec spec, int mark)
     {
@@ -113,7 +127,7 @@ internal sealed class Dispatcher
         if (!busy.IsOn)
         {
             // With one event loop these would be read only after the threshold, or the script's end.
-            var waits = spec.Name is "script|kill" or "function|kill" or "function|stats" or "shutdown";
+            var waits = spec.Has(CommandTraits.ControlsScripts);
             context.Parked = waits ? Task.Delay(TimeSpan.FromMilliseconds(5), _server.Time) : null;
             return waits;
         }
@@ -132,7 +146,7 @@ internal sealed class Dispatcher
         else
         {
             (context.Command, client.LastCommand, context.Slot) = (spec, spec, Router.Keyless);
-            if (client.Transaction is not null && !TransactionCommands.IsImmediate(spec))
+            if (client.Transaction is not null && !spec.Has(CommandTraits.Immediate))
             {
                 Transactions.Queue(context, spec, _server.View.IsStandalone);
                 return true;

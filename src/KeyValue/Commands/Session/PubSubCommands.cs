@@ -28,10 +28,6 @@ internal static class PubSubCommands
         new("pubsub|help", HelpText.Subcommands),
     ];
 
-    /// <summary>True for what a RESP2 client with subscriptions may send.</summary>
-    public static bool MaySubscriberSay(CommandSpec spec) =>
-        spec.Name is "ping" or "quit" or "reset" or "subscribe" or "psubscribe" or "ssubscribe" or "unsubscribe" or "punsubscribe" or "sunsubscribe";
-
     private static void LimitSources(CommandContext context)
     {
         // The row has no_auth so that a gateway can send it for a user with any rights.

@@ -15,9 +15,6 @@ internal static class TransactionCommands
         new("unwatch", Unwatch),
     ];
 
-    /// <summary>True for what runs at once even after MULTI.</summary>
-    public static bool IsImmediate(CommandSpec spec) => spec.Name is "exec" or "discard" or "quit" or "reset";
-
     /// <summary>The keys cannot be looked at while a script is busy, so they count as changed: EXEC answers nil.</summary>
     public static void WatchWhileBusy(CommandContext context)
     {

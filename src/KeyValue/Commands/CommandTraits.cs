@@ -1,0 +1,35 @@
+namespace Trefoil.KeyValue.Commands;
+
+/// <summary>The <c>traits</c> of a row in the command table: what Trefoil acts on and COMMAND does not show.</summary>
+[Flags]
+internal enum CommandTraits
+{
+    None = 0,
+
+    /// <summary>It uses only its connection and thread-safe state. Other commands without keys run alone.</summary>
+    Concurrent = 1 << 0,
+
+    /// <summary>It runs at once after MULTI.</summary>
+    Immediate = 1 << 1,
+
+    /// <summary>It may change or publish something although it is no write: Valkey's <c>may_replicate</c>.</summary>
+    Replicated = 1 << 2,
+
+    /// <summary>Valkey allows it in scripts, but here it would wait for another node or thread.</summary>
+    Unscriptable = 1 << 3,
+
+    /// <summary>It goes to the audit log although it is not in the ACL category <c>admin</c>.</summary>
+    Audited = 1 << 4,
+
+    /// <summary>An <c>admin</c> command that changes nothing, or that nodes send all the time.</summary>
+    Unaudited = 1 << 5,
+
+    /// <summary>A RESP2 client with subscriptions may send it.</summary>
+    ForSubscribers = 1 << 6,
+
+    /// <summary>It takes about constant time although it lacks the flag <c>fast</c>.</summary>
+    Quick = 1 << 7,
+
+    /// <summary>It inspects or ends a running script, so it waits until that ends or counts as busy.</summary>
+    ControlsScripts = 1 << 8,
+}
