@@ -14,8 +14,8 @@ internal sealed record HttpPolicy(
     public IReadOnlyList<string> Proxies { get; init; } = [];
 }
 
-/// <summary>Finds out who a visitor is, and whether it has its route's right. Returns the refusal, if any.</summary>
-internal delegate ValueTask<Denial?> Authenticator(HttpContext context, Visitor visitor);
+/// <summary>Finds out who a identity is, and whether it has its route's right. Returns the refusal, if any.</summary>
+internal delegate ValueTask<Denial?> Authenticator(HttpContext context, RequestIdentity identity);
 
 /// <summary>Admits requests by origin, credentials, right and rate, before their bodies are read. Any thread.</summary>
 internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authenticator authenticate, TimeProvider time)
@@ -23,28 +23,28 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
     private readonly Lock _gate = new();
     private readonly CrossOrigin _origins = new(policy.Origins);
     private readonly TrustedProxies _proxies = new(policy.Proxies);
-    private readonly Allowances _reads = new(policy.ReadsPerSecond);
-    private readonly Allowances _writes = new(policy.WritesPerSecond);
+    private readonly RateLimiter _reads = new(policy.ReadsPerSecond);
+    private readonly RateLimiter _writes = new(policy.WritesPerSecond);
     private readonly long _began = time.GetTimestamp();
 
     /// <summary>For an API outside a node, which has only the default user.</summary>
     public static HttpGuard Open() =>
         new(new([]), AccessControl.Open(TimeProvider.System), NodeLogins.CheckAsync, TimeProvider.System);
 
-    /// <summary>The visitor; null if the request has been answered.</summary>
-    public async ValueTask<Visitor?> AdmitAsync(IHttpApi api, HttpContext context)
+    /// <summary>The identity; null if the request has been answered.</summary>
+    public async ValueTask<RequestIdentity?> AdmitAsync(IHttpApi api, HttpContext context)
     {
         var rule = api.Route(context);
         var isPublic = policy.PublicMetrics && rule is { Need: Need.Metrics, Pattern: "/metrics" };
-        var visitor = new Visitor(context, isPublic ? rule with { Need = Need.Open } : rule, access, _proxies)
+        var identity = new RequestIdentity(context, isPublic ? rule with { Need = Need.Open } : rule, access, _proxies)
         {
             IsForeign = !_origins.Admit(context),
         };
         var isPreflight = CrossOrigin.IsPreflight(context.Request);
         Denial? denial;
-        if (visitor.IsForeign && (rule.Writes || isPreflight))
+        if (identity.IsForeign && (rule.Writes || isPreflight))
         {
-            visitor.AuditRefusal("foreign origin");
+            identity.AuditRefusal("foreign origin");
             denial = Denial.ForeignOrigin;
         }
         else if (isPreflight || (rule.Methods is not null && HttpMethods.IsOptions(context.Request.Method)))
@@ -64,17 +64,17 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
         }
         else
         {
-            denial = visitor.Rule.Need == Need.Open ? null : await authenticate(context, visitor) ?? Count(context, visitor);
+            denial = identity.Rule.Need == Need.Open ? null : await authenticate(context, identity) ?? Count(context, identity);
         }
 
         if (denial is null)
         {
             if (rule is { Need: Need.Admin, Writes: true, IsBulk: false })
             {
-                visitor.AuditAdmin();
+                identity.AuditAdmin();
             }
 
-            return visitor;
+            return identity;
         }
 
         if (denial.Kind == DenialKind.Unauthenticated)
@@ -97,33 +97,33 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
             ? ":" + Convert.ToHexString(address.GetAddressBytes(), 0, 8)
             : $":{address}";
 
-    private Denial? Count(HttpContext context, Visitor visitor)
+    private Denial? Count(HttpContext context, RequestIdentity identity)
     {
-        var allowances = visitor.Rule.Load == Load.Write ? _writes : _reads;
-        if (allowances.PerSecond == 0 || visitor.Rule.Load == Load.None || visitor.IsCounted)
+        var limiter = identity.Rule.Load == Load.Write ? _writes : _reads;
+        if (limiter.PerSecond == 0 || identity.Rule.Load == Load.None || identity.IsCounted)
         {
             return null;
         }
 
-        var client = visitor.ProvenName ?? KeyOf(visitor.Address);
-        Allowance allowance;
+        var client = identity.ProvenName ?? KeyOf(identity.Address);
+        RateDecision decision;
         lock (_gate)
         {
-            allowance = allowances.Take(client, time.GetElapsedTime(_began));
+            decision = limiter.Take(client, time.GetElapsedTime(_began));
         }
 
-        visitor.IsCounted = true;
+        identity.IsCounted = true;
         var headers = context.Response.Headers;
-        var wait = Math.Ceiling(allowance.Wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
-        headers["RateLimit-Limit"] = allowances.PerSecond.ToString(CultureInfo.InvariantCulture);
-        headers["RateLimit-Remaining"] = allowance.Remaining.ToString(CultureInfo.InvariantCulture);
+        var wait = Math.Ceiling(decision.Wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
+        headers["RateLimit-Limit"] = limiter.PerSecond.ToString(CultureInfo.InvariantCulture);
+        headers["RateLimit-Remaining"] = decision.Remaining.ToString(CultureInfo.InvariantCulture);
         headers["RateLimit-Reset"] = wait;
-        if (allowance.IsGranted)
+        if (decision.IsGranted)
         {
             return null;
         }
 
         headers.RetryAfter = wait;
-        return new(DenialKind.RateLimited, $"the limit is {allowances.PerSecond} per second, burst {2 * allowances.PerSecond}");
+        return new(DenialKind.RateLimited, $"the limit is {limiter.PerSecond} per second, burst {2 * limiter.PerSecond}");
     }
 }

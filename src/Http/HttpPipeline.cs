@@ -41,9 +41,9 @@ internal static class HttpPipeline
 
         try
         {
-            if (await api.Guard.AdmitAsync(api, context) is { } visitor)
+            if (await api.Guard.AdmitAsync(api, context) is { } identity)
             {
-                await api.HandleAsync(context, visitor);
+                await api.HandleAsync(context, identity);
             }
         }
         catch (Exception error) when (error is ConnectionResetException

@@ -17,7 +17,7 @@ internal interface IHttpApi
     RouteRule Route(HttpContext context);
 
     /// <summary>Answers a request that the guard has admitted.</summary>
-    Task HandleAsync(HttpContext context, Visitor visitor);
+    Task HandleAsync(HttpContext context, RequestIdentity identity);
 
     /// <summary>Answers a request that the guard has refused.</summary>
     Task DenyAsync(HttpContext context, Denial denial);

@@ -9,9 +9,9 @@ namespace Trefoil.Http;
 /// <summary>The <see cref="Authenticator"/> of a node, which has the users.</summary>
 internal static class NodeLogins
 {
-    public static async ValueTask<Denial?> CheckAsync(HttpContext context, Visitor visitor)
+    public static async ValueTask<Denial?> CheckAsync(HttpContext context, RequestIdentity identity)
     {
-        var (access, isInflux) = (visitor.Access, visitor.Rule.IsInflux);
+        var (access, isInflux) = (identity.Access, identity.Rule.IsInflux);
         var text = Credentials.TextOf(context.Request, isInflux);
         var state = text.Length == 0 ? null : context.Features.Get<IPersistentStateFeature>()?.State;
         var caller = access.Anonymous;
@@ -21,7 +21,7 @@ internal static class NodeLogins
         }
         else if (Credentials.Read(text, isInflux) is { } given && !IsIgnored(given, access))
         {
-            var login = await access.LoginAsync(given.Name, given.Secret, visitor.Address, visitor.Voucher);
+            var login = await access.LoginAsync(given.Name, given.Secret, identity.Address, identity.Voucher);
             if (login.Caller is null)
             {
                 return login.IsThrottled ? Denial.TooManyLogins
@@ -35,24 +35,24 @@ internal static class NodeLogins
 
         if (caller.User is not { } user)
         {
-            visitor.AuditRefusal("no credentials");
+            identity.AuditRefusal("no credentials");
             return NoCredentials(isInflux);
         }
 
-        (visitor.Caller, visitor.ProvenName) = (caller, caller.IsProven ? caller.Name : null);
-        if (caller.IsProven && context.Request.Headers.ContainsKey(Visitor.ForwardedHeader))
+        (identity.Caller, identity.ProvenName) = (caller, caller.IsProven ? caller.Name : null);
+        if (caller.IsProven && context.Request.Headers.ContainsKey(RequestIdentity.ForwardedHeader))
         {
-            context.Response.Headers[Visitor.UserHeader] = caller.Name;
+            context.Response.Headers[RequestIdentity.UserHeader] = caller.Name;
         }
 
-        if (Lack(user, visitor.Rule) is not { } lack)
+        if (Lack(user, identity.Rule) is not { } lack)
         {
             return null;
         }
 
-        visitor.AuditRefusal($"needs {lack}");
-        return new(DenialKind.Forbidden, visitor.Rule.Need == Need.WritePoints
-            ? $"\"{user.Name}\" user is not authorized to write to database \"{visitor.Rule.Database}\""
+        identity.AuditRefusal($"needs {lack}");
+        return new(DenialKind.Forbidden, identity.Rule.Need == Need.WritePoints
+            ? $"\"{user.Name}\" user is not authorized to write to database \"{identity.Rule.Database}\""
             : $"user '{user.Name}' lacks the right {lack}");
     }
 

@@ -13,7 +13,7 @@ internal sealed class Cleaning(MigrationRecord record, MigrationRole role, bool 
     /// <summary>What this end was while it ran.</summary>
     public MigrationRole Role => role;
 
-    public Wish Wish { get; } = new();
+    public PendingProposal Pending { get; } = new();
 
     /// <summary>How long it was frozen while it ran; for display.</summary>
     public TimeSpan LongestFreeze { get; init; }

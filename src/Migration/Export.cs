@@ -9,7 +9,7 @@ internal sealed class Export(MigrationRecord record, TimeSpan now)
     /// <summary>As the topology shows it.</summary>
     public MigrationRecord Record { get; set; } = record;
 
-    public Wish Wish { get; } = new();
+    public PendingProposal Pending { get; } = new();
 
     /// <summary>The attempt that has begun here; null: none has.</summary>
     public Attempt? Running { get; set; }

@@ -8,7 +8,7 @@ internal sealed class Import(MigrationRecord record)
     /// <summary>As the topology shows it.</summary>
     public MigrationRecord Record { get; set; } = record;
 
-    public Wish Wish { get; } = new();
+    public PendingProposal Pending { get; } = new();
 
     /// <summary>The attempt that has begun here; null: none has.</summary>
     public Arrival? Running { get; set; }

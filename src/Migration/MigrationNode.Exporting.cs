@@ -12,7 +12,7 @@ public sealed partial class MigrationNode
         if (export.Record.Attempt != record.Attempt)
         {
             EndAttempt(export, effects);
-            export.Wish.Drop();
+            export.Pending.Drop();
             (export.Broken, export.LastHeard, export.Asked) = (null, null, false);
         }
 
@@ -82,13 +82,13 @@ public sealed partial class MigrationNode
                 export.ProgressAt = _now; // Nothing is asked of the target: it owes nothing.
             }
 
-            if (WishOf(export) is { } wish)
+            if (ProposalOf(export) is { } proposal)
             {
-                Want(export.Wish, wish, export.Record, effects);
+                Want(export.Pending, proposal, export.Record, effects);
             }
             else
             {
-                export.Wish.Drop();
+                export.Pending.Drop();
             }
         }
     }
@@ -218,7 +218,7 @@ public sealed partial class MigrationNode
     }
 
     /// <summary>What must be committed for this migration to go on.</summary>
-    private MigrationProposal? WishOf(Export export)
+    private MigrationProposal? ProposalOf(Export export)
     {
         var record = export.Record;
         if (record.SourceEpoch != _epoch || _topology.FindShard(record.Target) is not { } target || record.TargetEpoch != target.Epoch)

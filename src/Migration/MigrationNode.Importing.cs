@@ -12,7 +12,7 @@ public sealed partial class MigrationNode
         if (import.Record.Attempt != record.Attempt)
         {
             EndAttempt(import);
-            import.Wish.Drop();
+            import.Pending.Drop();
             (import.Broken, import.Failed) = (null, null);
         }
 
@@ -87,13 +87,13 @@ public sealed partial class MigrationNode
                 SayWhere(import, arrival, effects);
             }
 
-            if (WishOf(import) is { } wish)
+            if (ProposalOf(import) is { } proposal)
             {
-                Want(import.Wish, wish, import.Record, effects);
+                Want(import.Pending, proposal, import.Record, effects);
             }
             else
             {
-                import.Wish.Drop();
+                import.Pending.Drop();
             }
         }
     }
@@ -175,7 +175,7 @@ public sealed partial class MigrationNode
             _topology.FindShard(record.Source)!.Primary, new MigrationMessage.Ack(record.Id, record.Attempt, arrival.Stream.Received, held)));
     }
 
-    private MigrationProposal? WishOf(Import import)
+    private MigrationProposal? ProposalOf(Import import)
     {
         var record = import.Record;
         if (import.Failed is { } reason)

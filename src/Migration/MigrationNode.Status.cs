@@ -5,16 +5,16 @@ namespace Trefoil.Migration;
 /// <content>Proposing, and telling.</content>
 public sealed partial class MigrationNode
 {
-    private void Want(Wish wish, MigrationProposal wanted, MigrationRecord record, List<MigrationEffect> effects)
+    private void Want(PendingProposal pending, MigrationProposal wanted, MigrationRecord record, List<MigrationEffect> effects)
     {
-        var isNew = wish.Proposal is null || wish.Proposal.GetType() != wanted.GetType();
-        if (!wish.Is(wanted, _now))
+        var isNew = pending.Proposal is null || pending.Proposal.GetType() != wanted.GetType();
+        if (!pending.Is(wanted, _now))
         {
-            WakeBy(wish.NextAt);
+            WakeBy(pending.NextAt);
             return;
         }
 
-        wish.Proposed(++_token, _now, _config.ProposalRetry);
+        pending.Proposed(++_token, _now, _config.ProposalRetry);
         effects.Add(new MigrationEffect.Propose(_token, wanted));
         if (isNew)
         {
@@ -30,12 +30,12 @@ public sealed partial class MigrationNode
 
     private void TakeRefusal(MigrationInput.Refused refused, List<MigrationEffect> effects)
     {
-        foreach (var (wish, record) in _exports.Select(each => (each.Wish, each.Record))
-            .Concat(_imports.Select(each => (each.Wish, each.Record))).Concat(_cleanings.Select(each => (each.Wish, each.Record))))
+        foreach (var (pending, record) in _exports.Select(each => (each.Pending, each.Record))
+            .Concat(_imports.Select(each => (each.Pending, each.Record))).Concat(_cleanings.Select(each => (each.Pending, each.Record))))
         {
-            if (wish.Proposal is not null && wish.Token == refused.Token)
+            if (pending.Proposal is not null && pending.Token == refused.Token)
             {
-                wish.Refused(_now, _config.RefusalPause, _config.ProposalRetry);
+                pending.Refused(_now, _config.RefusalPause, _config.ProposalRetry);
                 Note(MigrationEvent.Refused, record, refused.Error, effects);
             }
         }

@@ -66,7 +66,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
 
     /// <summary>The client's, unless it may change claims that it cannot read. Only the subject is used.</summary>
     private static StringValues SearchCredentials(Exchange exchange) =>
-        exchange.Visitor is { User: var user, Access.NodePassword: { } password }
+        exchange.Identity is { User: var user, Access.NodePassword: { } password }
         && user.Claims.Any(grant => !user.MayOnClaims(Rights.Read, grant.Bytes))
             ? Credentials.Basic(User.NodeName, password)
             : exchange.Context.Request.Headers.Authorization;

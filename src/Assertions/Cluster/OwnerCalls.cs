@@ -74,8 +74,8 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
 
     /// <summary>Tells the other member who the client is, and that its request has been counted here.</summary>
     public static KeyValuePair<string, string> Forwarding(Exchange exchange) => new(
-        Visitor.ForwardedHeader,
-        exchange.Visitor.Forwarding(
+        RequestIdentity.ForwardedHeader,
+        exchange.Identity.Forwarding(
             isCounted: true, vouches: FeatureLevel.Of(exchange.Map.Topology) >= FeatureLevel.Vouchers));
 
     /// <summary>How long one of several may take.</summary>

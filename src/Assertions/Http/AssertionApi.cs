@@ -132,10 +132,10 @@ public sealed class AssertionApi : IDisposable, IHttpApi
             : new(route.Pattern, route.Need, Writes: route.Method != "GET") { IsBulk = route.IsBulk };
     }
 
-    async Task IHttpApi.HandleAsync(HttpContext context, Visitor visitor)
+    async Task IHttpApi.HandleAsync(HttpContext context, RequestIdentity identity)
     {
         var (exchange, route, refusal, service) = context.Features.GetRequiredFeature<Routed>();
-        exchange.Admit(visitor);
+        exchange.Admit(identity);
         if (route is null && OperationRoutes.LeadsToDashboard(exchange))
         {
             return;

@@ -10,7 +10,7 @@ namespace Trefoil.Assertions.Http;
 internal static class ClaimRights
 {
     public static bool May(Exchange exchange, ReadOnlySpan<byte> subject) =>
-        exchange.Visitor.User.MayOnClaims(NodeLogins.RightsOf(exchange.Visitor.Rule.Need), subject);
+        exchange.Identity.User.MayOnClaims(NodeLogins.RightsOf(exchange.Identity.Rule.Need), subject);
 
     /// <summary>The refusal, unless the user has the right on a subject, or on all below a prefix.</summary>
     public static Invalid? OnSubject(Exchange exchange, ReadOnlySpan<byte> subject) =>
@@ -18,7 +18,7 @@ internal static class ClaimRights
 
     /// <summary>A model tells of all claims of its prefix, so its routes also need the right to read them.</summary>
     public static Invalid? OnModel(Exchange exchange, ReadOnlySpan<byte> prefix) => OnSubject(exchange, prefix)
-        ?? (exchange.Visitor.User.MayOnClaims(Rights.Read, prefix) ? null : Forbidden(exchange, Need.ReadClaims));
+        ?? (exchange.Identity.User.MayOnClaims(Rights.Read, prefix) ? null : Forbidden(exchange, Need.ReadClaims));
 
     /// <summary>Checks a read of a subject, prefix or concept.</summary>
     /// <remarks>One that reaches beyond the user's prefixes is refused, not filtered: its cursor would name others.</remarks>
@@ -38,16 +38,16 @@ internal static class ClaimRights
         }
 
         var refusal = Forbidden(exchange);
-        return exchange.Visitor.User.MayOnClaims(Rights.Read, known.Span) ? refusal : AssertionEngine.Unknown(id);
+        return exchange.Identity.User.MayOnClaims(Rights.Read, known.Span) ? refusal : AssertionEngine.Unknown(id);
     }
 
     /// <summary>The same, with the reader that the answer comes from.</summary>
     public static Invalid? OnClaim(Exchange exchange, AssertionId id, AssertionReader reader)
     {
         var refusal = May(exchange, []) ? null : OnClaim(exchange, id, reader.Claim(id)?.Subject);
-        if (refusal is null && exchange.Visitor.Rule.Need == Need.AdminClaims)
+        if (refusal is null && exchange.Identity.Rule.Need == Need.AdminClaims)
         {
-            exchange.Visitor.AuditAdmin(id.ToString());
+            exchange.Identity.AuditAdmin(id.ToString());
         }
 
         return refusal;
@@ -55,13 +55,13 @@ internal static class ClaimRights
 
     /// <summary>Shared caches may keep an answer only while everybody may read everything.</summary>
     public static string CacheScope(Exchange exchange) =>
-        exchange.Visitor.Access.Anonymous.User?.MayOnClaims(Rights.Read, []) == true ? "public" : "private";
+        exchange.Identity.Access.Anonymous.User?.MayOnClaims(Rights.Read, []) == true ? "public" : "private";
 
     public static Invalid Forbidden(Exchange exchange, Need? need = null)
     {
-        var right = NodeLogins.NameOf(need ?? exchange.Visitor.Rule.Need);
-        exchange.Visitor.AuditRefusal($"needs {right} on the subject");
-        return new(ProblemCodes.Forbidden, "", $"user '{exchange.Visitor.User.Name}' lacks the right {right} on this "
+        var right = NodeLogins.NameOf(need ?? exchange.Identity.Rule.Need);
+        exchange.Identity.AuditRefusal($"needs {right} on the subject");
+        return new(ProblemCodes.Forbidden, "", $"user '{exchange.Identity.User.Name}' lacks the right {right} on this "
             + "subject or prefix; name one within the user's prefixes");
     }
 }

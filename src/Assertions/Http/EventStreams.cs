@@ -17,10 +17,10 @@ internal sealed class EventStreams(ApiMetrics metrics, CancellationToken stoppin
             return;
         }
 
-        var (visitor, revoked) = (exchange.Visitor, new CancellationTokenSource()); // may be cancelled after the end
+        var (identity, revoked) = (exchange.Identity, new CancellationTokenSource()); // may be cancelled after the end
         void Check()
         {
-            if (NodeLogins.Lack(visitor.User, visitor.Rule) is not null)
+            if (NodeLogins.Lack(identity.User, identity.Rule) is not null)
             {
                 _ = revoked.CancelAsync();
             }
@@ -28,7 +28,7 @@ internal sealed class EventStreams(ApiMetrics metrics, CancellationToken stoppin
 
         try
         {
-            visitor.Access.Changed += Check;
+            identity.Access.Changed += Check;
             Check();
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, stopping, revoked.Token);
             var response = exchange.Context.Response;
@@ -49,7 +49,7 @@ internal sealed class EventStreams(ApiMetrics metrics, CancellationToken stoppin
         }
         finally
         {
-            visitor.Access.Changed -= Check;
+            identity.Access.Changed -= Check;
             Interlocked.Decrement(ref metrics.Feeds);
         }
     }

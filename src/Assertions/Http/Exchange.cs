@@ -27,7 +27,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     public CancellationToken Aborted => context.RequestAborted;
 
     /// <summary>The client; set before any handler runs.</summary>
-    public Visitor Visitor { get; set; } = null!;
+    public RequestIdentity Identity { get; set; } = null!;
 
     /// <summary>Where a session is that has this answer; null before recovery.</summary>
     public Func<HybridTime>? Visible { get; init; }
@@ -75,9 +75,9 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     public string Variable { get; set; } = "";
 
     /// <summary>Sets the client. The time of its login counts only if the client has sent a timeout.</summary>
-    public void Admit(Visitor visitor)
+    public void Admit(RequestIdentity identity)
     {
-        Visitor = visitor;
+        Identity = identity;
         if (!context.Request.Headers.ContainsKey(PeerHttp.TimeoutHeader))
         {
             _began = TimeProvider.System.GetTimestamp();
@@ -150,7 +150,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 
     /// <summary>Refuses what was passed on to a node that does not keep it, and tells the sender of the ranges that have changed.</summary>
     /// <remarks>The bounds of ranges are subjects, so only other nodes and admins are told.</remarks>
-    public Task RefuseStaleAsync() => !Visitor.IsForwarded && !Visitor.User.IsAdmin ? RefuseAsync(Moved) : RefuseAsync(
+    public Task RefuseStaleAsync() => !Identity.IsForwarded && !Identity.User.IsAdmin ? RefuseAsync(Moved) : RefuseAsync(
         new Invalid(ProblemCodes.StaleRoute, "", $"this node ({Map.Self}) does not own the range at version {Map.RangesVersion}: reload /v1/cluster/ranges"),
         json => json.WriteString(RangeNews.Member, RangeNews.Write(Map, Passage!.RangesVersion)));
 
@@ -188,7 +188,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>Answers as another node did.</summary>
     public async Task PassOnAsync(PeerAnswer answer)
     {
-        if (answer.IsStaleRoute && !Visitor.User.IsAdmin)
+        if (answer.IsStaleRoute && !Identity.User.IsAdmin)
         {
             await RefuseAsync(Moved);
             return;
@@ -223,7 +223,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         inner.Response.Body = body;
         await route.Handle(new Exchange(inner, instead ?? target)
         {
-            Visitor = Visitor,
+            Identity = Identity,
             Visible = Visible,
             Bodies = Bodies,
             Limits = Limits,

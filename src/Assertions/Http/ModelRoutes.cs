@@ -161,7 +161,7 @@ internal sealed class ModelRoutes(AssertionService service, AssertionCluster clu
                 + $"{ModelCatalog.MaxBytes >> 20} MiB together: forget one first"));
         if (stored is not null)
         {
-            exchange.Visitor.AuditAdmin($"{prefix} version {stored.Version}");
+            exchange.Identity.AuditAdmin($"{prefix} version {stored.Version}");
         }
 
         await (refusal is not null ? exchange.RefuseAsync(refusal) : exchange.AnswerAsync(200, json =>

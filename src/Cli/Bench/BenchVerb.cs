@@ -18,7 +18,7 @@ internal sealed class BenchVerb(BenchPlan plan, TextWriter error, bool showsProg
 
     public async Task RunAsync(string model, IWorkload workload, CancellationToken cancellation)
     {
-        using var tooLong = new CancellationTokenSource(Patience.Progress, time);
+        using var tooLong = new CancellationTokenSource(Timeouts.Progress, time);
         using var preparing = CancellationTokenSource.CreateLinkedTokenSource(tooLong.Token, cancellation);
         try
         {
@@ -43,7 +43,7 @@ internal sealed class BenchVerb(BenchPlan plan, TextWriter error, bool showsProg
         finally
         {
             await ShowAsync($"{model}: cleaning up");
-            using var deadline = new CancellationTokenSource(Patience.Progress, time);
+            using var deadline = new CancellationTokenSource(Timeouts.Progress, time);
             await using var shortened = cancellation.Register(() => deadline.CancelAfter(CleanUpPatience));
             if (await workload.CleanUpAsync(deadline.Token) is { } stays)
             {
@@ -76,7 +76,7 @@ internal sealed class BenchVerb(BenchPlan plan, TextWriter error, bool showsProg
         if (run.GaveUp)
         {
             await error.WriteLineAsync(
-                $"{model}: stopped, because no request succeeded for {Patience.Reply.TotalSeconds:0} s.");
+                $"{model}: stopped, because no request succeeded for {Timeouts.Reply.TotalSeconds:0} s.");
         }
         else if (!cancellation.IsCancellationRequested && Done() / run.Elapsed.TotalSeconds < 0.95 * plan.Rate)
         {

@@ -19,7 +19,7 @@ internal sealed class KeyWorkload(BenchPlan plan, ServerAccess access, TimeProvi
     private readonly string _prefix = $"trefoil-bench:{plan.Id}:";
     private readonly byte[] _value = Encoding.ASCII.GetBytes(new string('x', plan.Size ?? 64));
     private readonly ClusterClient[] _clients = [.. Enumerable.Range(0, plan.Clients)
-        .Select(_ => new ClusterClient([access.Node], access.Options with { ConnectTimeout = Patience.Reply }, time))];
+        .Select(_ => new ClusterClient([access.Node], access.Options with { ConnectTimeout = Timeouts.Reply }, time))];
 
     private bool _isRouted; // False for a gateway, which shows no slots and routes by itself.
     private bool _hasWritten;

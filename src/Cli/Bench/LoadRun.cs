@@ -18,7 +18,7 @@ internal sealed class LoadRun(BenchPlan plan, IWorkload workload, TimeProvider t
 
     public TimeSpan Elapsed => _took ?? time.GetElapsedTime(_start);
 
-    /// <summary>True if the run ended early, because no request succeeded for <see cref="Patience.Reply"/>.</summary>
+    /// <summary>True if the run ended early, because no request succeeded for <see cref="Timeouts.Reply"/>.</summary>
     public bool GaveUp { get; private set; }
 
     /// <summary>Cancelling ends the run with the results so far.</summary>
@@ -68,14 +68,14 @@ internal sealed class LoadRun(BenchPlan plan, IWorkload workload, TimeProvider t
                 continue;
             }
 
-            GaveUp |= time.GetElapsedTime(Volatile.Read(ref _lastSuccess)) > Patience.Reply;
+            GaveUp |= time.GetElapsedTime(Volatile.Read(ref _lastSuccess)) > Timeouts.Reply;
             await Task.Delay(ErrorPause, time, cancellation);
         }
     }
 
     private async Task<string?> RequestAsync(int client, long number, bool isRead, CancellationToken cancellation)
     {
-        using var deadline = new CancellationTokenSource(Patience.Reply, time);
+        using var deadline = new CancellationTokenSource(Timeouts.Reply, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         try
         {
@@ -83,7 +83,7 @@ internal sealed class LoadRun(BenchPlan plan, IWorkload workload, TimeProvider t
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return $"no success within {Patience.Reply.TotalSeconds:0} s";
+            return $"no success within {Timeouts.Reply.TotalSeconds:0} s";
         }
     }
 }

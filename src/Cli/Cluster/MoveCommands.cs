@@ -48,7 +48,7 @@ internal static class MoveCommands
         });
         var (perJob, parallel) = (SlotsPerJob(), Parallel());
         return common.Changing("rebalance", "Spread slots evenly over all primaries, including empty ones, online.", [weights, threshold, perJob, parallel],
-            (parsed, session, cancellation) => LevelVerbs.RebalanceAsync(
+            (parsed, session, cancellation) => RebalanceVerbs.RebalanceAsync(
                 session, [.. parsed.GetValue(weights)!.Select(word => WeightOf(word)!.Value)], parsed.GetValue(threshold), Limits(parsed, perJob, parallel), cancellation));
     }
 
@@ -70,7 +70,7 @@ internal static class MoveCommands
                 ({ IsManaged: true }, _) when manual is not null => ManagedVerbs.Automatic(manual.Name),
                 ({ IsManaged: true } view, _) => await ManagedVerbs.DrainAsync(session, view, name, cancels, cancellation),
                 _ when cancels => await RangeVerbs.DrainAsync(session, name, cancels, cancellation),
-                _ => await LevelVerbs.DrainAsync(session, name, parsed.GetValue(to)!, Limits(parsed, perJob, parallel), cancellation)
+                _ => await RebalanceVerbs.DrainAsync(session, name, parsed.GetValue(to)!, Limits(parsed, perJob, parallel), cancellation)
                     ?? await RangeVerbs.DrainAsync(session, name, cancels, cancellation),
             };
         }

@@ -94,7 +94,7 @@ internal static class DemoRun
 
         return null;
 
-        Task<CliFailure?> RetryAsync(Func<Task<CliFailure?>> load) => Patience.RetryAsync(load, time, cancellation);
+        Task<CliFailure?> RetryAsync(Func<Task<CliFailure?>> load) => Timeouts.RetryAsync(load, time, cancellation);
     }
 
     private static async Task PrintEndpointsAsync(LocalCluster cluster, TextWriter output)

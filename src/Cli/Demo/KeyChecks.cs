@@ -58,7 +58,7 @@ internal sealed class KeyChecks(
         ];
         foreach (var node in nodes)
         {
-            var (connection, failure) = await RespConnection.ConnectAsync(node, Patience.Reply, time, cancellation);
+            var (connection, failure) = await RespConnection.ConnectAsync(node, Timeouts.Reply, time, cancellation);
             if (connection is null)
             {
                 return $"{node} cannot be reached: {failure}";

@@ -18,7 +18,7 @@ internal sealed class SelfTest(
         foreach (var (name, step) in Steps())
         {
             // On a slow machine a reply can be lost to an election, so a step fails only if it keeps failing.
-            var problem = await Patience.RetryAsync(step, time, cancellation);
+            var problem = await Timeouts.RetryAsync(step, time, cancellation);
             await output.WriteLineAsync(problem is null ? $"ok    {name}" : $"FAIL  {name}: {problem}");
             if (problem is not null)
             {

@@ -120,12 +120,12 @@ internal sealed class ClusterLink(HostPort seed, ClusterClientOptions options, T
         try
         {
             return _connection is null ? RespReply.Error("ERR not connected")
-                : await _connection.SendAsync(command, cancellation).WaitAsync(Patience.Reply, time, cancellation);
+                : await _connection.SendAsync(command, cancellation).WaitAsync(Timeouts.Reply, time, cancellation);
         }
         catch (TimeoutException)
         {
             await CloseAsync();
-            return RespReply.Error($"ERR no reply within {Patience.Reply.TotalSeconds:0} s");
+            return RespReply.Error($"ERR no reply within {Timeouts.Reply.TotalSeconds:0} s");
         }
     }
 

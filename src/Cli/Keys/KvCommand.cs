@@ -51,7 +51,7 @@ internal static class KvCommand
             var options = access.Options with
             {
                 Protocol = format == ReplyFormat.Json ? 3 : 2,
-                ConnectTimeout = Patience.Reply,
+                ConnectTimeout = Timeouts.Reply,
                 IsLocal = parsed.GetValue(local),
             };
             await using var output = OpenOutput(terminal);

@@ -75,7 +75,7 @@ internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProv
         }
 
         var (start, last, isRouted) = (time.GetTimestamp(), (CliFailure?)null, false);
-        for (var attempt = 1; time.GetElapsedTime(start) < Patience.Reply; attempt++)
+        for (var attempt = 1; time.GetElapsedTime(start) < Timeouts.Reply; attempt++)
         {
             await Task.Delay(attempt > MostRedirectsAtOnce ? Pause : TimeSpan.Zero, time, cancellation);
             var isOpen = link.IsOpen; // Read once: reconnecting unnoticed would run a queued command outside MULTI.
@@ -108,7 +108,7 @@ internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProv
                     return (null, last);
                 }
             }
-            else if (!MayPass(reply) || _transaction.IsOpen || time.GetElapsedTime(start) + (2 * Pause) > Patience.Reply)
+            else if (!MayPass(reply) || _transaction.IsOpen || time.GetElapsedTime(start) + (2 * Pause) > Timeouts.Reply)
             {
                 return (reply, null);
             }

@@ -18,7 +18,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
     private readonly List<Process> _attached = [];
 
     public static ClusterClientOptions ClientOptions { get; } =
-        new() { Deadline = Patience.Reply, ConnectTimeout = Patience.Reply };
+        new() { Deadline = Timeouts.Reply, ConnectTimeout = Timeouts.Reply };
 
     /// <summary>The nodes' <c>requirepass</c>, for <see cref="StartAsync"/>; null if they have none.</summary>
     public string? Password { get; init; }
@@ -77,9 +77,9 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
                 return null;
             }
 
-            if (time.GetElapsedTime(start) > Patience.Progress)
+            if (time.GetElapsedTime(start) > Timeouts.Progress)
             {
-                return CliFailure.Failed($"the nodes run, but after {Patience.Progress.TotalSeconds:0} s {lack}. Their logs are in {directory.Path}/node-*/log.");
+                return CliFailure.Failed($"the nodes run, but after {Timeouts.Progress.TotalSeconds:0} s {lack}. Their logs are in {directory.Path}/node-*/log.");
             }
 
             await Task.Delay(Poll, time, cancellation);
@@ -90,7 +90,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
     public async Task<(IReadOnlyList<NodeView>? Views, string? Failure)> AskAllAsync(CancellationToken cancellation)
     {
         var answers = await Task.WhenAll(
-            Nodes.Select(n => NodeView.AskAsync(RespOf(n), Patience.Reply, time, cancellation)));
+            Nodes.Select(n => NodeView.AskAsync(RespOf(n), Timeouts.Reply, time, cancellation)));
         var silent = Array.FindIndex(answers, a => a.View is null);
         return silent < 0
             ? (answers.Select(a => a.View!).ToList(), null)
@@ -141,9 +141,9 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
                 return null;
             }
 
-            if (time.GetElapsedTime(start) > Patience.Progress)
+            if (time.GetElapsedTime(start) > Timeouts.Progress)
             {
-                return CliFailure.Unreachable($"node {node.Index} does not answer PING on {RespOf(node)} after {Patience.Progress.TotalSeconds:0} s. The end of {node.Log}:\n{node.LogTail()}");
+                return CliFailure.Unreachable($"node {node.Index} does not answer PING on {RespOf(node)} after {Timeouts.Progress.TotalSeconds:0} s. The end of {node.Log}:\n{node.LogTail()}");
             }
 
             await Task.Delay(Poll, time, cancellation);
@@ -152,7 +152,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
 
     private async Task<bool> PingAsync(NodeDirectory node, Process? process, CancellationToken cancellation)
     {
-        var (connection, _) = await ConnectAsync(RespOf(node), Patience.Reply, time, cancellation);
+        var (connection, _) = await ConnectAsync(RespOf(node), Timeouts.Reply, time, cancellation);
         if (connection is null)
         {
             return false;
@@ -161,7 +161,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         await using (connection)
         {
             var reply = connection.SendAsync(Password is null ? new RespCommand("PING") : new("AUTH", Password), cancellation);
-            var timeout = Task.Delay(Patience.Reply, time, cancellation);
+            var timeout = Task.Delay(Timeouts.Reply, time, cancellation);
             await Task.WhenAny(reply, timeout, process?.WaitForExitAsync(cancellation) ?? timeout);
             return reply.IsCompletedSuccessfully && (await reply).Text is "PONG" or "OK";
         }

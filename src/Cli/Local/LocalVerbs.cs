@@ -12,7 +12,7 @@ internal static class LocalVerbs
         LocalCluster cluster, bool json, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
         var answers = await Task.WhenAll(
-            cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), Patience.Reply, time, cancellation)));
+            cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), Timeouts.Reply, time, cancellation)));
         var rows = cluster.Nodes.Zip(answers, (n, a) => Row(n, a.View));
         await output.WriteAsync(json ? Json(rows) + "\n" : TextTable.Format(Head, [.. rows]));
         var silent = Array.FindIndex(answers, a => a.View is null);

@@ -21,7 +21,7 @@ internal static class TopCommand
         {
             using var source = new OverviewSource(url, access, time);
             var output = parsed.InvocationConfiguration.Output;
-            var (first, failure) = await source.AskAsync(Patience.Reply, cancellation);
+            var (first, failure) = await source.AskAsync(Timeouts.Reply, cancellation);
             if (first is null)
             {
                 return failure;

@@ -14,31 +14,31 @@ internal sealed class GatewayLogins(TimeProvider time)
     private readonly ConcurrentDictionary<string, string> _accepted = []; // user names, by the credentials' digests
 
     /// <summary>The gateway's <see cref="Authenticator"/>. It refuses only a client with too many failed logins.</summary>
-    public ValueTask<Denial?> CheckAsync(HttpContext context, Visitor visitor)
+    public ValueTask<Denial?> CheckAsync(HttpContext context, RequestIdentity identity)
     {
-        var isInflux = visitor.Rule.IsInflux;
+        var isInflux = identity.Rule.IsInflux;
         if (Credentials.Read(Credentials.TextOf(context.Request, isInflux), isInflux) is not { } given)
         {
             return default;
         }
 
-        (visitor.Unchecked, visitor.ProvenName) = (given, _accepted.GetValueOrDefault(given.Digest));
+        (identity.Unchecked, identity.ProvenName) = (given, _accepted.GetValueOrDefault(given.Digest));
 
         // Only tokens are exempt: letting a known password pass would confirm a guess.
-        if ((visitor.ProvenName is not null && given.Secret.AsSpan().StartsWith("tfl_"u8))
-            || !_throttle.IsThrottled(visitor.Address, given.Name ?? User.DefaultName))
+        if ((identity.ProvenName is not null && given.Secret.AsSpan().StartsWith("tfl_"u8))
+            || !_throttle.IsThrottled(identity.Address, given.Name ?? User.DefaultName))
         {
             return default;
         }
 
-        visitor.AuditRefusal("too many failed logins");
+        identity.AuditRefusal("too many failed logins");
         return new(Denial.TooManyLogins);
     }
 
     /// <summary>Notes the status of a node's answer, and the user that it names, if any.</summary>
-    public void Learn(Visitor visitor, int status, string? user)
+    public void Learn(RequestIdentity identity, int status, string? user)
     {
-        if (visitor.Unchecked is not { } given)
+        if (identity.Unchecked is not { } given)
         {
             return;
         }
@@ -46,10 +46,10 @@ internal sealed class GatewayLogins(TimeProvider time)
         if (status == StatusCodes.Status401Unauthorized)
         {
             _accepted.TryRemove(given.Digest, out _);
-            _throttle.Failed(visitor.Address, given.Name ?? User.DefaultName);
-            visitor.AuditRefusal("wrong credentials");
+            _throttle.Failed(identity.Address, given.Name ?? User.DefaultName);
+            identity.AuditRefusal("wrong credentials");
         }
-        else if (user is not null && user != visitor.ProvenName)
+        else if (user is not null && user != identity.ProvenName)
         {
             if (_accepted.Count >= MaxAccepted)
             {

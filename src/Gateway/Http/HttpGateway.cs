@@ -129,7 +129,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         };
     }
 
-    Task IHttpApi.HandleAsync(HttpContext context, Visitor visitor) => AnswerAsync(context, visitor, ForwarderOf(context));
+    Task IHttpApi.HandleAsync(HttpContext context, RequestIdentity identity) => AnswerAsync(context, identity, ForwarderOf(context));
 
     Task IHttpApi.DenyAsync(HttpContext context, Denial denial) =>
         ForwarderOf(context).Route.RefuseAsync(context, Problem.Of(denial.Kind), denial.Detail);
@@ -153,7 +153,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private Forwarder ForwarderOf(HttpContext context) =>
         TimeSeriesRoute.Has(context.Request.Path.Value) ? _timeSeries : _assertions;
 
-    private async Task AnswerAsync(HttpContext context, Visitor visitor, Forwarder forwarder)
+    private async Task AnswerAsync(HttpContext context, RequestIdentity identity, Forwarder forwarder)
     {
         switch (context.Request.Path.Value)
         {
@@ -195,29 +195,29 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         // With the gateway's proof, a client's own Passage header would pass for a node's.
         var (headers, response) = (context.Request.Headers, context.Response);
         headers.Remove("X-Trefoil-Passed");
-        headers[Visitor.ForwardedHeader] = visitor.Forwarding(visitor.IsCounted);
-        CrossOrigin.PassVerdict(headers, visitor.IsForeign);
+        headers[RequestIdentity.ForwardedHeader] = identity.Forwarding(identity.IsCounted);
+        CrossOrigin.PassVerdict(headers, identity.IsForeign);
 
         // A feed never ends by itself, so a gateway that stops does not wait for it.
         using var ending = context.Request.Path.Value is "/v1/feed" or "/v1/overview/feed"
             ? _closing.Token.Register(context.Abort)
             : default;
         await forwarder.ForwardAsync(context, timeout);
-        _logins.Learn(visitor, response.StatusCode, response.Headers[Visitor.UserHeader]);
+        _logins.Learn(identity, response.StatusCode, response.Headers[RequestIdentity.UserHeader]);
     }
 
-    private ValueTask<Denial?> AuthenticateAsync(HttpContext context, Visitor visitor) =>
-        visitor.Rule.Need == Need.Metrics ? CheckMetricsAsync(context, visitor) : _logins.CheckAsync(context, visitor);
+    private ValueTask<Denial?> AuthenticateAsync(HttpContext context, RequestIdentity identity) =>
+        identity.Rule.Need == Need.Metrics ? CheckMetricsAsync(context, identity) : _logins.CheckAsync(context, identity);
 
-    private async ValueTask<Denial?> CheckMetricsAsync(HttpContext context, Visitor visitor)
+    private async ValueTask<Denial?> CheckMetricsAsync(HttpContext context, RequestIdentity identity)
     {
-        if (await _logins.CheckAsync(context, visitor) is { } denial)
+        if (await _logins.CheckAsync(context, identity) is { } denial)
         {
             return denial;
         }
 
-        var status = await _metricsCheck.AskAsync(context.Request, visitor);
-        _logins.Learn(visitor, status, null);
+        var status = await _metricsCheck.AskAsync(context.Request, identity);
+        _logins.Learn(identity, status, null);
         return status switch
         {
             200 => null,

@@ -20,12 +20,12 @@ internal sealed class MetricsCheck(Forwarder[] forwarders, Func<SeenCluster> clu
 
     /// <summary>200, 401, 403 or 429 as a node answers; 503 if none does and the client is not known.</summary>
     /// <remarks>Metrics matter most while the nodes are down, so a client's last verdict holds until one answers.</remarks>
-    public async Task<int> AskAsync(HttpRequest request, Visitor visitor)
+    public async Task<int> AskAsync(HttpRequest request, RequestIdentity identity)
     {
-        var (seen, key) = (cluster(), visitor.Unchecked?.Digest ?? "");
+        var (seen, key) = (cluster(), identity.Unchecked?.Digest ?? "");
         KeyValuePair<string, string>[] headers =
         [
-            new(Visitor.ForwardedHeader, visitor.Forwarding(isCounted: true)),
+            new(RequestIdentity.ForwardedHeader, identity.Forwarding(isCounted: true)),
             .. request.Headers.Authorization is [{ } credentials]
                 ? [new("Authorization", credentials)]
                 : Array.Empty<KeyValuePair<string, string>>(),

@@ -23,10 +23,10 @@ internal sealed class AllPrimaries(ClusterClient cluster, ulong chance)
         "randomkey" => RandomKeyAsync(command, cancellation),
         var name when name.Split('|')[0] is "script" or "function" =>
             ScriptAdministration.AskAsync(cluster, name, command, cancellation),
-        _ => AskAllAsync(command, Treatments.JoiningOf(spec), cancellation),
+        _ => AskAllAsync(command, RoutingPolicies.ResponsePolicyOf(spec), cancellation),
     };
 
-    private async Task<byte[]> AskAllAsync(RespCommand command, Joining joining, CancellationToken cancellation)
+    private async Task<byte[]> AskAllAsync(RespCommand command, ResponsePolicy joining, CancellationToken cancellation)
     {
         var replies = await cluster.ForwardToAllAsync(command, cancellation);
         if (Array.Find(replies, reply => reply[0] == (byte)'-') is { } failed)
@@ -37,10 +37,10 @@ internal sealed class AllPrimaries(ClusterClient cluster, ulong chance)
         using var joined = new RespWriter();
         switch (joining)
         {
-            case Joining.Sum:
+            case ResponsePolicy.Sum:
                 joined.Integer(replies.Sum(reply => RespReply.Parse(reply).Integer));
                 break;
-            case Joining.AllSucceeded:
+            case ResponsePolicy.AllSucceeded:
                 joined.Ok();
                 break;
             default:

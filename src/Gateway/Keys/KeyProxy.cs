@@ -81,7 +81,7 @@ public sealed class KeyProxy : IAsyncDisposable
     /// <summary>Bytes of one client's commands, or of its replies, that may wait.</summary>
     internal long BufferLimit { get; }
 
-    internal Treatments Treatments { get; } = new();
+    internal RoutingPolicies Policies { get; } = new();
 
     /// <summary>Opens the port; null, and why not.</summary>
     /// <param name="endpoint">To listen on.</param>

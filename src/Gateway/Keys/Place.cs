@@ -103,7 +103,7 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
 }
 
 /// <summary>How the replies of a command's parts become one: what the command table says of it (response_policy).</summary>
-internal enum Joining
+internal enum ResponsePolicy
 {
     /// <summary>Arrays of one element each become one array, in the order of the keys.</summary>
     Elements,
@@ -116,7 +116,7 @@ internal enum Joining
 }
 
 /// <summary>A command whose keys lie in several slots: a request for each key, one reply.</summary>
-internal sealed class JoinedReply(Joining joining, Request[] parts) : Place
+internal sealed class JoinedReply(ResponsePolicy joining, Request[] parts) : Place
 {
     private const int HeadOfOne = 4; // "*1\r\n"
     private int _ready;
@@ -142,12 +142,12 @@ internal sealed class JoinedReply(Joining joining, Request[] parts) : Place
         {
             output.Raw(failed.Reply);
         }
-        else if (joining == Joining.Elements)
+        else if (joining == ResponsePolicy.Elements)
         {
             output.Array(parts.Length);
             Array.ForEach(parts, part => output.Raw(part.Reply[HeadOfOne..]));
         }
-        else if (joining == Joining.Sum)
+        else if (joining == ResponsePolicy.Sum)
         {
             output.Integer(parts.Sum(part => RespNumber.TryParse(part.Reply[1..^2], out var number) ? number : 0));
         }

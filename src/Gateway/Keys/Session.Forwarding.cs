@@ -69,7 +69,7 @@ internal sealed partial class Session
             };
         }
 
-        if (!_replies.TryAdd(new JoinedReply(Treatments.JoiningOf(spec), parts), parts))
+        if (!_replies.TryAdd(new JoinedReply(RoutingPolicies.ResponsePolicyOf(spec), parts), parts))
         {
             return Step.Settle;
         }

@@ -52,7 +52,7 @@ internal sealed partial class Session
     }
 
     /// <summary>A command between MULTI and EXEC.</summary>
-    private Step Enqueue(CommandSpec? spec, Treatment treatment, CommandArguments words)
+    private Step Enqueue(CommandSpec? spec, RoutingPolicy policy, CommandArguments words)
     {
         if (spec is null)
         {
@@ -60,7 +60,7 @@ internal sealed partial class Session
             return Forward(HomeSlot, isRead: false, words); // No node has it, and a node says so best.
         }
 
-        if (treatment is Treatment.ByKey or Treatment.ByEachKey or Treatment.Waiting or Treatment.Script)
+        if (policy is RoutingPolicy.ByKey or RoutingPolicy.ByEachKey or RoutingPolicy.Waiting or RoutingPolicy.Script)
         {
             if (TryFindSlot(spec, words, out var slot) && (_keys.Count == 0 || _transaction.Covers(slot)))
             {
@@ -71,7 +71,7 @@ internal sealed partial class Session
             return Error(CrossSlot(spec));
         }
 
-        if (treatment == Treatment.Anywhere || spec.Name is "ping" or "echo")
+        if (policy == RoutingPolicy.Anywhere || spec.Name is "ping" or "echo")
         {
             return Queued(words);
         }

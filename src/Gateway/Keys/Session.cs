@@ -11,7 +11,7 @@ namespace Trefoil.Gateway.Keys;
 /// <summary>One client that takes the whole cluster for a single server.</summary>
 /// <remarks>
 /// Its own flow reads and posts commands; replies are written by whoever reads the nodes' connections. What cannot go on such a shared connection
-/// (<see cref="Treatment.Waiting"/>, WATCH, SUBSCRIBE), or asks several nodes, runs alone: after everything before it is answered, before anything after it.
+/// (<see cref="RoutingPolicy.Waiting"/>, WATCH, SUBSCRIBE), or asks several nodes, runs alone: after everything before it is answered, before anything after it.
 /// In front of a standalone cluster it only checks the login, and then hands the connection to a <see cref="Tunnel"/>.
 /// </remarks>
 internal sealed partial class Session : IDisposable
@@ -249,7 +249,7 @@ internal sealed partial class Session : IDisposable
         }
 
         var words = Words;
-        var spec = _proxy.Treatments.Find(words);
+        var spec = _proxy.Policies.Find(words);
         _tracking?.BeginCommand(words[0]);
         if (IsForPrimary && Rights is not null && spec?.Name is not ("auth" or "hello"))
         {
@@ -262,22 +262,22 @@ internal sealed partial class Session : IDisposable
             return Refuse(spec, refusal);
         }
 
-        var treatment = spec is null ? Treatment.Anywhere : _proxy.Treatments.Of(spec, words);
-        _mayBlock = treatment == Treatment.Waiting;
+        var policy = spec is null ? RoutingPolicy.Anywhere : _proxy.Policies.Of(spec, words);
+        _mayBlock = policy == RoutingPolicy.Waiting;
         _isUntracked = _tracking is { TracksReads: false, Options.Broadcasts: false }
-            && treatment is Treatment.ByKey or Treatment.ByEachKey or Treatment.Script;
-        if (IsListeningOnly && treatment is not (Treatment.Subscription or Treatment.ShardSubscription)
+            && policy is RoutingPolicy.ByKey or RoutingPolicy.ByEachKey or RoutingPolicy.Script;
+        if (IsListeningOnly && policy is not (RoutingPolicy.Subscription or RoutingPolicy.ShardSubscription)
             && spec?.Name is not ("quit" or "reset" or "hello"))
         {
             return WhileListening(spec, words);
         }
 
-        if (_transaction.IsOpen && treatment != Treatment.Transaction && spec?.Name is not ("quit" or "reset"))
+        if (_transaction.IsOpen && policy != RoutingPolicy.Transaction && spec?.Name is not ("quit" or "reset"))
         {
-            return Enqueue(spec, treatment, words);
+            return Enqueue(spec, policy, words);
         }
 
-        var connects = _mayBlock || (treatment == Treatment.Subscription && _subscription is null)
+        var connects = _mayBlock || (policy == RoutingPolicy.Subscription && _subscription is null)
             || spec?.Name == "ssubscribe" || (spec?.Name == "watch" && !_transaction.IsWatching)
             || (spec?.Name == "client|tracking" && _tracking is null);
         if (connects && !Descriptors.MayConnect())
@@ -286,40 +286,40 @@ internal sealed partial class Session : IDisposable
                 + "own. Retry, or raise the gateway's limit of open files");
         }
 
-        return treatment switch
+        return policy switch
         {
-            Treatment.Here => AnswerHere(spec!, words),
-            Treatment.ByKey or Treatment.ByEachKey or Treatment.Waiting or Treatment.Script =>
-                ByKey(spec!, treatment, words),
-            Treatment.Anywhere => Forward(HomeSlot, spec is { Name: not "publish" }, words),
-            Treatment.Everywhere => Alone(Copy(words), (command, cancellation) => new AllPrimaries(_routes.Cluster, _proxy.Draw()).AskAsync(spec!, command, cancellation)),
-            Treatment.EveryNode => Alone(Copy(words), (command, cancellation) =>
+            RoutingPolicy.Here => AnswerHere(spec!, words),
+            RoutingPolicy.ByKey or RoutingPolicy.ByEachKey or RoutingPolicy.Waiting or RoutingPolicy.Script =>
+                ByKey(spec!, policy, words),
+            RoutingPolicy.Anywhere => Forward(HomeSlot, spec is { Name: not "publish" }, words),
+            RoutingPolicy.Everywhere => Alone(Copy(words), (command, cancellation) => new AllPrimaries(_routes.Cluster, _proxy.Draw()).AskAsync(spec!, command, cancellation)),
+            RoutingPolicy.EveryNode => Alone(Copy(words), (command, cancellation) =>
                 SubscriberCounts.AskAsync(
                     Login.Cluster(_own.Protocol), _proxy.Seen, spec!.Name, command, cancellation)),
-            Treatment.Transaction => Transact(spec!, words),
-            Treatment.Subscription => Listen(words),
-            Treatment.ShardSubscription => ListenToShards(spec!, words),
+            RoutingPolicy.Transaction => Transact(spec!, words),
+            RoutingPolicy.Subscription => Listen(words),
+            RoutingPolicy.ShardSubscription => ListenToShards(spec!, words),
             _ => Error($"ERR '{spec!.Name.Replace('|', ' ')}' is not available through a gateway: connect to a node"),
         };
     }
 
-    private Step ByKey(CommandSpec spec, Treatment treatment, CommandArguments words)
+    private Step ByKey(CommandSpec spec, RoutingPolicy policy, CommandArguments words)
     {
         if (!TryFindSlot(spec, words, out var slot))
         {
-            return treatment == Treatment.ByEachKey ? Divide(spec, words) : Error(CrossSlot(spec));
+            return policy == RoutingPolicy.ByEachKey ? Divide(spec, words) : Error(CrossSlot(spec));
         }
 
-        if (treatment == Treatment.Waiting && spec.Has(CommandFlags.ReadOnly)
+        if (policy == RoutingPolicy.Waiting && spec.Has(CommandFlags.ReadOnly)
             && _tracking is { TracksReads: true } tracking)
         {
             var arguments = Copy(words).Arguments;
             tracking.Awaited = [.. _keys.Select(key => arguments[key.Position].ToArray())];
         }
 
-        return treatment == Treatment.Waiting
+        return policy == RoutingPolicy.Waiting
             ? Alone(Copy(words), (command, cancellation) => _routes.Cluster.ForwardAloneAsync(slot, command, cancellation))
-            : treatment == Treatment.Script ? Forward(slot, isRead: false, words, isScript: true)
+            : policy == RoutingPolicy.Script ? Forward(slot, isRead: false, words, isScript: true)
             : Forward(slot, spec.Has(CommandFlags.ReadOnly), words);
     }
 

@@ -7,16 +7,16 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Blocking;
 
 /// <summary>A pop that waits for the first of its keys to hold something.</summary>
-internal sealed class BlockedPop(Connection client, byte[][] keys, Taking taking)
-    : BlockedOnKeys(client, keys, taking.Target)
+internal sealed class BlockedPop(Connection client, byte[][] keys, PopOperation operation)
+    : BlockedOnKeys(client, keys, operation.Target)
 {
     /// <inheritdoc/>
     /// <remarks>
     /// A move to a key in flight waits on, and is looked at again when the key has landed. One that spans slots is not
     /// served once the cluster is sharded.
     /// </remarks>
-    public override bool IsReady(byte[] key, KeyEntry entry) => entry.Exists && taking.Fits(entry)
-        && (taking.Target is not { } target
+    public override bool IsReady(byte[] key, KeyEntry entry) => entry.Exists && operation.Fits(entry)
+        && (operation.Target is not { } target
             || ((!SpansSlots || Client.Context.Store.IsStandalone) && !IsInFlight(target)));
 
     /// <inheritdoc/>
@@ -29,14 +29,14 @@ internal sealed class BlockedPop(Connection client, byte[][] keys, Taking taking
             (table, key, entry) = (first.Table, first.Key, first.Table.Find(first.Key, nowMs));
         }
 
-        if (!taking.Fits(entry))
+        if (!operation.Fits(entry))
         {
             reply.Error(DataErrors.WrongType);
             return;
         }
 
-        var target = locks is not null && taking.Target is { } name ? locks.Join(SlotOf(name)) : table;
-        taking.Take(table, key, entry, target, reply, nowMs);
+        var target = locks is not null && operation.Target is { } name ? locks.Join(SlotOf(name)) : table;
+        operation.Take(table, key, entry, target, reply, nowMs);
     }
 
     /// <summary>The first existing key that was given before <paramref name="ready"/> and may be changed now.</summary>

@@ -18,8 +18,8 @@ internal sealed class Dispatcher
     private readonly Router _router;
     private readonly CommandChecks _checks;
     private readonly CommandRunner _runner;
-    private readonly CopyRules _copies;
-    private readonly Joining _joining;
+    private readonly ReplicationChecks _copies;
+    private readonly NestedRouter _nested;
 
     public Dispatcher(KeyValueServer server)
     {
@@ -29,8 +29,8 @@ internal sealed class Dispatcher
         _checks = new CommandChecks(server);
         _runner = new CommandRunner(server, _router, admission, _checks);
         Transactions = new TransactionRunner(server, _router, admission, this);
-        _copies = new CopyRules(server);
-        _joining = new Joining(server, _router);
+        _copies = new ReplicationChecks(server);
+        _nested = new NestedRouter(server, _router);
     }
 
     /// <summary>MULTI and EXEC.</summary>
@@ -92,8 +92,8 @@ internal sealed class Dispatcher
 
         if (ran)
         {
-            Note(context, spec, mark, sharesClock && context.Reply.Length - mark <= SmallReplyBytes);
-            Tell(context, spec, name);
+            RecordStatistics(context, spec, mark, sharesClock && context.Reply.Length - mark <= SmallReplyBytes);
+            FeedMonitors(context, spec, name);
         }
         else
         {
@@ -153,8 +153,8 @@ internal sealed class Dispatcher
             }
 
             (spec.Name == "watch" ? TransactionCommands.WatchWhileBusy : spec.Handler!)(context);
-            Note(context, spec, mark, sharesClock: false);
-            Tell(context, spec);
+            RecordStatistics(context, spec, mark, sharesClock: false);
+            FeedMonitors(context, spec);
         }
 
         EndAsking(context, spec);
@@ -192,15 +192,15 @@ internal sealed class Dispatcher
             return;
         }
 
-        if (context.Locks is not null && !_joining.JoinQueued(context, spec))
+        if (context.Locks is not null && !_nested.JoinQueued(context, spec))
         {
             _server.Statistics.Rejected(context, spec, mark);
             return;
         }
 
         _runner.RunLocked(context, spec);
-        Tell(context, spec);
-        Note(context, spec, mark, sharesClock: false);
+        FeedMonitors(context, spec);
+        RecordStatistics(context, spec, mark, sharesClock: false);
     }
 
     /// <summary>Runs a command of the script that <paramref name="outer"/> runs. False if it was refused, with the error written.</summary>
@@ -208,19 +208,19 @@ internal sealed class Dispatcher
     public bool RunNested(CommandContext inner, CommandSpec spec, CommandContext outer)
     {
         (inner.Locks, inner.IsNested, inner.Command) = (outer.Locks, true, spec);
-        if (_checks.RefuseWrite(inner, spec) || !_joining.JoinNested(inner, spec, outer))
+        if (_checks.RefuseWrite(inner, spec) || !_nested.JoinNested(inner, spec, outer))
         {
             return false;
         }
 
         inner.Timer.Start();
         _runner.RunLocked(inner, spec);
-        Note(inner, spec, mark: 0, sharesClock: false);
-        Tell(inner, spec);
+        RecordStatistics(inner, spec, mark: 0, sharesClock: false);
+        FeedMonitors(inner, spec);
         return true;
     }
 
-    private void Note(CommandContext context, CommandSpec spec, int mark, bool sharesClock)
+    private void RecordStatistics(CommandContext context, CommandSpec spec, int mark, bool sharesClock)
     {
         context.Timer.Ran(spec, sharesClock);
         context.Client.Commands++;
@@ -246,7 +246,7 @@ internal sealed class Dispatcher
             context.Reply.Error($"EXECABORT Transaction discarded because of: {(reason.StartsWith("ERR ", StringComparison.Ordinal) ? reason[4..] : reason)}");
             context.Client.Transaction = null;
             context.Client.DropWatches();
-            Tell(context, spec);
+            FeedMonitors(context, spec);
         }
         else if (context.Client.Transaction is { } transaction)
         {
@@ -263,11 +263,11 @@ internal sealed class Dispatcher
         }
     }
 
-    private void Tell(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
+    private void FeedMonitors(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
     {
         if (_server.Monitors.Any)
         {
-            _server.Monitors.Tell(context, spec, name);
+            _server.Monitors.Feed(context, spec, name);
         }
     }
 }

@@ -41,7 +41,7 @@ internal sealed class Monitors
     /// <param name="context">The command's.</param>
     /// <param name="spec">What it was.</param>
     /// <param name="name">Its name as it was sent, if the context has other arguments by now; else empty.</param>
-    public void Tell(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
+    public void Feed(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
     {
         if (!spec.Has(CommandFlags.Admin | CommandFlags.SkipMonitor) || spec.Name == "exec")
         {
@@ -49,7 +49,7 @@ internal sealed class Monitors
         }
     }
 
-    /// <summary>As <see cref="Tell"/>, whatever the command's flags: a script is shown before its commands.</summary>
+    /// <summary>As <see cref="Feed"/>, whatever the command's flags: a script is shown before its commands.</summary>
     public void Show(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
     {
         var micros = context.Server.NowMicros;

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Commands.Transactions;
 
 namespace Trefoil.KeyValue.Connections;
 
-/// <summary>What <see cref="Busy"/> knows of a script that runs. One instance serves one run after another.</summary>
+/// <summary>What <see cref="BusyScripts"/> knows of a script that runs. One instance serves one run after another.</summary>
 internal sealed class RunningScript
 {
     private const int Clean = 0;

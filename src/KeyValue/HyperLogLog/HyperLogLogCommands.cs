@@ -99,7 +99,7 @@ internal static class HyperLogLogCommands
     /// </summary>
     private static bool MayCache(CommandContext context) =>
         context.Server is { Store.IsFollowing: false, Gate.MayRun: true, Cluster.AcceptsWrites: true } server
-        && new CopyRules(server).WriteRefusal(server.View) is null;
+        && new ReplicationChecks(server).WriteRefusal(server.View) is null;
 
     private static void Merge(CommandContext context)
     {

@@ -97,7 +97,7 @@ public sealed class ServingGate
             Settle();
         }
 
-        Tell();
+        WakeWaiters();
     }
 
     /// <summary>Commands are parked from here on; those that are running end, and what they answer may still leave.</summary>
@@ -109,7 +109,7 @@ public sealed class ServingGate
             Settle();
         }
 
-        Tell();
+        WakeWaiters();
     }
 
     /// <summary>The lease now ends when <see cref="BootTicks"/> says so; an earlier end than before counts, too.</summary>
@@ -127,7 +127,7 @@ public sealed class ServingGate
 
         if (back)
         {
-            Tell();
+            WakeWaiters();
         }
     }
 
@@ -145,11 +145,11 @@ public sealed class ServingGate
             _term++;
         }
 
-        Tell();
+        WakeWaiters();
     }
 
     /// <summary>Everybody who is parked looks again, because the map of slots is another.</summary>
-    internal void Recheck() => Tell();
+    internal void Recheck() => WakeWaiters();
 
     /// <summary>Now and then: notices a lease that lapsed while nobody asked, and lets those look again who have waited long enough.</summary>
     internal void Tick(long now)
@@ -196,7 +196,7 @@ public sealed class ServingGate
 
     private void Settle() => _mayRun = _open && !_lapsed;
 
-    private void Tell()
+    private void WakeWaiters()
     {
         TaskCompletionSource changed;
         lock (_lock)

@@ -23,7 +23,7 @@ internal sealed class ScriptRun(KeyValueServer server)
 
     private readonly Connection _client = new("lua", "", server, () => { });
     private readonly RunningScript _running = new();
-    private readonly CopyRules _copies = new(server);
+    private readonly ReplicationChecks _copies = new(server);
     private ScriptFlags _flags;
     private bool _lacksMemory;
     private long _maxStoreBytes;
@@ -153,7 +153,7 @@ internal sealed class ScriptRun(KeyValueServer server)
         var mayWrite = (flags & (ScriptFlags.NoWrites | ScriptFlags.Undeclared)) == 0;
         return mayWrite && _lacksMemory ? OutOfMemory
             : mayWrite && _copies.WriteRefusal(view) is { } refusal ? refusal
-            : view.IsReplica && _copies.IsStale && !Has(ScriptFlags.AllowStale) ? CopyRules.MasterDown
+            : view.IsReplica && _copies.IsStale && !Has(ScriptFlags.AllowStale) ? ReplicationChecks.MasterDown
             : Has(ScriptFlags.NoCluster) && !view.IsStandalone ? "ERR Can not run script on cluster, 'no-cluster' flag is set."
             : mayWrite && isReadOnlyCommand ? "ERR Can not execute a script with write flag using *_ro command."
             : null;

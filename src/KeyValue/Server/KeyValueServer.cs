@@ -57,7 +57,7 @@ public sealed class KeyValueServer : IDisposable
         Moves = new MigrationView(time);
         Store.Clock.Advance(StartedMs);
         Pause = new ClientPause(time);
-        Busy = new Busy(this);
+        Busy = new BusyScripts(this);
         Functions = new FunctionLibraries(this);
         Scripts = new ScriptHost(this);
         Publishes = new PublishLinks(this);
@@ -234,7 +234,7 @@ public sealed class KeyValueServer : IDisposable
     internal ClientPause Pause { get; }
 
     /// <summary>Scripts that run for long.</summary>
-    internal Busy Busy { get; }
+    internal BusyScripts Busy { get; }
 
     internal ScriptHost Scripts { get; }
 

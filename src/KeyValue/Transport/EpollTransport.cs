@@ -9,7 +9,7 @@ internal sealed class EpollTransport : IDisposable
 {
     private readonly Socket _listener;
     private readonly EpollLoop[] _loops;
-    private readonly Busy _busy;
+    private readonly BusyScripts _busy;
 
     public EpollTransport(KeyValueServer server, Socket listener)
     {

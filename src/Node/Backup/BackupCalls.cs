@@ -51,8 +51,8 @@ internal sealed class BackupCalls
 
     /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>
     private static bool IsAdmitted(NodeContext node, Exchange exchange) =>
-        exchange.Visitor.Caller is { IsProven: true } || node.Probes.Keys!.Guard.AdmitsByPortPassword(
-            Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret, exchange.Visitor.Address);
+        exchange.Identity.Caller is { IsProven: true } || node.Probes.Keys!.Guard.AdmitsByPortPassword(
+            Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret, exchange.Identity.Address);
 
     private async Task AnswerAsync(NodeContext node, Exchange exchange, ConcurrentDictionary<string, BackupCall> calls)
     {
@@ -90,15 +90,15 @@ internal sealed class BackupCalls
     /// <summary>The archiver calls every second, so each client's calls of a kind are logged once a minute.</summary>
     private void Audit(Exchange exchange, long minute)
     {
-        var visitor = exchange.Visitor;
+        var identity = exchange.Identity;
         if (_audited.Count > MaxAudited)
         {
             _audited.Clear();
         }
 
-        if (_audited.TryAdd((minute, visitor.Caller?.Name, visitor.Address, visitor.Rule.Pattern + exchange.Variable), true))
+        if (_audited.TryAdd((minute, identity.Caller?.Name, identity.Address, identity.Rule.Pattern + exchange.Variable), true))
         {
-            visitor.AuditAdmin(exchange.Variable);
+            identity.AuditAdmin(exchange.Variable);
         }
     }
 }

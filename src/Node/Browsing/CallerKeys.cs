@@ -29,7 +29,7 @@ internal sealed class CallerKeys : IAsyncDisposable
 {
     private static readonly Dictionary<string, CommandSpec> Specs = CommandRows.All.ToDictionary(row => row.Name);
 
-    private readonly Visitor _visitor;
+    private readonly RequestIdentity _identity;
     private readonly Permissions _rights;
     private readonly ClusterClient _guide;
     private readonly ClusterClient _client;
@@ -39,7 +39,7 @@ internal sealed class CallerKeys : IAsyncDisposable
     public CallerKeys(NodeContext node, Exchange exchange, int database)
     {
         IsStandalone = node.Cluster.Topology.IsStandalone();
-        (_visitor, _rights, _aborted) = (exchange.Visitor, Permissions.Of(exchange.Visitor.User), exchange.Aborted);
+        (_identity, _rights, _aborted) = (exchange.Identity, Permissions.Of(exchange.Identity.User), exchange.Aborted);
         _deadline = CancellationTokenSource.CreateLinkedTokenSource(_aborted);
         _deadline.CancelAfter(exchange.TimeLeft * 0.8); // before a gateway gives up
         HostPort[] seeds =
@@ -54,10 +54,10 @@ internal sealed class CallerKeys : IAsyncDisposable
             Dialer = node.Security.Tls?.Dialer,
             IsDirect = true,
         };
-        _guide = new(seeds, options with { Password = node.Password, NodePassword = _visitor.Access.NodePassword }, node.Time);
+        _guide = new(seeds, options with { Password = node.Password, NodePassword = _identity.Access.NodePassword }, node.Time);
 
         // An open server ignores a name that it does not know, and takes the client for the default user.
-        var (name, given) = (_visitor.User.Name, Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false));
+        var (name, given) = (_identity.User.Name, Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false));
         if (given is not null && (given.Name ?? name) == name)
         {
             options = options with { User = name, Password = () => Encoding.UTF8.GetString(given.Secret) };
@@ -145,8 +145,8 @@ internal sealed class CallerKeys : IAsyncDisposable
     {
         if (!has)
         {
-            _visitor.AuditRefusal($"needs {right}");
-            throw new KeyProblem(ProblemCodes.Forbidden, $"user '{_visitor.User.Name}' lacks {right}");
+            _identity.AuditRefusal($"needs {right}");
+            throw new KeyProblem(ProblemCodes.Forbidden, $"user '{_identity.User.Name}' lacks {right}");
         }
     }
 

@@ -55,7 +55,7 @@ internal sealed class GatheredPoints(
 
         List<Measurement> Add(IEnumerable<int> asked, bool isOptional)
         {
-            using var gathering = ask(Questions.Of(policies, named), asked, isOptional);
+            using var gathering = ask(QueryMessages.Of(policies, named), asked, isOptional);
             while (gathering.Next(lane => !lane.IsWhole) is { } part)
             {
                 if (part is Part.Schema schema)
@@ -98,7 +98,7 @@ internal sealed class GatheredPoints(
                 var condition = same.First().Condition;
                 var range = TimeRange.Split(TimeConditions.Divide(condition).Times, new Folding(null, null)).Range;
                 using var gathering =
-                    ask(Questions.Of(some, condition, kind, keys), ShardsOf(some, condition, range), false);
+                    ask(QueryMessages.Of(some, condition, kind, keys), ShardsOf(some, condition, range), false);
                 while (gathering.Next(lane => !lane.IsWhole) is { } part)
                 {
                     if (part is Part.Tagged tagged)
@@ -148,7 +148,7 @@ internal sealed class GatheredPoints(
             : request.Measurements.OrderBy(measurement => measurement.Name, StringComparer.Ordinal);
         foreach (var some in Slices(byName))
         {
-            var question = Questions.Of(request with { Measurements = some });
+            var question = QueryMessages.Of(request with { Measurements = some });
             question.Groups.ByTime = StreamsPoints
                 && request is { Paging: { Limit: 0, Offset: 0 }, Reads: [{ Request.HasDriver: false }] };
             using var gathering = ask(question, ShardsOf(request with { Measurements = some }), false);

@@ -17,7 +17,7 @@ public sealed class Gatherer : IDisposable
     private readonly Func<ShardRouter> _router;
     private readonly Func<bool> _hasCaughtUp;
     private readonly Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> _open;
-    private readonly Absences _absences;
+    private readonly UnreachableNodes _unreachable;
     private readonly QuestionService? _service;
 
     /// <param name="store">This node's points.</param>
@@ -31,7 +31,7 @@ public sealed class Gatherer : IDisposable
         ArgumentNullException.ThrowIfNull(limits);
         (_time, Running) = (time, new RunningQueries(time) { Node = NodeAmongOthers });
         var answers = new PartAnswers(store, limits, hasCaughtUp) { Running = Running };
-        (_router, _hasCaughtUp, _absences) = (router, hasCaughtUp, new Absences(time));
+        (_router, _hasCaughtUp, _unreachable) = (router, hasCaughtUp, new UnreachableNodes(time));
         _open = (node, question, news, stop) => node == router().Self
             ? new LocalParts(answers.Answer(question, stop))
             : new RemoteParts((asked, take, ended) => CallAsync(node, asked, take, ended), question, news, stop);
@@ -49,7 +49,7 @@ public sealed class Gatherer : IDisposable
     /// <param name="time">The clock.</param>
     internal Gatherer(Func<ShardRouter> router, Func<bool> hasCaughtUp, Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> open, TimeProvider time)
     {
-        (_router, _hasCaughtUp, _open, _absences, Handlers) = (router, hasCaughtUp, open, new Absences(time), []);
+        (_router, _hasCaughtUp, _open, _unreachable, Handlers) = (router, hasCaughtUp, open, new UnreachableNodes(time), []);
         (_time, Running) = (time, new RunningQueries(time) { Node = NodeAmongOthers });
     }
 
@@ -62,8 +62,8 @@ public sealed class Gatherer : IDisposable
     /// <summary>Whether other nodes may be sent time in a condition, and be asked about their queries.</summary>
     internal Func<bool> HasQueryControl { get; init; } = static () => false;
 
-    /// <inheritdoc cref="Absences.IsCutOff"/>
-    internal Func<NodeId, bool> IsCutOff { get => _absences.IsCutOff; init => _absences.IsCutOff = value; }
+    /// <inheritdoc cref="UnreachableNodes.IsCutOff"/>
+    internal Func<NodeId, bool> IsCutOff { get => _unreachable.IsCutOff; init => _unreachable.IsCutOff = value; }
 
     /// <summary>The queries that this node coordinates.</summary>
     internal RunningQueries Running { get; }
@@ -83,7 +83,7 @@ public sealed class Gatherer : IDisposable
             return null;
         }
 
-        var owners = new OwnerChoice(_router, _absences) { NeedsCaughtUp = needsCaughtUp };
+        var owners = new OwnerChoice(_router, _unreachable) { NeedsCaughtUp = needsCaughtUp };
         return new GatheredPoints(reader, budget, map.Placement, owners, (question, shards, isOptional) =>
         {
             question.Placement = PlacementCodec.Describe(map.Placement);

@@ -6,15 +6,15 @@ namespace Trefoil.TimeSeries.Gather;
 
 /// <summary>Chooses for each shard whom to ask: its primary, and when that fails its replicas in turn. Remembers for one query who did.</summary>
 /// <param name="router">Who keeps what. Asked anew each time: an owner may have been replaced since.</param>
-/// <param name="absences">Nodes that lately did not answer other queries: they are asked last.</param>
-internal sealed class OwnerChoice(Func<ShardRouter> router, Absences absences)
+/// <param name="unreachable">Nodes that lately did not answer other queries: they are asked last.</param>
+internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unreachable)
 {
     private readonly SortedDictionary<NodeId, string> _failures = [];
     private readonly SortedSet<NodeId> _behind = [];
 
     /// <summary>The shard is not offline, and has an owner that has not failed lately.</summary>
     public bool IsLikelyReadable(int id) => router().Shards[id] is { TakesReads: true } shard
-        && shard.Owners.Any(owner => !_failures.ContainsKey(owner) && !absences.Has(owner));
+        && shard.Owners.Any(owner => !_failures.ContainsKey(owner) && !unreachable.Has(owner));
 
     /// <summary>The nodes to ask, each with its shards.</summary>
     /// <exception cref="QueryFailure">A shard has nobody left.</exception>
@@ -29,7 +29,7 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, Absences absences)
                 throw new QueryFailure($"shard {id} is offline: try again later");
             }
 
-            var living = shard.Owners.Where(owner => !_failures.ContainsKey(owner)).OrderBy(owner => absences.Has(owner) ? 2 : _behind.Contains(owner) ? 1 : 0).ToList();
+            var living = shard.Owners.Where(owner => !_failures.ContainsKey(owner)).OrderBy(owner => unreachable.Has(owner) ? 2 : _behind.Contains(owner) ? 1 : 0).ToList();
             if (living.Count == 0)
             {
                 throw new QueryFailure($"shard {id} is unavailable, no owner responds: {string.Join("; ", shard.Owners.Select(owner => $"{NameOf(owner)}: {_failures[owner]}"))}");
@@ -60,7 +60,7 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, Absences absences)
     public void Fail(NodeId node, string reason)
     {
         _failures.TryAdd(node, reason);
-        absences.Add(node);
+        unreachable.Add(node);
     }
 
     public string NameOf(NodeId node) => router().Find(node)?.Name ?? node.ToString();

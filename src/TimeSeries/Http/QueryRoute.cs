@@ -37,7 +37,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     }
 
     /// <summary>Answers; or gives the refusal, if the question cannot be read.</summary>
-    public async Task<Refusal?> AnswerAsync(HttpContext context, Visitor visitor)
+    public async Task<Refusal?> AnswerAsync(HttpContext context, RequestIdentity identity)
     {
         var held = 0L;
         void Hold(long length)
@@ -56,8 +56,8 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
             Hold(Math.Min(context.Request.ContentLength ?? (hasBody ? GuessedBodyBytes : 0), MaxFormBytes) / 4);
             var parameters = await ParametersAsync(context.Request, context.RequestAborted);
             Hold(parameters.Json?.Length ?? parameters["q"].Length + parameters["params"].Length);
-            var places = visitor.User.IsAdmin && IsControl(parameters) ? _controlPlaces : _places;
-            return await InPlaceAsync(context, stop => RunAsync(context, visitor, parameters, stop), places);
+            var places = identity.User.IsAdmin && IsControl(parameters) ? _controlPlaces : _places;
+            return await InPlaceAsync(context, stop => RunAsync(context, identity, parameters, stop), places);
         }
         finally
         {
@@ -121,7 +121,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     }
 
     private async Task<Refusal?> RunAsync(
-        HttpContext context, Visitor visitor, QueryParameters parameters, CancellationToken stop)
+        HttpContext context, RequestIdentity identity, QueryParameters parameters, CancellationToken stop)
     {
         var (statements, text, refusal) = parameters.Json is { } json ? Read(json) : Read(parameters);
         if (refusal is not null)
@@ -136,7 +136,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         }
 
         var database = parameters["db"];
-        if (StatementRights.Check(visitor, statements, database) is { } forbidden)
+        if (StatementRights.Check(identity, statements, database) is { } forbidden)
         {
             return forbidden;
         }
@@ -152,8 +152,8 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
             IsLocal = parameters["local"] == "true",
             Text = StatementRights.Shown(statements, text),
             ShowsDatabase = database =>
-                visitor.User.MayOnDatabase(Rights.Read, database) || visitor.User.MayOnDatabase(Rights.Write, database),
-            Users = new UserStatements(visitor.Access, service.Store).RunAsync,
+                identity.User.MayOnDatabase(Rights.Read, database) || identity.User.MayOnDatabase(Rights.Write, database),
+            Users = new UserStatements(identity.Access, service.Store).RunAsync,
         };
 
         var response = context.Response;

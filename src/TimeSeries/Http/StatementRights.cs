@@ -9,20 +9,20 @@ namespace Trefoil.TimeSeries.Http;
 internal static class StatementRights
 {
     /// <summary>The refusal, if any. Audits it, or else the admin statements that change something.</summary>
-    public static Refusal? Check(Visitor visitor, IReadOnlyList<Statement> statements, string database)
+    public static Refusal? Check(RequestIdentity identity, IReadOnlyList<Statement> statements, string database)
     {
-        if (visitor.IsForeign && !statements.All(RepeatedRequests.Reads))
+        if (identity.IsForeign && !statements.All(RepeatedRequests.Reads))
         {
-            visitor.AuditRefusal("foreign origin");
+            identity.AuditRefusal("foreign origin");
             return new(StatusCodes.Status403Forbidden, Denial.ForeignOrigin.Detail);
         }
 
-        var user = visitor.User;
+        var user = identity.User;
         foreach (var statement in user.IsAdmin ? [] : statements)
         {
             if (Lack(user, statement, database) is { } lack)
             {
-                visitor.AuditRefusal($"{NameOf(statement)} requires {lack}");
+                identity.AuditRefusal($"{NameOf(statement)} requires {lack}");
                 return new(StatusCodes.Status403Forbidden, $"error authorizing query: {user.Name} not authorized to "
                     + $"execute statement '{NameOf(statement)}', requires {lack}");
             }
@@ -32,7 +32,7 @@ internal static class StatementRights
         {
             if (!RepeatedRequests.Reads(statement))
             {
-                visitor.AuditAdmin(NameOf(statement));
+                identity.AuditAdmin(NameOf(statement));
             }
         }
 

@@ -148,9 +148,9 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         };
     }
 
-    async Task IHttpApi.HandleAsync(HttpContext context, Visitor visitor)
+    async Task IHttpApi.HandleAsync(HttpContext context, RequestIdentity identity)
     {
-        if (await DispatchAsync(context, visitor, context.Request.Path.Value ?? "") is { } refusal)
+        if (await DispatchAsync(context, identity, context.Request.Path.Value ?? "") is { } refusal)
         {
             await RefuseAsync(context, refusal);
         }
@@ -201,7 +201,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         };
     }
 
-    private async Task<Refusal?> DispatchAsync(HttpContext context, Visitor visitor, string path)
+    private async Task<Refusal?> DispatchAsync(HttpContext context, RequestIdentity identity, string path)
     {
         if (!Routes.TryGetValue(path, out var route))
         {
@@ -240,7 +240,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         if (path is "/query" or RemoteReadRoute.Path)
         {
             return await (path == "/query"
-                ? opened.Query.AnswerAsync(context, visitor)
+                ? opened.Query.AnswerAsync(context, identity)
                 : opened.Query.ReadSamplesAsync(context));
         }
 

@@ -12,7 +12,7 @@ namespace Trefoil.TimeSeries.Store;
 /// <param name="said">Puts a change into the words that all nodes are told.</param>
 /// <param name="planner">Finds the points of a deletion.</param>
 /// <param name="apply">Logs records, makes them true, and stores points again that went with others.</param>
-internal sealed class AgreedSchema(Catalog catalog, SaidChange said, ChangePlanner planner, Action<List<CatalogRecord>, IReadOnlyList<VersionedPoints>, HybridTime> apply)
+internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangePlanner planner, Action<List<CatalogRecord>, IReadOnlyList<VersionedPoints>, HybridTime> apply)
 {
     private readonly List<ReplacedType> _replaced = []; // by the records that are taken in now
     private long _rules;

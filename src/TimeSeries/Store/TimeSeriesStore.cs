@@ -30,7 +30,7 @@ public sealed class TimeSeriesStore : IDisposable
     private readonly Catalog _catalog;
     private readonly ChangePlanner _planner;
     private readonly ShardDigests _digests;
-    private readonly SaidChange _said;
+    private readonly SchemaMutation _said;
     private readonly AgreedSchema _agreed;
     private Generations _generations;
     private ulong _visible;
@@ -42,7 +42,7 @@ public sealed class TimeSeriesStore : IDisposable
         (_wal, _ordered, _options, _records, _catalog) = (wal, ordered, options, records, records.Catalog);
         _planner = new ChangePlanner(_catalog, () => Read(_wal.NextLsn, null));
         _digests = new ShardDigests(records.Touched);
-        _said = new SaidChange(_catalog, _planner, _options.MaxFieldsPerMeasurement);
+        _said = new SchemaMutation(_catalog, _planner, _options.MaxFieldsPerMeasurement);
         _agreed = new AgreedSchema(_catalog, _said, _planner, Apply);
         _generations = new Generations(records.Heads, null);
         _visible = wal.NextLsn - 1;

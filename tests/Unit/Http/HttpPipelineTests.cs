@@ -93,7 +93,7 @@ public sealed class HttpPipelineTests
 
         public Task DenyAsync(HttpContext context, Denial denial) => RefuseAsync(context, 403, denial.Detail);
 
-        public async Task HandleAsync(HttpContext context, Visitor visitor)
+        public async Task HandleAsync(HttpContext context, RequestIdentity identity)
         {
             await context.Request.Body.CopyToAsync(Stream.Null);
             await handle(context);

@@ -9,7 +9,7 @@ internal static class ClusterLook
     /// <summary>A picture; a failure only if <paramref name="seed"/> itself does not answer.</summary>
     public static async Task<(ClusterView? View, CliFailure? Failure)> AtAsync(NodeCalls calls, HostPort seed, CancellationToken cancellation)
     {
-        var (first, failure) = await AskAsync(calls, seed, Patience.Reply, cancellation);
+        var (first, failure) = await AskAsync(calls, seed, Timeouts.Reply, cancellation);
         if (first is null)
         {
             return (null, failure!.ExitCode == ExitCodes.Unreachable
@@ -21,7 +21,7 @@ internal static class ClusterLook
         var failures = new Dictionary<string, string>(StringComparer.Ordinal);
         var others = first.Nodes.Where(line => !line.IsMyself).ToList();
         var patience = calls.LookPatience;
-        var glance = Patience.Glance < patience ? Patience.Glance : patience;
+        var glance = Timeouts.Glance < patience ? Timeouts.Glance : patience;
         var answers = await Task.WhenAll(others.Select(line =>
             AskAsync(calls, line.Address, line.IsDead ? glance : patience, cancellation)));
         foreach (var (line, answer) in others.Zip(answers))

@@ -11,7 +11,7 @@ namespace Trefoil.Cli.Cluster.Calls;
 internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsyncDisposable
 {
     /// <summary>A change waits for a majority, perhaps through an election, before it is answered.</summary>
-    private static readonly TimeSpan ToChange = 2 * Patience.Reply;
+    private static readonly TimeSpan ToChange = 2 * Timeouts.Reply;
 
     /// <summary>In a hurry, all questions together get the first, and a late one still gets the second.</summary>
     private static readonly TimeSpan HurriedTotal = TimeSpan.FromSeconds(3), HurriedLeast = TimeSpan.FromSeconds(1);
@@ -22,14 +22,14 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
     private const int MaxAttempts = 3;
     private const string LostCode = "CONNECTIONLOST";
     private readonly ConnectionPool _connections =
-        new(access.Options with { ConnectTimeout = Patience.Reply, IsLocal = true }, time);
+        new(access.Options with { ConnectTimeout = Timeouts.Reply, IsLocal = true }, time);
 
     private long? _hurriedAt;
 
     public TimeProvider Time => time;
 
     /// <summary>How long the reply to a question that is asked now may take.</summary>
-    public TimeSpan LookPatience => _hurriedAt is not { } began ? Patience.Reply
+    public TimeSpan LookPatience => _hurriedAt is not { } began ? Timeouts.Reply
         : HurriedTotal - time.GetElapsedTime(began) is var left && left > HurriedLeast ? left
         : HurriedLeast;
 

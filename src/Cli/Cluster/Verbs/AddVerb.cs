@@ -84,7 +84,7 @@ internal static class AddVerb
         }
 
         return await session.TellAsync(session.Seed, cancellation, "CLUSTER", "MEET", address.Host, Say.Number(address.Port))
-            ?? (await session.UntilAsync($"{session.Seed} to meet {address}", Patience.Progress, seen => Joining.MissingMember(seen, node.Id), cancellation)).Failure
+            ?? (await session.UntilAsync($"{session.Seed} to meet {address}", Timeouts.Progress, seen => MembershipChecks.MissingMember(seen, node.Id), cancellation)).Failure
             ?? await ResultAsync(session, "meet", node.Id, address, $"{address} and {session.Seed} are in one cluster");
     }
 
@@ -106,7 +106,7 @@ internal static class AddVerb
             return refused;
         }
 
-        var (_, failure) = await session.UntilAsync($"{address} to join", Patience.Progress, seen => Joining.MissingMember(seen, id), cancellation);
+        var (_, failure) = await session.UntilAsync($"{address} to join", Timeouts.Progress, seen => MembershipChecks.MissingMember(seen, id), cancellation);
         if (failure is null)
         {
             await session.SayAsync($"{address} is a member, and every node knows it");
@@ -123,7 +123,7 @@ internal static class AddVerb
         }
 
         await session.SayAsync($"{address} copies {primary.Address}");
-        return (await session.UntilAsync($"{address} to replicate {primary.Address}", ToCopy, seen => Joining.MissingReplica(seen, node.Id, primary.Id), cancellation)).Failure;
+        return (await session.UntilAsync($"{address} to replicate {primary.Address}", ToCopy, seen => MembershipChecks.MissingReplica(seen, node.Id, primary.Id), cancellation)).Failure;
     }
 
     private static (MemberView? Primary, string? Problem) PrimaryFor(ClusterView view, NodeReport node, string? replicaOf)

@@ -123,7 +123,7 @@ internal static class LeaveVerbs
     public static async Task<CliFailure?> StrikeAsync(ClusterSession session, MemberView node, CancellationToken cancellation) =>
         await session.TellAsync(session.Seed, cancellation, "CLUSTER", "FORGET", node.Id)
         ?? (await session.UntilAsync(
-            $"{node.Address} to leave", ToLeave, seen => Joining.StillMember(seen, node.Id), cancellation)).Failure;
+            $"{node.Address} to leave", ToLeave, seen => MembershipChecks.StillMember(seen, node.Id), cancellation)).Failure;
 
     private static CliFailure? CannotLeave(ClusterView view, MemberView node) =>
         view.Members.Count == 1 ? CliFailure.Failed($"{node.Address} is the only node of its cluster. Nothing was changed.")
@@ -145,7 +145,7 @@ internal static class LeaveVerbs
     {
         await session.SayAsync($"{orphan.Address} becomes a replica of {primary.Address}");
         return await session.TellAsync(orphan.Address, cancellation, "CLUSTER", "REPLICATE", primary.Id)
-            ?? (await session.UntilAsync($"{orphan.Address} to replicate {primary.Address}", ToCopy, seen => Joining.MissingReplica(seen, orphan.Id, primary.Id), cancellation)).Failure;
+            ?? (await session.UntilAsync($"{orphan.Address} to replicate {primary.Address}", ToCopy, seen => MembershipChecks.MissingReplica(seen, orphan.Id, primary.Id), cancellation)).Failure;
     }
 
     /// <summary>As redis-cli does it: SOFT keeps the node's id. One that is still emptying slots that moved away is asked again.</summary>

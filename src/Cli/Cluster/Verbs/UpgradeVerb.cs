@@ -53,7 +53,7 @@ internal static class UpgradeVerb
 
         // An older node may have joined between the check and the commit. None can join after it.
         var (view, failure) = await session.UntilAsync(
-            "the upgrade", 2 * Patience.Reply, seen => seen.Level >= level ? null : "no node shows it", cancellation);
+            "the upgrade", 2 * Timeouts.Reply, seen => seen.Level >= level ? null : "no node shows it", cancellation);
         return view is null ? failure
             : await CheckAsync(session, view, level, cancellation) is { } unfit
                 ? unfit with { Message = $"the cluster is now at feature level {level}, but {unfit.Message}" }

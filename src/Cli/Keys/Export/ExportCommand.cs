@@ -96,7 +96,7 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
     private async Task ReceiveAsync(CancellationToken cancellation)
     {
         // This link explains a refused login in the terms of this verb's options.
-        await using (var link = new ClusterLink(access.Node, access.Options with { ConnectTimeout = Patience.Reply }, time))
+        await using (var link = new ClusterLink(access.Node, access.Options with { ConnectTimeout = Timeouts.Reply }, time))
         {
             if ((await link.ConnectAsync(access.Node, cancellation)
                 ?? ServerAccess.Explain(access.Node, (await link.AskAsync(new("INFO", "cluster"), cancellation)).Text ?? ""))

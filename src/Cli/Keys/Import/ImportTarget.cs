@@ -17,7 +17,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
     private const string Aborted = "EXECABORT Transaction discarded because of: ";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Silence = 2 * Patience.Reply;
+    private static readonly TimeSpan Silence = 2 * Timeouts.Reply;
     private static readonly string[] NotRun =
         ["UNREACHABLE", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "BUSY", "NOREPLICAS", "READONLY", "MASTERDOWN"];
 
@@ -46,7 +46,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
             throw new ImportStopped($"no node of {access.Node} serves slots. Run `trefoil cluster check`.");
         }
 
-        var options = access.Options with { IsLocal = true, ConnectTimeout = Patience.Reply };
+        var options = access.Options with { IsLocal = true, ConnectTimeout = Timeouts.Reply };
         await using var local = new ClusterLink(access.Node, options, time);
         if (!isGateway && await local.ConnectAsync(access.Node, cancellation) is null)
         {
@@ -108,10 +108,10 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
                 return;
             }
 
-            if (time.GetElapsedTime(start) > Patience.Progress)
+            if (time.GetElapsedTime(start) > Timeouts.Progress)
             {
                 throw new ImportStopped(CliFailure.Unreachable(
-                    $"the target took no writes for {Patience.Progress.TotalSeconds:0} s: {Screen.Safe(_problem)}"));
+                    $"the target took no writes for {Timeouts.Progress.TotalSeconds:0} s: {Screen.Safe(_problem)}"));
             }
 
             await Task.Delay(Pause * Math.Min(round, 10), time, cancellation);
@@ -160,7 +160,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
             await closed.DisposeAsync();
         }
 
-        var options = access.Options with { Database = to.Database, ConnectTimeout = Patience.Reply / 3 };
+        var options = access.Options with { Database = to.Database, ConnectTimeout = Timeouts.Reply / 3 };
         var (connection, why) = await RespConnection.OpenAsync(to.Node, options, time, null, cancellation);
         cancellation.ThrowIfCancellationRequested();
         if (connection is not null)
@@ -182,7 +182,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
     private async Task<byte[][]> SendAsync(
         RespConnection connection, List<RespCommand> commands, CancellationToken cancellation)
     {
-        using var watch = time.CreateTimer(_ => connection.EndIfSilent(Silence), null, Silence, Patience.Glance);
+        using var watch = time.CreateTimer(_ => connection.EndIfSilent(Silence), null, Silence, Timeouts.Glance);
         var replies = await connection.ExchangeAsync(commands, cancellation);
         if (!connection.IsOpen)
         {

@@ -66,12 +66,12 @@ internal sealed class Recopier(
         {
             for (var start = time.GetTimestamp(); !TryCopy(chunk, cancellation);)
             {
-                if (time.GetElapsedTime(start) > Patience.Progress)
+                if (time.GetElapsedTime(start) > Timeouts.Progress)
                 {
                     throw new ImportStopped(SourceCalls.Explain(source.Node, source.Failure));
                 }
 
-                Task.Delay(Patience.Glance / 4, time, cancellation).GetAwaiter().GetResult();
+                Task.Delay(Timeouts.Glance / 4, time, cancellation).GetAwaiter().GetResult();
             }
         }
 

@@ -125,7 +125,7 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
 
     private async Task ResumeAsync(CancellationToken cancellation)
     {
-        for (var start = time.GetTimestamp(); time.GetElapsedTime(start) < Patience.Progress;)
+        for (var start = time.GetTimestamp(); time.GetElapsedTime(start) < Timeouts.Progress;)
         {
             var answer = (await OpenAsync(new("PSYNC", _id, Say.Number(Received + 1)), cancellation))?.Split(' ');
             if (answer is ["+CONTINUE", ..])
@@ -157,7 +157,7 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
         string? answer = null;
         foreach (var command in commands)
         {
-            answer = _socket is not null && await _socket.SendAsync(command, Patience.Reply, cancellation)
+            answer = _socket is not null && await _socket.SendAsync(command, Timeouts.Reply, cancellation)
                 ? await ReadLineAsync(cancellation)
                 : null;
         }

@@ -49,7 +49,7 @@ internal sealed class SourceCalls(HostPort node, ClusterClientOptions login, Tim
         HostPort node, ClusterClientOptions login, TimeProvider time, CancellationToken cancellation)
     {
         var socket = new RespSocket(time, login.Dialer) { User = login.User };
-        if (await socket.DialAsync(node, Patience.Reply / 3, cancellation, login.Password()))
+        if (await socket.DialAsync(node, Timeouts.Reply / 3, cancellation, login.Password()))
         {
             return (socket, "");
         }
@@ -100,13 +100,13 @@ internal sealed class SourceCalls(HostPort node, ClusterClientOptions login, Tim
         }
 
         return _socket is not null
-            && (await _socket.SendAsync(writer.WrittenMemory, Patience.Reply, cancellation) || Lose(cancellation));
+            && (await _socket.SendAsync(writer.WrittenMemory, Timeouts.Reply, cancellation) || Lose(cancellation));
     }
 
     /// <summary>The next reply; null if the connection has ended.</summary>
     public async Task<RespReply?> ReceiveAsync(CancellationToken cancellation)
     {
-        var reply = _socket is null ? null : await _socket.ReceiveAsync(2 * Patience.Reply, cancellation);
+        var reply = _socket is null ? null : await _socket.ReceiveAsync(2 * Timeouts.Reply, cancellation);
         _ = reply is null && Lose(cancellation);
         return reply;
     }

@@ -7,23 +7,23 @@ internal static class BlockingPops
 {
     public static IEnumerable<CommandBinding> Bindings =>
     [
-        new("blpop", context => PopFirst(context, new ListTaking(fromHead: true))),
-        new("brpop", context => PopFirst(context, new ListTaking(fromHead: false))),
-        new("bzpopmin", context => PopFirst(context, new SortedSetTaking(lowest: true))),
-        new("bzpopmax", context => PopFirst(context, new SortedSetTaking(lowest: false))),
+        new("blpop", context => PopFirst(context, new ListPop(fromHead: true))),
+        new("brpop", context => PopFirst(context, new ListPop(fromHead: false))),
+        new("bzpopmin", context => PopFirst(context, new SortedSetPop(lowest: true))),
+        new("bzpopmax", context => PopFirst(context, new SortedSetPop(lowest: false))),
         new("blmove", BLMove),
-        new("brpoplpush", context => Pop(context, 1, 1, 3, new MoveTaking(context[2].ToArray(), fromHead: false, toHead: true))),
+        new("brpoplpush", context => Pop(context, 1, 1, 3, new ListMove(context[2].ToArray(), fromHead: false, toHead: true))),
         new("blmpop", BLMPop),
         new("bzmpop", BZMPop),
     ];
 
-    private static void PopFirst(CommandContext context, Taking taking) => Pop(context, 1, context.Count - 2, context.Count - 1, taking);
+    private static void PopFirst(CommandContext context, PopOperation operation) => Pop(context, 1, context.Count - 2, context.Count - 1, operation);
 
     private static void BLMove(CommandContext context)
     {
         if (ListPops.TryEnd(context, 3, out var fromHead) && ListPops.TryEnd(context, 4, out var toHead))
         {
-            Pop(context, 1, 1, 5, new MoveTaking(context[2].ToArray(), fromHead, toHead));
+            Pop(context, 1, 1, 5, new ListMove(context[2].ToArray(), fromHead, toHead));
         }
     }
 
@@ -31,7 +31,7 @@ internal static class BlockingPops
     {
         if (ListPops.TryManyKeys(context, 2, out var keys, out var fromHead, out var count))
         {
-            Pop(context, 3, keys, 1, new ListTaking(fromHead, count));
+            Pop(context, 3, keys, 1, new ListPop(fromHead, count));
         }
     }
 
@@ -39,12 +39,12 @@ internal static class BlockingPops
     {
         if (SortedSetPops.TryManyKeys(context, 2, out var keys, out var lowest, out var count))
         {
-            Pop(context, 3, keys, 1, new SortedSetTaking(lowest, count));
+            Pop(context, 3, keys, 1, new SortedSetPop(lowest, count));
         }
     }
 
     /// <summary>Takes from the first of the keys that holds something; where none does, waits: registered under the same lock, so that no push is missed.</summary>
-    private static void Pop(CommandContext context, int firstKey, int keyCount, int timeoutAt, Taking taking)
+    private static void Pop(CommandContext context, int firstKey, int keyCount, int timeoutAt, PopOperation operation)
     {
         if (!BlockingTimeout.TryReadSeconds(context, timeoutAt, out var timeout))
         {
@@ -60,9 +60,9 @@ internal static class BlockingPops
                 continue;
             }
 
-            if (taking.Fits(entry))
+            if (operation.Fits(entry))
             {
-                taking.Take(table, context[i], entry, taking.Target is null ? table : context.Table(2), context.Reply, context.NowMs);
+                operation.Take(table, context[i], entry, operation.Target is null ? table : context.Table(2), context.Reply, context.NowMs);
             }
             else
             {
@@ -74,7 +74,7 @@ internal static class BlockingPops
 
         if (!context.IsAlone())
         {
-            taking.Nothing(context.Reply);
+            operation.Nothing(context.Reply);
             return;
         }
 
@@ -84,6 +84,6 @@ internal static class BlockingPops
             keys[i] = context[firstKey + i].ToArray();
         }
 
-        new BlockedPop(context.Client, keys, taking).Wait(timeout);
+        new BlockedPop(context.Client, keys, operation).Wait(timeout);
     }
 }

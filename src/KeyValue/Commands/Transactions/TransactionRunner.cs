@@ -213,7 +213,7 @@ internal sealed class TransactionRunner(KeyValueServer server, Router router, Ad
             return false;
         }
 
-        if ((run.IsStandalone && !context.Locks!.IsAtomic ? Joining.NowSharded : run.Writes ? server.Cluster.RefusalReason : null)
+        if ((run.IsStandalone && !context.Locks!.IsAtomic ? NestedRouter.NowSharded : run.Writes ? server.Cluster.RefusalReason : null)
             is { } reason)
         {
             context.Reply.Error($"EXECABORT Transaction discarded because of: {reason}");

@@ -138,7 +138,7 @@ public sealed class UpstreamTests
     [Fact]
     public void A_client_may_make_twice_as_many_requests_at_once_as_in_a_second_and_others_do_not_notice()
     {
-        var allowances = new Allowances(perSecond: 5);
+        var allowances = new RateLimiter(perSecond: 5);
         for (var left = 9; left >= 0; left--)
         {
             var allowance = allowances.Take("greedy", At(0));

@@ -292,7 +292,7 @@ public sealed class ContinuousQueryTests
     {
         using var world = Store.SeriesWorld.Open();
 
-        var results = Enumerable.Range(0, SaidChange.MaxQueries + 1)
+        var results = Enumerable.Range(0, SchemaMutation.MaxQueries + 1)
             .Select(i => world.Store.Stage(new StoreChange.CreateQuery("db", $"{i}", "", 0), default)).ToList();
 
         Assert.Same(results[^1], Assert.Single(results.OfType<ChangeResult.Refused>()));

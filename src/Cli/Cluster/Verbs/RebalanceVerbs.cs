@@ -5,7 +5,7 @@ using Trefoil.Node.Overview.Picture;
 namespace Trefoil.Cli.Cluster.Verbs;
 
 /// <summary><c>rebalance</c>: all primaries level. <c>drain NODE</c>: one primary empty, the others as level as that makes them.</summary>
-internal static class LevelVerbs
+internal static class RebalanceVerbs
 {
     public static Task<CliFailure?> RebalanceAsync(
         ClusterSession session, IReadOnlyList<(string Node, double Weight)> weights, double threshold, MoveLimits limits, CancellationToken cancellation) =>

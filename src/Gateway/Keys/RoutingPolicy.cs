@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Commands.Streams;
 namespace Trefoil.Gateway.Keys;
 
 /// <summary>What a gateway does with a command.</summary>
-internal enum Treatment
+internal enum RoutingPolicy
 {
     /// <summary>Only a node can answer it, or only for itself.</summary>
     Refused,
@@ -43,27 +43,27 @@ internal enum Treatment
     ShardSubscription,
 }
 
-/// <summary>Each command's treatment, from its row: the field <c>gateway</c>, or else its keys, flags and tips.</summary>
-internal sealed class Treatments
+/// <summary>Each command's policy, from its row: the field <c>gateway</c>, or else its keys, flags and tips.</summary>
+internal sealed class RoutingPolicies
 {
     private readonly CommandTable _table = CommandTable.Served();
-    private readonly Dictionary<CommandSpec, Treatment> _treatments;
+    private readonly Dictionary<CommandSpec, RoutingPolicy> _policies;
 
-    public Treatments() => _treatments = _table.All.ToDictionary(spec => spec, Classify);
+    public RoutingPolicies() => _policies = _table.All.ToDictionary(spec => spec, Classify);
 
     /// <summary>Of every command and subcommand.</summary>
-    public IReadOnlyDictionary<CommandSpec, Treatment> All => _treatments;
+    public IReadOnlyDictionary<CommandSpec, RoutingPolicy> All => _policies;
 
-    public Treatment this[CommandSpec spec] => _treatments[spec];
+    public RoutingPolicy this[CommandSpec spec] => _policies[spec];
 
     /// <summary>Of one call. A stream read without BLOCK needs no connection of its own.</summary>
-    public Treatment Of(CommandSpec spec, CommandArguments words)
+    public RoutingPolicy Of(CommandSpec spec, CommandArguments words)
     {
-        var treatment = _treatments[spec];
-        return treatment == Treatment.Waiting && spec.Group == "stream"
+        var policy = _policies[spec];
+        return policy == RoutingPolicy.Waiting && spec.Group == "stream"
             && ReadOptions.Scan(words, 0, out var blocks) > 0 && !blocks
-            ? Treatment.ByKey
-            : treatment;
+            ? RoutingPolicy.ByKey
+            : policy;
     }
 
     /// <summary>The command or subcommand; null if no node has it, or not with so many arguments: a node says so best.</summary>
@@ -78,16 +78,16 @@ internal sealed class Treatments
         return spec?.AcceptsArity(words.Count) == true ? spec : null;
     }
 
-    /// <summary>How the replies to the pieces of a <see cref="Treatment.ByEachKey"/> command become one.</summary>
-    public static Joining JoiningOf(CommandSpec spec) =>
-        spec.Tips.Contains("response_policy:agg_sum") ? Joining.Sum
-        : spec.Tips.Contains("response_policy:all_succeeded") ? Joining.AllSucceeded
-        : Joining.Elements;
+    /// <summary>How the replies to the pieces of a <see cref="RoutingPolicy.ByEachKey"/> command become one.</summary>
+    public static ResponsePolicy ResponsePolicyOf(CommandSpec spec) =>
+        spec.Tips.Contains("response_policy:agg_sum") ? ResponsePolicy.Sum
+        : spec.Tips.Contains("response_policy:all_succeeded") ? ResponsePolicy.AllSucceeded
+        : ResponsePolicy.Elements;
 
-    private static Treatment Classify(CommandSpec spec) =>
-        spec.GatewayPolicy.Length > 0 ? Enum.Parse<Treatment>(spec.GatewayPolicy, ignoreCase: true)
-        : spec.KeySpecs.Count == 0 ? Treatment.Refused
-        : spec.Has(CommandFlags.Blocking) ? Treatment.Waiting
-        : spec.Tips.Contains("request_policy:multi_shard") ? Treatment.ByEachKey
-        : Treatment.ByKey;
+    private static RoutingPolicy Classify(CommandSpec spec) =>
+        spec.GatewayPolicy.Length > 0 ? Enum.Parse<RoutingPolicy>(spec.GatewayPolicy, ignoreCase: true)
+        : spec.KeySpecs.Count == 0 ? RoutingPolicy.Refused
+        : spec.Has(CommandFlags.Blocking) ? RoutingPolicy.Waiting
+        : spec.Tips.Contains("request_policy:multi_shard") ? RoutingPolicy.ByEachKey
+        : RoutingPolicy.ByKey;
 }

@@ -5,7 +5,7 @@ using Trefoil.Security;
 namespace Trefoil.Http;
 
 /// <summary>The client of one request, as <see cref="HttpGuard"/> found it.</summary>
-internal sealed class Visitor
+internal sealed class RequestIdentity
 {
     /// <summary>
     /// From nodes and gateways: their proof, 1 if a rate limit counted the request, its address, and perhaps a voucher.
@@ -17,7 +17,7 @@ internal sealed class Visitor
 
     private readonly string _method;
 
-    public Visitor(HttpContext context, RouteRule rule, AccessControl access, TrustedProxies? proxies = null)
+    public RequestIdentity(HttpContext context, RouteRule rule, AccessControl access, TrustedProxies? proxies = null)
     {
         (_method, Rule, Access) = (context.Request.Method, rule, access);
         Address = proxies?.ClientOf(context) ?? context.Connection.RemoteIpAddress;

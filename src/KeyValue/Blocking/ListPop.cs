@@ -6,7 +6,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Blocking;
 
 /// <summary>One element of a list with its key (BLPOP, BRPOP), or up to <paramref name="count"/> as an array (BLMPOP).</summary>
-internal sealed class ListTaking(bool fromHead, long? count = null) : Taking
+internal sealed class ListPop(bool fromHead, long? count = null) : PopOperation
 {
     /// <inheritdoc/>
     public override bool Fits(KeyEntry entry) => entry.List is not null;
@@ -29,7 +29,7 @@ internal sealed class ListTaking(bool fromHead, long? count = null) : Taking
 }
 
 /// <summary>One element of a list, put into another one (BLMOVE, BRPOPLPUSH).</summary>
-internal sealed class MoveTaking(byte[] target, bool fromHead, bool toHead) : Taking
+internal sealed class ListMove(byte[] target, bool fromHead, bool toHead) : PopOperation
 {
     /// <inheritdoc/>
     public override byte[] Target => target;

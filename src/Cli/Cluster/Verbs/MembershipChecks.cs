@@ -3,7 +3,7 @@ using Trefoil.Node.Overview.Picture;
 namespace Trefoil.Cli.Cluster.Verbs;
 
 /// <summary>When a change of membership is done. Pure: each names what is still missing, null if nothing is.</summary>
-internal static class Joining
+internal static class MembershipChecks
 {
     /// <summary>The node is a member, everybody who answers knows it, and it shows the same map as they.</summary>
     public static string? MissingMember(ClusterView view, string id)

@@ -6,7 +6,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Blocking;
 
 /// <summary>The lowest or highest member with its key and score (BZPOPMIN, BZPOPMAX), or up to <paramref name="count"/> as an array (BZMPOP).</summary>
-internal sealed class SortedSetTaking(bool lowest, long? count = null) : Taking
+internal sealed class SortedSetPop(bool lowest, long? count = null) : PopOperation
 {
     /// <inheritdoc/>
     public override bool Fits(KeyEntry entry) => entry.SortedSet is not null;

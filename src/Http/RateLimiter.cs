@@ -4,11 +4,11 @@ namespace Trefoil.Http;
 /// <param name="IsGranted">The request may go on.</param>
 /// <param name="Remaining">Whole requests that could follow at once.</param>
 /// <param name="Wait">Until the next is granted; zero if it would be now.</param>
-internal readonly record struct Allowance(bool IsGranted, int Remaining, TimeSpan Wait);
+internal readonly record struct RateDecision(bool IsGranted, int Remaining, TimeSpan Wait);
 
 /// <summary>A token bucket per client: so many requests a second, twice as many at once.</summary>
 /// <param name="perSecond">0: no limit.</param>
-internal sealed class Allowances(int perSecond)
+internal sealed class RateLimiter(int perSecond)
 {
     /// <summary>Clients remembered, in two generations; when one is full the older is forgotten, and who was only in it begins with a full bucket.</summary>
     public const int MostClients = 50_000;
@@ -22,11 +22,11 @@ internal sealed class Allowances(int perSecond)
     public int PerSecond => perSecond;
 
     /// <summary>Takes one request from the client's bucket, if there is one in it.</summary>
-    public Allowance Take(string client, TimeSpan now)
+    public RateDecision Take(string client, TimeSpan now)
     {
         if (perSecond == 0)
         {
-            return new Allowance(true, int.MaxValue, TimeSpan.Zero);
+            return new RateDecision(true, int.MaxValue, TimeSpan.Zero);
         }
 
         double most = perSecond * BurstSeconds;
@@ -41,6 +41,6 @@ internal sealed class Allowances(int perSecond)
         }
 
         _young[client] = (tokens, now);
-        return new Allowance(isGranted, (int)tokens, tokens >= 1 ? TimeSpan.Zero : TimeSpan.FromSeconds((1 - tokens) / perSecond));
+        return new RateDecision(isGranted, (int)tokens, tokens >= 1 ? TimeSpan.Zero : TimeSpan.FromSeconds((1 - tokens) / perSecond));
     }
 }

@@ -8,7 +8,7 @@ namespace Trefoil.TimeSeries.Store;
 /// <param name="catalog">As it is with everything staged.</param>
 /// <param name="planner">Knows what may be asked.</param>
 /// <param name="maxFields">Of one measurement.</param>
-internal sealed class SaidChange(Catalog catalog, ChangePlanner planner, int maxFields)
+internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int maxFields)
 {
     /// <summary>Continuous queries of one database. Concurrent statements on several nodes may exceed it.</summary>
     public const int MaxQueries = 1000;

@@ -5,7 +5,7 @@ namespace Trefoil.TimeSeries.Gather;
 
 /// <summary>Nodes that did not answer a moment ago. While there are others they are not asked: each query would wait for them anew. Any thread.</summary>
 /// <param name="time">How long a moment is.</param>
-internal sealed class Absences(TimeProvider time)
+internal sealed class UnreachableNodes(TimeProvider time)
 {
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<NodeId, long> _since = [];

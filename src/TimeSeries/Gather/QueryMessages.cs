@@ -5,7 +5,7 @@ using Trefoil.TimeSeries.Store;
 namespace Trefoil.TimeSeries.Gather;
 
 /// <summary>Questions to other nodes as messages. Databases, policies and measurements go by their names.</summary>
-internal static class Questions
+internal static class QueryMessages
 {
     /// <summary>Which measurements there are.</summary>
     /// <param name="policies">Of one database, at least one.</param>

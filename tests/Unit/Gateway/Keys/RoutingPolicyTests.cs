@@ -5,14 +5,14 @@ using Xunit;
 
 namespace Trefoil.Unit.Gateway.Keys;
 
-public sealed class TreatmentTests
+public sealed class RoutingPolicyTests
 {
     [Fact]
     public void Every_command_is_treated_as_published()
     {
-        var treatments = new Treatments();
+        var policies = new RoutingPolicies();
         var text = new StringBuilder();
-        foreach (var group in treatments.All.Where(pair => pair.Key.Handler is not null).ToLookup(pair => pair.Value, pair => pair.Key.Name).OrderBy(group => group.Key))
+        foreach (var group in policies.All.Where(pair => pair.Key.Handler is not null).ToLookup(pair => pair.Value, pair => pair.Key.Name).OrderBy(group => group.Key))
         {
             text.Append(group.Key).Append(":\n");
             foreach (var line in group.Select(name => name.Replace('|', ' ')).Order(StringComparer.Ordinal).Chunk(10))
@@ -21,6 +21,6 @@ public sealed class TreatmentTests
             }
         }
 
-        Golden.Check("Gateway", "treatments", text.ToString());
+        Golden.Check("Gateway", "policies", text.ToString());
     }
 }

@@ -5,7 +5,7 @@ namespace Trefoil.KeyValue.Commands;
 
 /// <summary>What is refused for the sake of copies: a write that too few replicas would hold, a write to a replica, anything to one that lost its primary.</summary>
 /// <remarks>Redis' checks, in its order, before a command runs or is queued; a slot that another node serves was redirected before.</remarks>
-internal sealed class CopyRules(KeyValueServer server)
+internal sealed class ReplicationChecks(KeyValueServer server)
 {
     public const string MasterDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 

@@ -1,7 +1,7 @@
 namespace Trefoil.Cli;
 
 /// <summary>How long commands wait for nodes. A machine under load must not look like a dead one.</summary>
-internal static class Patience
+internal static class Timeouts
 {
     /// <summary>For one connection or reply.</summary>
     public static readonly TimeSpan Reply = TimeSpan.FromSeconds(15);

@@ -11,7 +11,7 @@ namespace Trefoil.KeyValue.Connections;
 /// locks and an unfinished record, and the locks are re-entrant. So while <see cref="IsOn"/>, only commands that need
 /// no slot run, and clean-up that needs one goes through <see cref="OrLater"/>.
 /// </remarks>
-internal sealed class Busy(KeyValueServer server)
+internal sealed class BusyScripts(KeyValueServer server)
 {
     private const string Unkillable = "UNKILLABLE Sorry the script already executed write commands against the dataset. "
         + "You can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.";

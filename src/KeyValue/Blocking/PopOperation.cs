@@ -5,7 +5,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Blocking;
 
 /// <summary>What a blocking pop takes from the first key that holds something.</summary>
-internal abstract class Taking
+internal abstract class PopOperation
 {
     /// <summary>The key that gets what is taken; null if the client does.</summary>
     public virtual byte[]? Target => null;

@@ -5,7 +5,7 @@ namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Finds and joins the tables of a command inside a transaction or script, which holds <see cref="SlotLocks"/>.</summary>
 /// <remarks>Such a command cannot wait or be sent elsewhere. Where it would, it gets an error.</remarks>
-internal sealed class Joining(KeyValueServer server, Router router)
+internal sealed class NestedRouter(KeyValueServer server, Router router)
 {
     public const string NowSharded = "The cluster has switched to sharded mode since MULTI";
 

@@ -2,7 +2,7 @@ namespace Trefoil.Migration;
 
 /// <summary>What one end of a migration wants committed now: proposed again and again until the topology shows an outcome, or it wants something else.</summary>
 /// <remarks>A proposal cannot be taken back. All of them may be committed later in any order; the rules let at most one kind of them take effect.</remarks>
-internal sealed class Wish
+internal sealed class PendingProposal
 {
     private TimeSpan _nextAt;
     private TimeSpan _since;
