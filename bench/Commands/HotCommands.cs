@@ -2,6 +2,7 @@ using System.Text;
 using BenchmarkDotNet.Attributes;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -26,6 +27,7 @@ public class HotCommands
     ];
 
     private readonly KeyValueServer _server = Whole(new Keyspace());
+    private CommandLoop _loop = null!;
     private Connection _client = null!;
     private byte[] _request = [];
 
@@ -41,7 +43,8 @@ public class HotCommands
     [GlobalSetup]
     public void Setup()
     {
-        _client = new Connection("127.0.0.1:50000", "127.0.0.1:7000", _server, () => { });
+        _loop = _server.Open("127.0.0.1:50000", "127.0.0.1:7000", () => { });
+        _client = _loop.Client;
         _server.Clients.Add(_client);
         foreach (var command in Preparation)
         {
@@ -62,7 +65,7 @@ public class HotCommands
     public int Run()
     {
         var start = 0;
-        _client.Loop.Run(_request, ref start, _request.Length);
+        _loop.Run(_request, ref start, _request.Length);
         var bytes = _client.Output.Length;
         _client.Output.Drain(bytes);
         return bytes;
@@ -71,7 +74,7 @@ public class HotCommands
     private string Send(byte[] request)
     {
         var start = 0;
-        _client.Loop.Run(request, ref start, request.Length);
+        _loop.Run(request, ref start, request.Length);
         var reply = Encoding.Latin1.GetString(_client.Output.Written);
         _client.Output.Drain(_client.Output.Length);
         return reply;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -85,7 +85,9 @@ internal static class ThreadScaling
 
     private static double Run(KeyValueServer server, LoopLock? loops, byte[][] pipelines, int next)
     {
-        var client = new Connection("127.0.0.1:50000", "127.0.0.1:7000", server, () => { }) { Loops = loops };
+        var loop = server.Open("127.0.0.1:50000", "127.0.0.1:7000", () => { });
+        var client = loop.Client;
+        client.Loops = loops;
         var (clock, commands) = (Stopwatch.StartNew(), 0L);
         while (clock.Elapsed < Turn)
         {
@@ -93,7 +95,7 @@ internal static class ThreadScaling
             {
                 var (request, start) = (pipelines[next++ % pipelines.Length], 0);
                 loops?.Enter();
-                client.Loop.Run(request, ref start, request.Length);
+                loop.Run(request, ref start, request.Length);
                 loops?.Exit();
                 if (start < request.Length || client.Output.Written[0] == '-')
                 {
@@ -103,7 +105,7 @@ internal static class ThreadScaling
                 client.Sent(client.Output.Length);
             }
 
-            server.CommitLog();
+            server.Member.CommitLog();
             commands += PipelinesPerRound * Pipeline;
         }
 

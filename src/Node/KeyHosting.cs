@@ -1,8 +1,8 @@
 using Trefoil.Http;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Browsing;
@@ -56,13 +56,14 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
 
         var server = new KeyValueServer(keys, source, time, settings, random.Fork(), storage)
         {
-            HasSystemTimestamps = SteadyClock.WallOf(time) == TimeProvider.System,
+            HostParameters = ConfigKeys.ReadOnlyParameters(config),
             Tls = node.Security.Tls,
             DiskFailed = node.DiskFailed,
             Gate = node.Control?.Gate ?? ServingGate.AlwaysOpen(),
             StopRequested = stopRequested,
             Warn = warning => KeyNotices.Warning(log, warning),
         };
+        server.Member.HasSystemTimestamps = SteadyClock.WallOf(time) == TimeProvider.System;
         server.Primary.ExpectsStandalone = config.MustJoin && !config.Sharded;
         server.Scripts.Log.Sink = (level, line) => KeyNotices.FromScript(log, level, line);
         server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
@@ -130,13 +131,13 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         hosting.Links.MissesPrimary = MissesPrimary;
 
         // Without a Raft leader the primary loses its lease, and no topology says so.
-        var readiness = new KeyReadiness(server, () => MissesPrimary() || hosting.Control.Status.Leader.IsNone);
+        var readiness = new KeyReadiness(server.Member, server.Primary, () => MissesPrimary() || hosting.Control.Status.Leader.IsNone);
         readiness.Start();
         node.Stops.Push(readiness.DisposeAsync);
         _unwritable = () => readiness.Problem
-            ?? (server.View.IsReplica && !sync.IsDone ? "this replica is catching up with its primary" : null);
+            ?? (server.Member.View.IsReplica && !sync.IsDone ? "this replica is catching up with its primary" : null);
 
-        bool MissesPrimary() => server.View.IsReplica && server.Replication.Status is { LinkUp: false };
+        bool MissesPrimary() => server.Member.View.IsReplica && server.Replication.Status is { LinkUp: false };
     }
 
     private static ServerSettings SettingsOf(NodeConfig config, AccessControl access)
@@ -152,7 +153,6 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             Bind = config.Bind,
             Port = config.RespPort,
             Directory = config.DataDir,
-            HostParameters = ConfigKeys.ReadOnlyParameters(config),
         };
         if (settings.MemoryRoom / 16 is > 0 and var share)
         {

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;

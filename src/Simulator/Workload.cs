@@ -234,7 +234,7 @@ internal sealed class Workload(Simulation world, Prng random)
     /// <summary>As the command: refused at a primary that holds keys; then they are emptied, and somebody tries again.</summary>
     private void Reset(SimulatedNode node)
     {
-        if (world.Options.Shards && node.Keys.Store.TotalCount > 0 && !node.Keys.Server.View.IsReplica)
+        if (world.Options.Shards && node.Keys.Store.TotalCount > 0 && !node.Keys.Server.Member.View.IsReplica)
         {
             node.Keys.Empty();
             return;

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Trefoil.Backup.Runs;
-using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.Cli.Backup;

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Streams;
 
 namespace Trefoil.Gateway.Keys;
 
@@ -61,7 +60,7 @@ internal sealed class RoutingPolicies
     {
         var policy = _policies[spec];
         return policy == RoutingPolicy.Waiting && spec.Group == "stream"
-            && ReadOptions.Scan(words, 0, out var blocks) > 0 && !blocks
+            && MovableKeys.OfStreamRead(words, 0, out var blocks) > 0 && !blocks
             ? RoutingPolicy.ByKey
             : policy;
     }

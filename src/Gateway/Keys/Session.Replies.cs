@@ -4,7 +4,6 @@ using System.Text;
 using Trefoil.Client;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Tracking;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;

@@ -2,19 +2,17 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Commands.Session;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Acl;
 
 /// <summary>The subcommands of ACL, and TREFOIL.RIGHTS for gateways.</summary>
-internal static class AclCommands
+internal sealed class AclCommands(Guard guard)
 {
     private const int MaxPasswordBits = 4096;
 
-    public static IEnumerable<CommandBinding> Bindings =>
+    public IEnumerable<CommandBinding> Bindings =>
     [
         new("acl|setuser", SetUser),
         new("acl|deluser", DeleteUsers),
@@ -33,7 +31,7 @@ internal static class AclCommands
         new("trefoil.rights", OwnRights),
     ];
 
-    private static UserTable UsersOf(CommandContext context) => context.Server.Guard.Access.Users;
+    private UserTable UsersOf(CommandContext context) => guard.Access.Users;
 
     private static string[] TextsFrom(CommandContext context, int first) =>
         [.. Enumerable.Range(first, context.Count - first).Select(i => Encoding.UTF8.GetString(context[i]))];
@@ -47,9 +45,9 @@ internal static class AclCommands
         }
     }
 
-    private static void SetUser(CommandContext context)
+    private void SetUser(CommandContext context)
     {
-        var (words, server) = (TextsFrom(context, 2), context.Server);
+        var (words, member) = (TextsFrom(context, 2), context.Member);
         var problem = words[0].AsSpan().ContainsAny(' ', '\0') ? "Usernames can't contain spaces or null characters"
             : Enumerable.Range(2, words.Length).Any(i => !Utf8.IsValid(context[i]))
                 ? "Rules must be UTF-8. Give a binary password as '#' and its SHA-256"
@@ -61,7 +59,7 @@ internal static class AclCommands
         }
 
         var rules = words[1..];
-        if (server.Settings.DefaultChannels is "allchannels" and var channels)
+        if (member.Settings.DefaultChannels is "allchannels" and var channels)
         {
             string[] first = UsersOf(context).Find(words[0]) is null ? [channels] : [];
             rules = [.. first, .. rules.SelectMany(
@@ -69,14 +67,14 @@ internal static class AclCommands
         }
 
         Change(context, async () =>
-            await server.Guard.Access.ChangeAsync(words[0], rules, server.Stopping) is { } refusal
+            await guard.Access.ChangeAsync(words[0], rules, member.Stopping) is { } refusal
                 ? reply => reply.Error($"ERR {refusal}")
                 : reply => reply.Ok());
     }
 
-    private static void DeleteUsers(CommandContext context)
+    private void DeleteUsers(CommandContext context)
     {
-        var (names, server) = (TextsFrom(context, 2), context.Server);
+        var (names, member) = (TextsFrom(context, 2), context.Member);
         if (names.Contains(User.DefaultName))
         {
             context.Reply.Error("ERR The 'default' user cannot be removed"u8);
@@ -85,10 +83,10 @@ internal static class AclCommands
 
         Change(context, async () =>
         {
-            var (access, deleted) = (server.Guard.Access, 0);
+            var (access, deleted) = (guard.Access, 0);
             foreach (var name in names.Where(name => access.Users.Find(name) is not null))
             {
-                var refusal = await access.DeleteAsync(name, server.Stopping);
+                var refusal = await access.DeleteAsync(name, member.Stopping);
                 if (refusal is not null && access.Users.Find(name) is not null)
                 {
                     return reply => reply.Error($"ERR {refusal}");
@@ -101,7 +99,7 @@ internal static class AclCommands
         });
     }
 
-    private static void Change(CommandContext context, Func<Task<Action<RespWriter>>> change)
+    private void Change(CommandContext context, Func<Task<Action<RespWriter>>> change)
     {
         context.Client.IsChangingUsers = true;
         context.Defer(RunAsync());
@@ -112,13 +110,13 @@ internal static class AclCommands
             return reply =>
             {
                 answer(reply);
-                context.Server.Guard.EndChange(context.Client);
+                guard.EndChange(context.Client);
             };
         }
     }
 
     /// <summary>Redis' fields, then the names of tokens and the rights on the other ports, if the user has any.</summary>
-    private static void GetUser(CommandContext context)
+    private void GetUser(CommandContext context)
     {
         var reply = context.Reply;
         if (UsersOf(context).Find(Encoding.UTF8.GetString(context[2])) is not { } user)
@@ -188,7 +186,7 @@ internal static class AclCommands
         }
         else if (name.ToLowerInvariant() is var category && Permissions.Categories.Contains(category))
         {
-            var members = context.Server.Table.All.Where(spec => spec.AclCategories.Contains(category));
+            var members = context.Commands.All.Where(spec => spec.AclCategories.Contains(category));
             Texts(context.Reply, [.. members.Select(spec => spec.Name)]);
         }
         else
@@ -215,10 +213,10 @@ internal static class AclCommands
         context.Reply.Bulk(RandomNumberGenerator.GetHexString(((int)bits + 3) / 4, lowercase: true));
     }
 
-    private static void DryRun(CommandContext context)
+    private void DryRun(CommandContext context)
     {
         const int Offset = 3;
-        var spec = context.Server.Table.Find(context[Offset]);
+        var spec = context.Commands.Find(context[Offset]);
         if (spec is { Subcommands.Count: > 0 } && context.Count > Offset + 1)
         {
             spec = CommandTable.Find(spec, context[Offset + 1]);
@@ -247,9 +245,9 @@ internal static class AclCommands
         }
     }
 
-    private static void Log(CommandContext context)
+    private void Log(CommandContext context)
     {
-        var (log, count) = (context.Server.Guard.Log, 10L);
+        var (log, count) = (guard.Log, 10L);
         if (context.Count == 3 && context.Is(2, "RESET"u8))
         {
             log.Reset();
@@ -268,9 +266,9 @@ internal static class AclCommands
 
     /// <summary>The caller's name, whether it gave a credential, and its rules for commands, keys and channels.</summary>
     /// <remarks>Without a login it answers as it would a new connection, since a gateway's stands for new clients.</remarks>
-    private static void OwnRights(CommandContext context)
+    private void OwnRights(CommandContext context)
     {
-        var (client, guard) = (context.Client, context.Server.Guard);
+        var client = context.Client;
         var isProven = client.GavePortPassword || client.Caller is { IsProven: true };
         if (guard.UserOf(client) is not { } user || (!isProven && user.Name == User.DefaultName && guard.NeedsLogin))
         {

@@ -1,6 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Commands.Session;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Diagnostics;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Acl;

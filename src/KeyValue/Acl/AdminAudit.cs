@@ -1,14 +1,13 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Security;
 
 namespace Trefoil.KeyValue.Acl;
 
 /// <summary>Writes admin commands to the audit log: their names and those of users or parameters, never values.</summary>
-internal static class AdminAudit
+internal sealed class AdminAudit(AuditLog audit, Func<string, bool> isParameter)
 {
-    public static void Record(CommandContext context, CommandSpec spec)
+    public void Record(CommandContext context, CommandSpec spec)
     {
         var client = context.Client;
         var rest = Enumerable.Range(2, Math.Clamp(context.Count - 2, 0, 32))
@@ -18,12 +17,12 @@ internal static class AdminAudit
             "acl|setuser" => rest.Take(1).Where(name => name is not ['>' or '<' or '#' or '!', ..]),
             "acl|deluser" => rest,
             "acl|log" => context.Count == 3 && context.Is(2, "RESET"u8) ? ["reset"] : null,
-            "config|set" => rest.Where((name, i) => i % 2 == 0 && ConfigTable.Find(name) is not null),
+            "config|set" => rest.Where((name, i) => i % 2 == 0 && isParameter(name)),
             _ => [],
         };
         if (names is not null && client.UserName != User.NodeName)
         {
-            context.Server.Guard.Access.Audit.Admin(client.UserName, client.Ip, string.Join(' ', names.Prepend(spec.Name)));
+            audit.Admin(client.UserName, client.Ip, string.Join(' ', names.Prepend(spec.Name)));
         }
     }
 }

@@ -1,10 +1,11 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Trefoil.KeyValue.Blocking;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Diagnostics;
 using Trefoil.KeyValue.PubSub;
-using Trefoil.KeyValue.Server;
 using Trefoil.Security;
 
 namespace Trefoil.KeyValue.Acl;
@@ -14,7 +15,8 @@ namespace Trefoil.KeyValue.Acl;
 /// If <c>requirepass</c> was given at start, it belongs to <see cref="Access"/> and guards every port. Otherwise
 /// <see cref="ServerSettings.Password"/> is the port password: one more password of the default user, on this port only.
 /// </remarks>
-internal sealed class Guard(KeyValueServer server, AccessControl access)
+internal sealed class Guard(
+    ShardMember member, ClientRegistry clients, Monitors monitors, PubSubHub hub, AccessControl access)
 {
     public const string NoAuth = "NOAUTH Authentication required.";
     public const string WrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
@@ -24,7 +26,7 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
         + "Are you sure your configuration is correct?";
 
     private readonly bool _sharesPassword = access.Users.RequirePass is not null;
-    private readonly LoginThrottle _throttle = new(burst: 20, TimeSpan.FromSeconds(1), server.Time);
+    private readonly LoginThrottle _throttle = new(burst: 20, TimeSpan.FromSeconds(1), member.Time);
     private UserTable _swept = access.Users;
     private bool _sweepsAgain;
 
@@ -35,11 +37,11 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
     /// <summary>True if a new connection must log in.</summary>
     public bool NeedsLogin => !access.Users.IsOpen || PortPassword.Length > 0;
 
-    private string PortPassword => _sharesPassword ? "" : server.Settings.Password;
+    private string PortPassword => _sharesPassword ? "" : member.Settings.Password;
 
     public void SetPassword(string password)
     {
-        server.Settings.Password = password;
+        member.Settings.Password = password;
         if (_sharesPassword)
         {
             access.SetRequirePass(password);
@@ -70,7 +72,7 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
 
     /// <summary>True, with the error written, if the client may not run the command in the context.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec) =>
-        !(context.Client.Granted is var (users, granted) && users == access.Users
+        !(context.Client.Granted is (var users, Permissions granted) && users == access.Users
             && (granted.IsUnrestricted || granted.PlainlyAllows(spec, context.Words)))
         && Check(context, spec);
 
@@ -78,10 +80,10 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
     /// Why the client may not run a command of its script, which has selected a database; null if it may.
     /// </summary>
     public Denial? DenialOf(Connection client, CommandSpec spec, CommandArguments words, int database) =>
-        client.Granted is var (users, granted) && users == access.Users
+        client.Granted is (var users, Permissions granted) && users == access.Users
             && (granted.IsUnrestricted || granted.PlainlyAllows(spec, words)) ? null
         : UserOf(client) is { } user
-            ? Permissions.Of(user).Check(spec, words, DatabaseAccess.Of(spec, database, server.Store))
+            ? Permissions.Of(user).Check(spec, words, DatabaseAccess.Of(spec, database, member.Store))
         : new("command", spec.Name);
 
     /// <summary>Tells ACL LOG and the audit log.</summary>
@@ -168,13 +170,13 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
         }
 
         (_sweepsAgain, _swept) = (users != _swept, users);
-        foreach (var client in server.Clients.All.Where(client => !client.IsChangingUsers))
+        foreach (var client in clients.All.Where(client => !client.IsChangingUsers))
         {
             if (IsRevoked(client))
             {
                 client.Abort();
             }
-            else if (client.Blocked is { Command: { } command } blocked && UserOf(client) is { } user
+            else if (client.Blocked is BlockedCommand { Command: { } command } blocked && UserOf(client) is { } user
                 && Permissions.Of(user).Check(command.Spec, new(command.Arguments, command.Ranges), client.Database)
                     is { } denial)
             {
@@ -189,8 +191,8 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
         Sweep();
         if (IsRevoked(client))
         {
-            server.PubSub.Forget(client);
-            server.Monitors.Remove(client);
+            hub.Forget(client);
+            monitors.Remove(client);
             client.CloseAfterReply = true;
         }
         else
@@ -231,14 +233,14 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
                     "channel" => " to access one of the channels used as arguments",
                     _ => "",
                 });
-        client.LastCommand = client.Running is null ? spec : server.Table.Find("exec"u8);
+        client.LastCommand = client.Running is null ? spec : client.Context.Commands.Find("exec"u8);
         NoteRefusal(client, spec, denial, user.Name);
         return true;
     }
 
     /// <summary>A queued command will run in the database of the last SELECT before it. EXEC checks it again.</summary>
     private int DatabaseOf(Connection client, CommandSpec spec) =>
-        DatabaseAccess.Of(spec, client.Transaction?.Selected ?? client.Database, server.Store);
+        DatabaseAccess.Of(spec, client.Transaction?.Selected ?? client.Database, member.Store);
 
     /// <summary>True if the client has lost its login, or the right to something that keeps sending it data.</summary>
     private bool IsRevoked(Connection client)
@@ -254,11 +256,11 @@ internal sealed class Guard(KeyValueServer server, AccessControl access)
             || !MayListen(SubscriptionKind.Pattern, "psubscribe"u8);
 
         bool MayRun(ReadOnlySpan<byte> command) =>
-            server.Table.Find(command) is { } spec && sets.Any(set => set.MayRun(spec));
+            client.Context.Commands.Find(command) is { } spec && sets.Any(set => set.MayRun(spec));
 
         bool MayListen(SubscriptionKind kind, ReadOnlySpan<byte> command) =>
-            !client.IsSubscribed || server.PubSub.NamesOf(client, kind) is not { Length: > 0 } names
-            || (server.Table.Find(command) is { } spec && names.All(name =>
+            !client.IsSubscribed || hub.NamesOf(client, kind) is not { Length: > 0 } names
+            || (client.Context.Commands.Find(command) is { } spec && names.All(name =>
                 sets.Any(set => set.MayRun(spec) && set.MayUseChannel(name, kind == SubscriptionKind.Pattern))));
     }
 

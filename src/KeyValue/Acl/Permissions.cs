@@ -2,8 +2,6 @@ using System.Collections;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Security;
 
 namespace Trefoil.KeyValue.Acl;

@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Commands.Transactions;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;
@@ -9,13 +9,17 @@ namespace Trefoil.KeyValue.Blocking;
 /// Whoever first claims it answers it, once: the one who made the wait's condition true, its timer, CLIENT UNBLOCK, the loss of the slot, the
 /// end of the connection. The answer is written by the client's own flow, later.
 /// </remarks>
-internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
+internal class BlockedCommand(Connection client, BlockedCommands all, Action<RespWriter> timedOut) : IBlockedCommand
 {
-    private readonly TaskCompletionSource<Action<RespWriter>> _answer = new(client.Completions);
+    private readonly TaskCompletionSource<Action<RespWriter>> _answer = new(client.Parking.Completions);
     private ITimer? _timer;
     private int _claimed;
 
     public Connection Client => client;
+
+    protected ShardMember Member => client.Context.Member;
+
+    protected BlockedCommands All => all;
 
     /// <summary>A copy of the command, to check it again when permissions change.</summary>
     public QueuedCommand? Command { get; private set; }
@@ -35,10 +39,10 @@ internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
     {
         Command = client.Context.Keep(client.Context.Command);
         client.Blocked = this;
-        client.Context.Server.Blocked.Add(this);
+        all.Add(this);
         if (timeout != Timeout.InfiniteTimeSpan)
         {
-            _timer = client.Context.Server.Time.CreateTimer(static blocked => ((BlockedCommand)blocked!).End(), this, timeout, Timeout.InfiniteTimeSpan);
+            _timer = Member.Time.CreateTimer(static blocked => ((BlockedCommand)blocked!).End(), this, timeout, Timeout.InfiniteTimeSpan);
             if (IsOver)
             {
                 _timer.Dispose();
@@ -53,12 +57,11 @@ internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
     public void Complete(Action<RespWriter> answer)
     {
         _timer?.Dispose();
-        client.Context.Server.Blocked.Remove(this);
+        all.Remove(this);
         client.Blocked = null;
         _answer.SetResult(answer);
     }
 
-    /// <summary>Ends it with this answer; false if it is over already. The caller holds no slot's lock.</summary>
     public bool End(Action<RespWriter> answer)
     {
         if (!TryClaim())
@@ -66,7 +69,7 @@ internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
             return false;
         }
 
-        client.Context.Server.Busy.OrLater(Leave);
+        all.Busy.OrLater(Leave);
         Complete(answer);
         return true;
     }
@@ -74,7 +77,6 @@ internal class BlockedCommand(Connection client, Action<RespWriter> timedOut)
     /// <summary>Ends it as its timeout does.</summary>
     public bool End() => End(timedOut);
 
-    /// <summary>The client may be gone: nothing is taken, and its connection ends after the earlier replies.</summary>
     public void Abandon() => End(_ => client.CloseAfterReply = true);
 
     /// <summary>The error with which this node no longer serves what it waits for; null while it does.</summary>

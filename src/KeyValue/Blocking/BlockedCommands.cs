@@ -1,18 +1,23 @@
 using System.Collections.Concurrent;
+using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Blocking;
 
 /// <summary>All commands of this node that wait. Thread-safe.</summary>
-internal sealed class BlockedCommands
+internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
 {
     private readonly ConcurrentDictionary<BlockedCommand, bool> _waiting = new();
+
+    public BusyScripts Busy => busy;
+
+    public KeysInFlight InFlight => inFlight;
 
     /// <summary>How many of them will end by themselves.</summary>
     public int WithTimeout => _waiting.Keys.Count(blocked => blocked.HasTimeout);
 
     /// <summary>How many different keys they wait for; or only those whose deletion would end a wait.</summary>
     public int CountKeys(bool onlyEndedByDeletion) => _waiting.Keys.OfType<BlockedOnKeys>()
-        .Where(blocked => !onlyEndedByDeletion || blocked is BlockedRead { Writes: true })
+        .Where(blocked => !onlyEndedByDeletion || blocked.EndsOnDeletion)
         .SelectMany(blocked => blocked.Keys.Select(key => (blocked.Client.Database, Convert.ToBase64String(key))))
         .Distinct().Count();
 

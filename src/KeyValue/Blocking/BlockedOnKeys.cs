@@ -1,5 +1,4 @@
-using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
@@ -8,11 +7,9 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Blocking;
 
 /// <summary>A command that waits in the queues of its keys until <see cref="ReadyKeys"/> serves it.</summary>
-/// <param name="client">Who waits.</param>
-/// <param name="keys">What it waits for.</param>
-/// <param name="target">A further key that it writes to.</param>
-internal abstract class BlockedOnKeys(Connection client, byte[][] keys, byte[]? target = null)
-    : BlockedCommand(client, static reply => reply.NullArray()), IKeyWaiter
+/// <remarks><paramref name="target"/> is a further key that it writes to.</remarks>
+internal abstract class BlockedOnKeys(Connection client, BlockedCommands all, byte[][] keys, byte[]? target = null)
+    : BlockedCommand(client, all, static reply => reply.NullArray()), IKeyWaiter
 {
     private readonly Keyspace _store = client.Context.Store;
     private readonly int _database = client.Database;
@@ -26,8 +23,11 @@ internal abstract class BlockedOnKeys(Connection client, byte[][] keys, byte[]? 
     /// <summary>Serving it changes data.</summary>
     public virtual bool Writes => true;
 
+    public virtual bool EndsOnDeletion => false;
+
     /// <summary>This node is a replica that may answer it.</summary>
-    public bool MayReadReplica => !Writes && Router.MayReadReplica(Client, HashSlot.Of(keys[0]));
+    public bool MayReadReplica => !Writes && Client.ReadOnly && Member.View is var view
+        && view.Topology.OwnerOf(HashSlot.Of(keys[0])) is { } owner && Member.HasCopyOf(owner, view);
 
     /// <summary>Whether it has an answer now that one of its keys has changed. The key may be gone.</summary>
     public abstract bool IsReady(byte[] key, KeyEntry entry);
@@ -78,15 +78,13 @@ internal abstract class BlockedOnKeys(Connection client, byte[][] keys, byte[]? 
     }
 
     /// <inheritdoc/>
-    public override string? Redirection() =>
-        MayReadReplica ? null : Router.Redirection(HashSlot.Of(keys[0]), Client.Context.Server);
+    public override string? Redirection() => MayReadReplica ? null : Member.Redirection(HashSlot.Of(keys[0]));
 
     /// <summary>The table that has a key of its database now.</summary>
     protected int SlotOf(byte[] key) => _store.SlotOf(_database, key);
 
     /// <summary>A change to a key that MIGRATE is sending would be lost with it.</summary>
-    protected bool IsInFlight(byte[] key) =>
-        Client.Context.Server.Migrations.InFlight is { Any: true } inFlight && inFlight.Contains(key);
+    protected bool IsInFlight(byte[] key) => All.InFlight.Any && All.InFlight.Contains(key);
 
     /// <inheritdoc/>
     protected override void Leave()

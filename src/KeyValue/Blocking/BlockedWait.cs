@@ -1,13 +1,14 @@
-using Trefoil.KeyValue.Connections;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;
 
 /// <summary>WAIT or WAITAOF: until enough copies of what the client has written are there.</summary>
 /// <param name="client">Who waits.</param>
+/// <param name="all">The blocked commands of this node.</param>
 /// <param name="isMet">Whether it has waited long enough; asked on any thread, whenever a copy has grown.</param>
 /// <param name="answer">The counts as they are by then, reached or not.</param>
-internal sealed class BlockedWait(Connection client, Func<bool> isMet, Action<RespWriter> answer) : BlockedCommand(client, answer)
+internal sealed class BlockedWait(Connection client, BlockedCommands all, Func<bool> isMet, Action<RespWriter> answer)
+    : BlockedCommand(client, all, answer)
 {
     private const string Unblocked = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
 
@@ -15,11 +16,11 @@ internal sealed class BlockedWait(Connection client, Func<bool> isMet, Action<Re
     public void Wait(TimeSpan timeout)
     {
         Begin(timeout);
-        var view = Client.Context.Server.Replication;
-        view.Add(this);
+        var view = Member.Replication;
+        view.Add(Look);
         if (IsOver)
         {
-            view.Remove(this); // It left before it was there.
+            view.Remove(Look); // It left before it was there.
         }
 
         // What came between the first look and this line told nobody.
@@ -36,8 +37,8 @@ internal sealed class BlockedWait(Connection client, Func<bool> isMet, Action<Re
     }
 
     /// <summary>A node that copies another one counts no copies.</summary>
-    public override string? Redirection() => Client.Context.Server.View.IsReplica ? Unblocked : null;
+    public override string? Redirection() => Member.View.IsReplica ? Unblocked : null;
 
     /// <inheritdoc/>
-    protected override void Leave() => Client.Context.Server.Replication.Remove(this);
+    protected override void Leave() => Member.Replication.Remove(Look);
 }

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
@@ -13,46 +13,46 @@ internal static class ReadyKeys
     /// Each pop is a record of its own, as if its client had sent it now. A replica serves only readers, and a frozen slot nobody.
     /// </summary>
     /// <remarks>If a pop there spans slots, the keys stay ready for <see cref="ServeUnlocked"/>.</remarks>
-    /// <param name="server">Whose clients they are.</param>
+    /// <param name="member">This node.</param>
     /// <param name="table">The slot.</param>
     /// <param name="term">Of the gate in which this happens: a pop's answer may leave in no other.</param>
-    public static void Serve(KeyValueServer server, SlotTable table, int term)
+    public static void Serve(ShardMember member, SlotTable table, int term)
     {
         if (table.HasReadyKeys && !table.HasSpanningWaits)
         {
-            Serve(server, table, null, term);
+            Serve(member, table, null, term);
         }
     }
 
     /// <summary>The same for all joined tables, after their commit, and for those that the pops push to.</summary>
-    public static void Serve(KeyValueServer server, SlotLocks locks, int term)
+    public static void Serve(ShardMember member, SlotLocks locks, int term)
     {
         for (var again = true; again;)
         {
             again = false;
             for (var i = 0; i < locks.Joined.Count; i++)
             {
-                again |= locks.Joined[i].HasReadyKeys && Serve(server, locks.Joined[i], locks, term);
+                again |= locks.Joined[i].HasReadyKeys && Serve(member, locks.Joined[i], locks, term);
             }
         }
     }
 
     /// <summary>For a caller that holds no lock. At a shut gate the keys stay ready: whoever next has the lock serves them.</summary>
-    public static void ServeUnlocked(KeyValueServer server, SlotTable table)
+    public static void ServeUnlocked(ShardMember member, SlotTable table)
     {
-        var locks = server.Store.Locks;
+        var locks = member.Store.Locks;
         using var hold = locks.Enter();
         locks.Join(table.Slot);
-        if (MayServe(server, out var term))
+        if (MayServe(member, out var term))
         {
-            Serve(server, locks, term);
+            Serve(member, locks, term);
         }
     }
 
     /// <summary>Serves the keys that changed outside a command on them. The caller holds no table alone.</summary>
-    public static void ServeWoken(KeyValueServer server)
+    public static void ServeWoken(ShardMember member)
     {
-        var woken = server.Store.Woken;
+        var woken = member.Store.Woken;
         if (!woken.Any)
         {
             return;
@@ -62,15 +62,15 @@ internal static class ReadyKeys
         {
             lock (table)
             {
-                if (MayServe(server, out var term))
+                if (MayServe(member, out var term))
                 {
-                    Serve(server, table, term);
+                    Serve(member, table, term);
                 }
             }
 
             if (table is { HasReadyKeys: true, HasSpanningWaits: true })
             {
-                ServeUnlocked(server, table);
+                ServeUnlocked(member, table);
             }
 
             if (table.HasReadyKeys)
@@ -81,20 +81,20 @@ internal static class ReadyKeys
     }
 
     /// <summary>Under a table's lock. A reader on a replica needs no lease.</summary>
-    private static bool MayServe(KeyValueServer server, out int term)
+    private static bool MayServe(ShardMember member, out int term)
     {
-        term = server.Store.IsFollowing ? 0 : server.Gate.Term;
-        return term == 0 || server.Gate.MayRun;
+        term = member.Store.IsFollowing ? 0 : member.Gate.Term;
+        return term == 0 || member.Gate.MayRun;
     }
 
-    private static bool Serve(KeyValueServer server, SlotTable table, SlotLocks? locks, int term)
+    private static bool Serve(ShardMember member, SlotTable table, SlotLocks? locks, int term)
     {
         if (table.IsHeld)
         {
             return false;
         }
 
-        var (nowMs, isReplica, isComplete) = (server.NowMs, server.Store.IsFollowing, true);
+        var (nowMs, isReplica, isComplete) = (member.NowMs, member.Store.IsFollowing, true);
         while (table.NextReadyKey() is { } key)
         {
             var entry = table.Look(key, nowMs);

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Trefoil.KeyValue.Server;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Cluster;
@@ -10,7 +9,7 @@ namespace Trefoil.KeyValue.Cluster;
 /// As in Redis the node's own values count: they can be set without a majority or before it joins a cluster, and end
 /// with the process unless CONFIG REWRITE stored them. The topology is brought in line whenever it differs.
 /// </remarks>
-internal sealed class PublishedSettings(KeyValueServer server)
+internal sealed class PublishedSettings(ShardMember member)
 {
     private const int RetryMs = 1000;
 
@@ -39,7 +38,7 @@ internal sealed class PublishedSettings(KeyValueServer server)
     /// <summary>
     /// The host in redirects and slot maps; empty for <c>unknown-endpoint</c>: the client keeps the one it has.
     /// </summary>
-    public string EndpointOf(NodeRecord node) => server.Settings.EndpointType switch
+    public string EndpointOf(NodeRecord node) => member.Settings.EndpointType switch
     {
         "hostname" when HostnameOf(node) is { Length: > 0 } name => name,
         "unknown-endpoint" => "",
@@ -48,7 +47,7 @@ internal sealed class PublishedSettings(KeyValueServer server)
 
     public void Tick(long nowMs)
     {
-        if (!ReferenceEquals(_compared, server.Cluster.Topology) && _publishing.IsCompleted && nowMs >= _retryAtMs)
+        if (!ReferenceEquals(_compared, member.Cluster.Topology) && _publishing.IsCompleted && nowMs >= _retryAtMs)
         {
             _publishing = PublishAsync();
         }
@@ -57,14 +56,14 @@ internal sealed class PublishedSettings(KeyValueServer server)
     /// <summary>Proposes what differs; null, or why the cluster refused. It is then tried again.</summary>
     public async Task<string?> PublishAsync()
     {
-        var topology = _compared = server.Cluster.Topology;
+        var topology = _compared = member.Cluster.Topology;
         foreach (var (key, value) in Differences(topology))
         {
-            var result = await server.Cluster.ProposeAsync(
+            var result = await member.Cluster.ProposeAsync(
                 request => new TopologyCommand.SetSetting(request, key, value), CancellationToken.None);
             if (result is CommandResult.Refused refused)
             {
-                (_compared, _retryAtMs) = (null, server.NowMs + RetryMs);
+                (_compared, _retryAtMs) = (null, member.NowMs + RetryMs);
                 return refused.Error;
             }
         }
@@ -73,12 +72,12 @@ internal sealed class PublishedSettings(KeyValueServer server)
     }
 
     private string? Of(string name, NodeRecord node) =>
-        node.Id == server.Cluster.Self ? Own(name) : NodeSettings.Of(server.Cluster.Topology, name, node.Id);
+        node.Id == member.Cluster.Self ? Own(name) : NodeSettings.Of(member.Cluster.Topology, name, node.Id);
 
     /// <summary>Own values that the topology lacks, and those of removed nodes, which are deleted.</summary>
     private IEnumerable<Setting> Differences(Topology topology)
     {
-        var self = server.Cluster.Self;
+        var self = member.Cluster.Self;
         return topology.Find(self) is null ? [] : NodeSettings.Names
             .Where(name => Own(name) != NodeSettings.Of(topology, name, self))
             .Select(name => new Setting(NodeSettings.KeyOf(name, self), Own(name) ?? ""))

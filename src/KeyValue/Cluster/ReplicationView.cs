@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using Trefoil.KeyValue.Blocking;
-using Trefoil.KeyValue.Connections;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
@@ -13,7 +11,7 @@ public sealed class ReplicationView(TimeProvider time)
     /// <summary>Redis' repl-timeout: after that a link counts as broken.</summary>
     private const int MaxSilenceSeconds = 60;
 
-    private readonly ConcurrentDictionary<BlockedWait, bool> _waiting = new();
+    private readonly ConcurrentDictionary<Action, bool> _waiting = new();
     private readonly ParkedCommands _writes = new();
     private volatile Published? _published;
     private SyncCounts _uncounted;
@@ -29,9 +27,9 @@ public sealed class ReplicationView(TimeProvider time)
     {
         _published = new Published(status, now, time.GetTimestamp());
         _writes.Tick(status.LacksCopies ? _published.Timestamp : long.MaxValue);
-        foreach (var (wait, _) in _waiting)
+        foreach (var (look, _) in _waiting)
         {
-            wait.Look();
+            look();
         }
     }
 
@@ -98,11 +96,12 @@ public sealed class ReplicationView(TimeProvider time)
     }
 
     /// <summary>Parks a write until a second copy is in sync; null once it has waited long enough.</summary>
-    internal Task? AwaitCopies(Connection client) => _writes.Park(client, time);
+    internal Task? AwaitCopies(Parking client) => _writes.Park(client, time);
 
-    internal void Add(BlockedWait wait) => _waiting[wait] = true;
+    /// <summary>Calls back after each <see cref="Publish"/>, for WAIT.</summary>
+    internal void Add(Action look) => _waiting[look] = true;
 
-    internal void Remove(BlockedWait wait) => _waiting.TryRemove(wait, out _);
+    internal void Remove(Action look) => _waiting.TryRemove(look, out _);
 
     private sealed record Published(ReplicaStatus Status, TimeSpan Now, long Timestamp);
 }

@@ -1,4 +1,3 @@
-using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -9,7 +8,7 @@ namespace Trefoil.KeyValue.Cluster;
 /// The owner looks under the slot's lock whether it holds a key there, fences the slot against new ones, and only then proposes; the
 /// committed command names the owner it expects. Redis checks the keys of the node that was asked, whoever owns the slot.
 /// </remarks>
-internal sealed class SlotHandover(KeyValueServer server)
+internal sealed class SlotHandover(ShardMember member)
 {
     /// <summary>How often a change is tried anew that another change of the same slot overtook.</summary>
     private const int MaxTries = 10;
@@ -21,12 +20,12 @@ internal sealed class SlotHandover(KeyValueServer server)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var owner = server.Cluster.Topology.OwnerOf(slot)?.Id ?? NodeId.None;
+            var owner = member.Cluster.Topology.OwnerOf(slot)?.Id ?? NodeId.None;
             var result = owner.IsNone
-                ? await server.Cluster.ProposeAsync(request => new TopologyCommand.MoveSlot(request, slot, owner, to), CancellationToken.None)
-                : owner == server.Cluster.Self
+                ? await member.Cluster.ProposeAsync(request => new TopologyCommand.MoveSlot(request, slot, owner, to), CancellationToken.None)
+                : owner == member.Cluster.Self
                     ? await LetGoAsync(slot, to)
-                    : await server.Cluster.TakeSlotAsync(owner, slot, to, CancellationToken.None);
+                    : await member.Cluster.TakeSlotAsync(owner, slot, to, CancellationToken.None);
             if (attempt == MaxTries || result is not CommandResult.Refused refused || refused.Error != Refusals.OwnerChanged(slot))
             {
                 return result;
@@ -41,8 +40,8 @@ internal sealed class SlotHandover(KeyValueServer server)
     /// </remarks>
     public async ValueTask<CommandResult> LetGoAsync(int slot, NodeId to)
     {
-        var self = server.Cluster.Self;
-        if (!server.Cluster.Topology.Owns(self, slot))
+        var self = member.Cluster.Self;
+        if (!member.Cluster.Topology.Owns(self, slot))
         {
             return new CommandResult.Refused(Refusals.OwnerChanged(slot));
         }
@@ -58,7 +57,7 @@ internal sealed class SlotHandover(KeyValueServer server)
         }
 
         RequestId proposed = default;
-        var result = await server.Cluster.ProposeAsync(
+        var result = await member.Cluster.ProposeAsync(
             request =>
             {
                 proposed = request;
@@ -80,13 +79,13 @@ internal sealed class SlotHandover(KeyValueServer server)
     /// <summary>The change may still be committed: the fence stays until it has been, or has been made impossible.</summary>
     private async Task SettleAsync(int slot, RequestId proposed)
     {
-        var stopping = server.Stopping;
+        var stopping = member.Stopping;
         try
         {
-            while (await server.Cluster.ProposeAsync(request => new TopologyCommand.CancelJoin(request, proposed), stopping)
+            while (await member.Cluster.ProposeAsync(request => new TopologyCommand.CancelJoin(request, proposed), stopping)
                 is not (CommandResult.Done or CommandResult.Refused { Error: Refusals.JoinCommitted or Refusals.TooOld }))
             {
-                await Task.Delay(Pause, server.Time, stopping);
+                await Task.Delay(Pause, member.Time, stopping);
             }
 
             LiftFence(slot);
@@ -99,10 +98,10 @@ internal sealed class SlotHandover(KeyValueServer server)
 
     private bool TryFence(int slot)
     {
-        var table = server.Store.Table(slot);
+        var table = member.Store.Table(slot);
         lock (table)
         {
-            table.RemoveExpired(server.NowMs, int.MaxValue);
+            table.RemoveExpired(member.NowMs, int.MaxValue);
             if (table.Count > 0)
             {
                 return false;
@@ -115,7 +114,7 @@ internal sealed class SlotHandover(KeyValueServer server)
 
     private void LiftFence(int slot)
     {
-        var table = server.Store.Table(slot);
+        var table = member.Store.Table(slot);
         lock (table)
         {
             table.Fences--;

@@ -1,10 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Commands.Transactions;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Wire.Resp;
 
@@ -12,7 +9,7 @@ namespace Trefoil.KeyValue.Commands;
 
 /// <summary>What a handler sees: the arguments, the reply, the store. One per connection, reused for every command.</summary>
 /// <remarks>Arguments are views into the receive buffer: valid until the handler returns, not after an await inside deferred work.</remarks>
-public sealed class CommandContext
+public sealed partial class CommandContext
 {
     private byte[] _source = [];
     private int _origin;
@@ -20,13 +17,8 @@ public sealed class CommandContext
     private int _firstRange;
     private uint _parsedHash;
 
-    internal CommandContext(Connection client, KeyValueServer server)
-    {
-        Client = client;
-        Server = server;
-        Store = server.Store;
-        Timer = new CommandTimer(this, server);
-    }
+    internal CommandContext(Connection client, ShardMember member, ServerStatistics statistics) =>
+        (Client, Member, Store, Timer) = (client, member, member.Store, new CommandTimer(this, member, statistics));
 
     /// <summary>Number of arguments, the command's name included.</summary>
     public int Count { get; private set; }
@@ -48,11 +40,13 @@ public sealed class CommandContext
 
     public Keyspace Store { get; }
 
-    /// <summary>The server behind this connection: settings, clients, statistics, cluster view.</summary>
-    public KeyValueServer Server { get; }
+    internal ShardMember Member { get; }
+
+    /// <summary>The commands of this connection's server.</summary>
+    internal CommandTable Commands { get; set; } = null!;
 
     /// <summary>The cluster as this node sees it.</summary>
-    public IClusterSource Cluster => Server.Cluster;
+    public IClusterSource Cluster => Member.Cluster;
 
     /// <summary>The command (or subcommand) being run.</summary>
     public CommandSpec Command { get; internal set; } = null!;
@@ -92,7 +86,7 @@ public sealed class CommandContext
 
     internal CommandTimer Timer { get; }
 
-    /// <summary>Where commands are counted; held only during <see cref="CommandLoop.Run"/>.</summary>
+    /// <summary>Where commands are counted; held only during <c>CommandLoop.Run</c>.</summary>
     internal StatisticsShard Shard { get; set; } = null!;
 
     internal ValueTask? Deferred { get; set; }
@@ -204,12 +198,12 @@ public sealed class CommandContext
     }
 
     /// <summary>Makes a command of the batch the one in this context.</summary>
-    internal void Take(byte[] source, int origin, CommandBatch batch, in ParsedCommand command)
+    internal void Take(byte[] source, int origin, ArgumentRange[] ranges, in ParsedCommand command)
     {
         // Comparing is cheaper than the write barrier, and within a batch they rarely change.
-        if (_source != source || _ranges != batch.Ranges)
+        if (_source != source || _ranges != ranges)
         {
-            (_source, _ranges) = (source, batch.Ranges);
+            (_source, _ranges) = (source, ranges);
         }
 
         (_origin, _firstRange, Count, ParsedSlot) = (origin, command.FirstRange, command.Count, command.Slot);

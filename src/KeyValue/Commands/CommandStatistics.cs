@@ -1,5 +1,3 @@
-using Trefoil.KeyValue.Diagnostics;
-
 namespace Trefoil.KeyValue.Commands;
 
 /// <summary>What one command did so far, for INFO commandstats.</summary>

@@ -30,8 +30,12 @@ public sealed class CommandTable
     /// <summary>Commands and subcommands.</summary>
     public IEnumerable<CommandSpec> All => Commands.SelectMany(spec => spec.Subcommands.Prepend(spec));
 
-    /// <summary>The commands that a node serves.</summary>
-    public static CommandTable Served() => Build(AllCommands.Bindings);
+    /// <summary>The commands that a node serves. Each handler runs the command on its context's server.</summary>
+    public static CommandTable Served() => Build(CommandRows.All
+        .ExceptBy(CommandRows.All.Select(ContainerOf).Except(["command"]), row => row.Name)
+        .Where(row => Unserved.Reason(row) is null)
+        .Select(row => new CommandBinding(
+            row.Name, context => context.Commands.FindFull(Encoding.ASCII.GetBytes(row.Name))!.Handler!(context))));
 
     /// <summary>The rows that <paramref name="bindings"/> name, with their handlers. A name without a row, or bound twice, is a mistake in the program.</summary>
     public static CommandTable Build(IEnumerable<CommandBinding> bindings)

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Cluster;
 
 namespace Trefoil.KeyValue.Commands;
 
@@ -15,16 +15,16 @@ namespace Trefoil.KeyValue.Commands;
 /// gets its arguments. With a lower threshold every call is timed.
 /// </para>
 /// </remarks>
-internal sealed class CommandTimer(CommandContext context, KeyValueServer server)
+internal sealed class CommandTimer(CommandContext context, ShardMember member, ServerStatistics statistics)
 {
     private const int CoarseStepMs = 10;
     private const int MaxShareMicros = 5;
 
-    private readonly long _maxShare = server.Time.TimestampFrequency * MaxShareMicros / 1_000_000;
+    private readonly long _maxShare = member.Time.TimestampFrequency * MaxShareMicros / 1_000_000;
 
     /// <summary>The lowest slow threshold at which runs share a reading; null with a virtual clock.</summary>
-    private readonly long? _sharesFrom = OperatingSystem.IsLinux() && server.HasSystemTimestamps
-        ? server.Time.TimestampFrequency * CoarseStepMs / 1000
+    private readonly long? _sharesFrom = OperatingSystem.IsLinux() && member.HasSystemTimestamps
+        ? member.Time.TimestampFrequency * CoarseStepMs / 1000
         : null;
 
     private long _started;
@@ -39,19 +39,16 @@ internal sealed class CommandTimer(CommandContext context, KeyValueServer server
     }
 
     /// <summary>The command in the context has run. <paramref name="mayShare"/>: the same one follows at once.</summary>
-    public void Ran(CommandSpec spec, bool mayShare)
+    /// <returns>Its ticks; -1 if it shares the next reading of the clock.</returns>
+    public long Ran(CommandSpec spec, bool mayShare, long slowTicks)
     {
-        if (mayShare && server.SlowTicks >= _sharesFrom && IsInSameStep())
+        if (mayShare && slowTicks >= _sharesFrom && IsInSameStep())
         {
             _untimed++;
-            return;
+            return -1;
         }
 
-        var ticks = Record(spec, _untimed + 1);
-        if (ticks >= server.SlowTicks)
-        {
-            server.NoteSlow(context, spec, ticks);
-        }
+        return Record(spec, _untimed + 1);
     }
 
     /// <summary>Counts a run whose last command did not run after all. Needed before any other command runs.</summary>
@@ -70,12 +67,12 @@ internal sealed class CommandTimer(CommandContext context, KeyValueServer server
         if (calls > 1)
         {
             var share = Math.Min(ticks / calls, _maxShare);
-            server.Statistics.Ran(context, spec, share, calls - 1);
+            statistics.Ran(context, spec, share, calls - 1);
             ticks -= share * (calls - 1);
         }
 
         _untimed = 0;
-        server.Statistics.Ran(context, spec, ticks, 1);
+        statistics.Ran(context, spec, ticks, 1);
         return ticks;
     }
 
@@ -90,7 +87,7 @@ internal sealed class CommandTimer(CommandContext context, KeyValueServer server
     private long Lap()
     {
         var before = _started;
-        _started = server.Time.GetTimestamp();
+        _started = member.Time.GetTimestamp();
         return _started - before;
     }
 }

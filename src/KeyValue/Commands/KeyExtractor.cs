@@ -1,8 +1,4 @@
 using System.Text;
-using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Commands.Streams;
-using Trefoil.KeyValue.Geo;
-using Trefoil.KeyValue.Migration;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
@@ -17,7 +13,7 @@ public static class KeyExtractor
         if (spec.Name == "migrate")
         {
             // Its specifications are marked incomplete: only its own words tell.
-            var (first, keys) = MigrateRequest.Keys(arguments, offset);
+            var (first, keys) = MovableKeys.OfMigrate(arguments, offset);
             for (var i = first; i < first + keys; i++)
             {
                 found.Add((i, spec.KeySpecs[first > 3 ? 1 : 0]));
@@ -26,20 +22,20 @@ public static class KeyExtractor
             return true;
         }
 
-        if (spec.Name == "sort" && SortOptions.Destination(arguments, offset) is var destination and > 0)
+        if (spec.Name == "sort" && MovableKeys.DestinationOfSort(arguments, offset) is var destination and > 0)
         {
             found.Add((1, spec.KeySpecs[0]));
             found.Add((destination, spec.KeySpecs[^1]));
             return true;
         }
 
-        if (spec.Name is "xread" or "xreadgroup" && ReadOptions.Scan(arguments, offset, out _) is { } firstStream)
+        if (spec.Name is "xread" or "xreadgroup" && MovableKeys.OfStreamRead(arguments, offset, out _) is { } firstStream)
         {
             return Collect(spec.KeySpecs[0], firstStream, count, arguments, offset, found);
         }
 
         if (spec.Name is "georadius" or "georadiusbymember"
-            && GeoQuery.DestinationOf(arguments, offset, firstOption: -spec.Arity) is var stored and > 0)
+            && MovableKeys.DestinationOfGeoRadius(arguments, offset, firstOption: -spec.Arity) is var stored and > 0)
         {
             found.Add((1, spec.KeySpecs[0]));
             found.Add((stored, spec.KeySpecs[^1]));

@@ -1,6 +1,4 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
@@ -10,19 +8,19 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Migration;
 
 /// <summary>MIGRATE: moves keys to another node while commands on them wait.</summary>
-internal static class MigrateCommand
+internal sealed class MigrateCommand(Migrations migrations)
 {
-    public static IEnumerable<CommandBinding> Bindings => [new("migrate", Migrate)];
+    public IEnumerable<CommandBinding> Bindings => [new("migrate", Migrate)];
 
     /// <summary>Under the slot's lock: takes the values as they are and marks the keys; the sending is deferred.</summary>
-    private static void Migrate(CommandContext context)
+    private void Migrate(CommandContext context)
     {
         if (!MigrateRequest.TryParse(context, out var request))
         {
             return;
         }
 
-        if (context.Slot >= 0 && context.Server.View.Topology.MigrationOf(Tables.SlotOf(context.Slot)) is { } migration)
+        if (context.Slot >= 0 && context.Member.View.Topology.MigrationOf(Tables.SlotOf(context.Slot)) is { } migration)
         {
             context.Reply.Error(Refusals.Moving(context.Slot, migration.Id));
             return;
@@ -36,8 +34,8 @@ internal static class MigrateCommand
             return;
         }
 
-        var transfer = new Transfer(context.Server, request, moving);
-        context.Defer(RunAsync(context.Client, transfer, context.Server.Migrations.Links.Connector is null));
+        var transfer = new Transfer(context.Member, migrations, request, moving);
+        context.Defer(RunAsync(context.Client, transfer, migrations.Links.Connector is null));
     }
 
     private static async ValueTask<Action<RespWriter>> RunAsync(Connection client, Transfer transfer, bool isOnPool)
@@ -56,9 +54,9 @@ internal static class MigrateCommand
         return reply => transfer.Answer(client, reply);
     }
 
-    private static List<MovingKey> Take(CommandContext context)
+    private List<MovingKey> Take(CommandContext context)
     {
-        var (first, count) = MigrateRequest.Keys(context.Words, 0);
+        var (first, count) = MovableKeys.OfMigrate(context.Words, 0);
         var moving = new List<MovingKey>();
         using var writer = new RdbWriter();
         for (var i = first; i < first + count; i++)
@@ -66,7 +64,7 @@ internal static class MigrateCommand
             var entry = context.Table(i).Read(context[i], context.NowMs);
 
             // A key named twice moves once.
-            if (!entry.Exists || context[i].ToArray() is var key && !context.Server.Migrations.InFlight.Add(key))
+            if (!entry.Exists || context[i].ToArray() is var key && !migrations.InFlight.Add(key))
             {
                 continue;
             }

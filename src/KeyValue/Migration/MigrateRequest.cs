@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Data;
 
 namespace Trefoil.KeyValue.Migration;
 
@@ -19,24 +18,6 @@ internal sealed record MigrateRequest(
     private const int KeyArgument = 3;
     private const int FirstOption = 6;
     private const int DefaultTimeoutMs = 1000;
-
-    /// <summary>Where the keys stand among MIGRATE's arguments, found without checking the rest (Redis' migrateGetKeys).</summary>
-    public static (int First, int Count) Keys(CommandArguments arguments, int offset)
-    {
-        var count = arguments.Count - offset;
-        for (var i = FirstOption; i < count; i++)
-        {
-            if (arguments.Is(i + offset, "KEYS"u8))
-            {
-                // With a key in its own place too it is a syntax error, which the handler reports.
-                return arguments[KeyArgument + offset].IsEmpty ? (i + 1, count - i - 1) : (KeyArgument, 1);
-            }
-
-            i += arguments.Is(i + offset, "AUTH"u8) ? 1 : arguments.Is(i + offset, "AUTH2"u8) ? 2 : 0;
-        }
-
-        return count > KeyArgument ? (KeyArgument, 1) : (0, 0);
-    }
 
     /// <summary>Reads the arguments in Redis' order; false with the error written.</summary>
     public static bool TryParse(CommandContext context, [NotNullWhen(true)] out MigrateRequest? request)

@@ -1,3 +1,5 @@
+using Trefoil.KeyValue.Blocking;
+
 namespace Trefoil.KeyValue.Migration;
 
 /// <summary>What all MIGRATEs of a server share.</summary>

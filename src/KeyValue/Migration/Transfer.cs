@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Blocking;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Wire.Resp;
 
@@ -12,7 +11,7 @@ namespace Trefoil.KeyValue.Migration;
 /// While a key is in flight nobody changes it, so what arrived is what was here. A key whose fate is unknown (the link broke before its answer)
 /// stays: it may then be in both places, as with Redis, and whoever moves it again says REPLACE.
 /// </remarks>
-internal sealed class Transfer(KeyValueServer server, MigrateRequest request, List<MovingKey> keys)
+internal sealed class Transfer(ShardMember member, Migrations migrations, MigrateRequest request, List<MovingKey> keys)
 {
     private const string ConnectFault = "IOERR error or timeout connecting to the client";
     private const string WriteFault = "IOERR error or timeout writing to target instance";
@@ -21,11 +20,10 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Li
     /// <summary>Keys sent before their answers are read, so that answers nobody reads cannot stop the target from reading.</summary>
     private const int KeysAtOnce = 1000;
 
-    private readonly Migrations _migrations = server.Migrations;
-    private readonly CancellationToken _stopping = server.Stopping;
+    private readonly CancellationToken _stopping = member.Stopping;
 
     /// <summary>Of the gate when the keys were taken.</summary>
-    private readonly int _term = server.Gate.Term;
+    private readonly int _term = member.Gate.Term;
 
     private int _landed;
     private string? _error;
@@ -71,7 +69,7 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Li
             if (fault is null)
             {
                 link.Database = _error is null ? request.Database : TargetLink.NoDatabase;
-                _migrations.Links.Give(link);
+                migrations.Links.Give(link);
                 return;
             }
 
@@ -89,12 +87,12 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Li
     /// <summary>A link that was kept, or a new one; null with the error set.</summary>
     private async Task<TargetLink?> OpenAsync()
     {
-        if (_migrations.Links.Take(request.Host, request.Port) is { } kept)
+        if (migrations.Links.Take(request.Host, request.Port) is { } kept)
         {
             return kept;
         }
 
-        var link = _migrations.Links.New(request.Host, request.Port);
+        var link = migrations.Links.New(request.Host, request.Port);
         if (await link.ConnectAsync(request.Timeout, _stopping))
         {
             return link;
@@ -177,18 +175,18 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Li
     /// <summary>The fate of the next so many keys is decided: those of them that moved are deleted, and commands on all of them go on.</summary>
     private void Land(int count, List<MovingKey> delete)
     {
-        var locks = server.Store.Locks;
+        var locks = member.Store.Locks;
         using var hold = locks.Enter();
         var landing = keys.GetRange(_landed, count);
         landing.ForEach(key => locks.Join(key.Slot).Recheck());
-        if (delete.Count > 0 && server.Store.IsFollowing)
+        if (delete.Count > 0 && member.Store.IsFollowing)
         {
             // Another node is the primary now, and has the keys: they stay, as when the answer is unknown.
             _error ??= "READONLY You can't write against a read only replica.";
             delete = [];
         }
 
-        var nowMs = server.NowMs;
+        var nowMs = member.NowMs;
         foreach (var key in delete)
         {
             if (locks.Join(key.Slot) is var table && table.Remove(key.Key, nowMs))
@@ -199,12 +197,12 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Li
 
         locks.Commit();
         _lsn = delete.Count > 0 ? locks.LastLsn : _lsn;
-        _migrations.InFlight.Land(landing.Select(key => key.Key));
+        migrations.InFlight.Land(landing.Select(key => key.Key));
         _landed += count;
-        var term = server.Gate.Term;
-        if (server.Gate.MayRun)
+        var term = member.Gate.Term;
+        if (member.Gate.MayRun)
         {
-            ReadyKeys.Serve(server, locks, term);
+            ReadyKeys.Serve(member, locks, term);
         }
     }
 
@@ -238,7 +236,7 @@ internal sealed class Transfer(KeyValueServer server, MigrateRequest request, Li
     /// <summary>The next keys as RESTORE-ASKING, which a target takes that still imports the slot; returns how many.</summary>
     private int WriteKeys(RespWriter writer)
     {
-        var nowMs = server.NowMs;
+        var nowMs = member.NowMs;
         var count = Math.Min(KeysAtOnce, keys.Count - _landed);
         foreach (var key in keys.GetRange(_landed, count))
         {

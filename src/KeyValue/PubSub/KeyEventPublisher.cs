@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
 

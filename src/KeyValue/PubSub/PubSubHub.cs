@@ -1,6 +1,5 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;

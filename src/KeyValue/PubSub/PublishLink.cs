@@ -1,6 +1,7 @@
 using Trefoil.Client;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.KeyValue.PubSub;
 
@@ -9,7 +10,8 @@ namespace Trefoil.KeyValue.PubSub;
 /// At most once, in order: what cannot be sent is dropped and counted, never sent again. A task runs only while there is something to send;
 /// the connection stays open between. A node that cannot be reached costs one attempt per second.
 /// </remarks>
-internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDisposable
+internal sealed class PublishLink(
+    ShardMember member, ServerStatistics statistics, AccessControl access, HostPort address) : IDisposable
 {
     /// <summary>Bytes that may wait for a node that reads too slowly; more is dropped.</summary>
     public const int MaxQueuedBytes = 32 << 20;
@@ -80,7 +82,7 @@ internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDi
             if (socket is null || !await socket.SendAsync(Joined(batch), SendPatience, CancellationToken.None))
             {
                 Drop(socket);
-                server.Statistics.Dropped(batch.Count);
+                statistics.Dropped(batch.Count);
             }
         }
     }
@@ -119,23 +121,23 @@ internal sealed class PublishLink(KeyValueServer server, HostPort address) : IDi
     {
         lock (_lock)
         {
-            if (_socket is not null || _disposed || (_hasFailed && server.Time.GetElapsedTime(_failedAt) < Pause))
+            if (_socket is not null || _disposed || (_hasFailed && member.Time.GetElapsedTime(_failedAt) < Pause))
             {
                 return _socket;
             }
         }
 
-        var socket = new RespSocket(server.Time, server.Tls?.Dialer)
+        var socket = new RespSocket(member.Time, member.Tls?.Dialer)
         {
-            NodePassword = server.Guard.Access.NodePassword,
+            NodePassword = access.NodePassword,
             IsLocal = true,
         };
-        var isOpen = await socket.DialAsync(address, Patience, CancellationToken.None, server.Settings.PeerPassword)
+        var isOpen = await socket.DialAsync(address, Patience, CancellationToken.None, member.Settings.PeerPassword)
             && await socket.SendAsync(new RespCommand("CLIENT", "REPLY", "OFF"), Patience, CancellationToken.None);
         lock (_lock)
         {
             _hasFailed = !isOpen;
-            _failedAt = server.Time.GetTimestamp();
+            _failedAt = member.Time.GetTimestamp();
             if (!isOpen || _disposed)
             {
                 socket.Dispose();

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.PubSub;
@@ -10,7 +10,7 @@ namespace Trefoil.KeyValue.PubSub;
 /// As on Redis' cluster bus every node gets every message, wanted or not: which node has subscribers would have to be agreed on, and a message
 /// that comes right after a SUBSCRIBE elsewhere must not be missed because news of it is under way.
 /// </remarks>
-internal sealed class PublishLinks(KeyValueServer server) : IDisposable
+internal sealed class PublishLinks(ShardMember member, ServerStatistics statistics, AccessControl access) : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, PublishLink> _links = [];
@@ -21,7 +21,7 @@ internal sealed class PublishLinks(KeyValueServer server) : IDisposable
     /// <summary>Sends a message on its way to every other node that is not known to be dead; never waits.</summary>
     public void Broadcast(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> payload)
     {
-        var topology = server.View.Topology;
+        var topology = member.View.Topology;
         if (topology.Nodes.Count < 2)
         {
             return;
@@ -37,10 +37,10 @@ internal sealed class PublishLinks(KeyValueServer server) : IDisposable
         {
             foreach (var node in topology.Nodes)
             {
-                if (node.Id != server.Cluster.Self && server.Cluster.HealthOf(node.Id).State != NodeLiveness.Dead
+                if (node.Id != member.Cluster.Self && member.Cluster.HealthOf(node.Id).State != NodeLiveness.Dead
                     && !LinkTo(node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.RespPort)).Post(command))
                 {
-                    server.Statistics.Dropped(1);
+                    statistics.Dropped(1);
                 }
             }
         }
@@ -58,7 +58,7 @@ internal sealed class PublishLinks(KeyValueServer server) : IDisposable
         {
             foreach (var (id, link) in _links.ToArray())
             {
-                if (server.View.Topology.Find(id) is null || server.Cluster.HealthOf(id).State == NodeLiveness.Dead)
+                if (member.View.Topology.Find(id) is null || member.Cluster.HealthOf(id).State == NodeLiveness.Dead)
                 {
                     link.Dispose();
                     _links.Remove(id);
@@ -89,6 +89,6 @@ internal sealed class PublishLinks(KeyValueServer server) : IDisposable
         }
 
         link?.Dispose();
-        return _links[id] = new PublishLink(server, address);
+        return _links[id] = new PublishLink(member, statistics, access, address);
     }
 }

@@ -1,37 +1,34 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Server;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Whether a client of this node could write a key, known before one tries. Thread-safe.</summary>
-/// <param name="server">This node.</param>
-/// <param name="isInDoubt">Whether the topology's primary may not be serving. A trial connection then decides.</param>
-internal sealed class KeyReadiness(KeyValueServer server, Func<bool> isInDoubt) : IAsyncDisposable
+/// <remarks><paramref name="isInDoubt"/>: whether the topology's primary may not be serving. A trial connection then decides.</remarks>
+internal sealed class KeyReadiness(ShardMember member, PrimaryWatch watch, Func<bool> isInDoubt) : IAsyncDisposable
 {
     private const string NoClient = "0.0.0.0:0";
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly PrimaryWatch _watch = server.Primary;
     private Task _running = Task.CompletedTask;
-    private long _servedAt = server.Time.GetTimestamp();
+    private long _servedAt = member.Time.GetTimestamp();
 
     /// <summary>Longer than an ordinary failover, which would otherwise make all nodes unready at once.</summary>
     public TimeSpan Tolerance { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Why no key can be written through this node; null if one can, or could a moment ago.</summary>
     public string? Problem =>
-        IsServed || (server.Time.GetElapsedTime(Volatile.Read(ref _servedAt)) <= Tolerance && !_watch.Paths.IsStranded)
+        IsServed || (member.Time.GetElapsedTime(Volatile.Read(ref _servedAt)) <= Tolerance && !watch.Paths.IsStranded)
             ? null
-            : $"no key can be written: {(_watch.IsStandalone ? _watch.Obstacle : "no shard has a primary")}";
+            : $"no key can be written: {(watch.IsStandalone ? watch.Obstacle : "no shard has a primary")}";
 
     /// <summary>In other modes clients go to the primaries themselves, so this node's links do not matter.</summary>
-    private bool IsServed => _watch.IsStandalone
-        ? _watch.IsServing || (_watch.Paths.Direct is not null && !isInDoubt())
-        : server.View.Topology is var topology && (!topology.IsManaged() || topology.Shards.Any(shard =>
+    private bool IsServed => watch.IsStandalone
+        ? watch.IsServing || (watch.Paths.Direct is not null && !isInDoubt())
+        : member.View.Topology is var topology && (!topology.IsManaged() || topology.Shards.Any(shard =>
             !shard.IsElecting && topology.HoldsKeys(shard)
-            && server.Cluster.HealthOf(shard.Primary).State != NodeLiveness.Dead));
+            && member.Cluster.HealthOf(shard.Primary).State != NodeLiveness.Dead));
 
     public void Start() => _running = RunAsync();
 
@@ -44,12 +41,12 @@ internal sealed class KeyReadiness(KeyValueServer server, Func<bool> isInDoubt) 
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(Interval, server.Time);
+        using var timer = new PeriodicTimer(Interval, member.Time);
         while (await timer.WaitForNextTickAsync(_stop.Token))
         {
             if (IsServed || await ReachesPrimaryAsync())
             {
-                Volatile.Write(ref _servedAt, server.Time.GetTimestamp());
+                Volatile.Write(ref _servedAt, member.Time.GetTimestamp());
             }
         }
     }
@@ -57,7 +54,7 @@ internal sealed class KeyReadiness(KeyValueServer server, Func<bool> isInDoubt) 
     private async Task<bool> ReachesPrimaryAsync()
     {
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        var search = new PrimarySearch(server, NoClient, NoClient, closed.Token);
+        var search = watch.Search(NoClient, NoClient, isForNode: false, closed.Token);
         await search.RunAsync();
         await closed.CancelAsync();
         return search.Found is not null || IsServed;

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Text;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Acl;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.KeyValue.Relay;
 
@@ -22,12 +23,8 @@ internal sealed record Preamble(NodeId Receiver, string Proof, string Client, st
     private const string NoProof = "-";
     private const string Detour = "DETOUR";
 
-    public static Preamble For(KeyValueServer server, Hop hop, string client, string dialed)
-    {
-        var access = server.Guard.Access;
-        return new(
-            hop.Node.Id, access.NodePassword is null ? NoProof : access.ForwardProof, client, dialed, hop.IsDetour);
-    }
+    public static Preamble For(AccessControl access, Hop hop, string client, string dialed) => new(
+        hop.Node.Id, access.NodePassword is null ? NoProof : access.ForwardProof, client, dialed, hop.IsDetour);
 
     /// <summary>Null if the line is malformed.</summary>
     public static Preamble? Parse(ReadOnlySpan<byte> line) =>
@@ -41,11 +38,11 @@ internal sealed record Preamble(NodeId Receiver, string Proof, string Client, st
     public byte[] Encode() =>
         Encoding.ASCII.GetBytes($"{Name} {Receiver} {Proof} {Client} {Dialed}{(IsDetour ? $" {Detour}" : "")}\r\n");
 
-    public bool IsForged(KeyValueServer server) =>
-        Proof != NoProof && server.Guard.Access is { NodePassword: not null } access && !access.IsForwardProof(Proof);
+    public bool IsForged(Guard guard) =>
+        Proof != NoProof && guard.Access is { NodePassword: not null } access && !access.IsForwardProof(Proof);
 
     /// <summary>Whether the addresses count. Without a secret they do only if there is no login to throttle.</summary>
-    public bool IsBelieved(KeyValueServer server) => server.Guard.Access is { NodePassword: not null } access
+    public bool IsBelieved(Guard guard) => guard.Access is { NodePassword: not null } access
         ? access.IsForwardProof(Proof)
-        : !server.Guard.NeedsLogin && server.Guard.Access.Users.Stored.Count == 0;
+        : !guard.NeedsLogin && guard.Access.Users.Stored.Count == 0;
 }

@@ -1,18 +1,17 @@
 using Trefoil.Client;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Waits for a primary on behalf of a new connection. It sends none of the client's bytes, so it may retry.</summary>
-/// <param name="server">This node.</param>
-/// <param name="client">The client's address.</param>
-/// <param name="dialed">The address that it connected to.</param>
-/// <param name="closed">Ends the search, and closes the socket that it found.</param>
-internal sealed class PrimarySearch(KeyValueServer server, string client, string dialed, CancellationToken closed)
+/// <remarks><paramref name="closed"/> ends the search, and closes the socket that it found.</remarks>
+internal sealed class PrimarySearch(
+    ShardMember member, ServerStatistics statistics, PrimaryWatch watch, AccessControl access, string client,
+    string dialed, CancellationToken closed)
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(300);
@@ -20,8 +19,7 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
     /// <summary>Where no failover would help, and for a node that has other paths to try.</summary>
     private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
 
-    private readonly PrimaryWatch _watch = server.Primary;
-    private long _began = server.Time.GetTimestamp(); // moves on while a live node has the connection
+    private long _began = member.Time.GetTimestamp(); // moves on while a live node has the connection
     private string? _failure;
 
     /// <summary>This node is the third node of another's detour, so it takes none itself.</summary>
@@ -33,9 +31,9 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
     /// <summary>The error that ends the client's connection.</summary>
     public string? Refusal { get; private set; }
 
-    private TimeSpan Patience => IsForNode || _watch.Paths.IsStranded ? ShortPatience : _watch.Patience;
+    private TimeSpan Patience => IsForNode || watch.Paths.IsStranded ? ShortPatience : watch.Patience;
 
-    private bool IsOver => closed.IsCancellationRequested || server.Time.GetElapsedTime(_began) > Patience;
+    private bool IsOver => closed.IsCancellationRequested || member.Time.GetElapsedTime(_began) > Patience;
 
     private bool HasEnded => Found is not null || Refusal is not null;
 
@@ -43,13 +41,13 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
     public async Task RunAsync()
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // off the I/O thread
-        var paths = _watch.Paths;
-        for (var turn = paths.Turn; _watch.Changed is var changed && _watch.IsStandalone && !_watch.IsServing; turn++)
+        var paths = watch.Paths;
+        for (var turn = paths.Turn; watch.Changed is var changed && watch.IsStandalone && !watch.IsServing; turn++)
         {
             var direct = paths.Direct;
             if (IsOver || (IsForNode && paths.NeedsDetour && direct is null))
             {
-                var cause = (direct is null ? null : _failure) ?? _watch.Obstacle;
+                var cause = (direct is null ? null : _failure) ?? watch.Obstacle;
                 Refusal = IsForNode ? Preamble.NotPrimary
                     : $"CLUSTERDOWN No primary within {(int)Patience.TotalSeconds} s: {cause}. "
                     + "Try another node, or see 'trefoil cluster check'";
@@ -78,29 +76,29 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
     {
         if (!Descriptors.MayConnect())
         {
-            server.Statistics.RejectedConnections++;
+            statistics.RejectedConnections++;
             Refusal = "ERR max number of clients reached";
             return;
         }
 
         var address = new HostPort(hop.Node.Endpoints.Host, hop.Node.Endpoints.RespPort);
-        var socket = new RespSocket(server.Time, server.Tls?.Dialer) { ConnectTimeout = ConnectTimeout };
+        var socket = new RespSocket(member.Time, member.Tls?.Dialer) { ConnectTimeout = ConnectTimeout };
         using var abandon = new CancellationTokenSource();
-        var asking = AskAsync(socket, address, Preamble.For(server, hop, client, dialed), abandon.Token);
-        var (began, dialedAt) = (_began, server.Time.GetTimestamp());
-        while (await Task.WhenAny(asking, _watch.Changed) != asking && !_watch.Paths.IsBroken(hop))
+        var asking = AskAsync(socket, address, Preamble.For(access, hop, client, dialed), abandon.Token);
+        var (began, dialedAt) = (_began, member.Time.GetTimestamp());
+        while (await Task.WhenAny(asking, watch.Changed) != asking && !watch.Paths.IsBroken(hop))
         {
             // A node that lives and does not answer is busy, and its own clients wait for it too.
-            var isBusy = socket.WasConnected && server.Cluster.HealthOf(hop.Node.Id).State == NodeLiveness.Alive;
-            _began = isBusy ? began + (server.Time.GetTimestamp() - dialedAt) : _began;
+            var isBusy = socket.WasConnected && member.Cluster.HealthOf(hop.Node.Id).State == NodeLiveness.Alive;
+            _began = isBusy ? began + (member.Time.GetTimestamp() - dialedAt) : _began;
             if (IsOver)
             {
                 break;
             }
 
-            if (server.Time.GetElapsedTime(began) > Slow)
+            if (member.Time.GetElapsedTime(began) > Slow)
             {
-                _watch.Paths.Doubt(hop.Node.Id);
+                watch.Paths.Doubt(hop.Node.Id);
             }
         }
 
@@ -115,7 +113,7 @@ internal sealed class PrimarySearch(KeyValueServer server, string client, string
         }
 
         socket.Dispose();
-        _watch.Paths.Doubt(hop.Node.Id);
+        watch.Paths.Doubt(hop.Node.Id);
         _failure = $"{address} did not take the connection ({reply?.Text ?? socket.Failure})";
         Refusal = reply?.Text == Preamble.NotPrimary ? null : reply?.Text;
     }

@@ -1,12 +1,13 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Where ordinary connections belong now, and the sweep that ends those that belong elsewhere. Thread-safe.</summary>
-internal sealed class PrimaryWatch(KeyValueServer server)
+internal sealed class PrimaryWatch
 {
     /// <summary>How long a connection that must end may take for the replies that it is owed.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
@@ -16,46 +17,56 @@ internal sealed class PrimaryWatch(KeyValueServer server)
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
+    private readonly ShardMember _member;
+    private readonly ClientRegistry _clients;
+    private readonly ServerStatistics _statistics;
+    private readonly AccessControl _access;
     private volatile Task _changed = Task.CompletedTask;
     private volatile bool _isCutOff;
     private (ClusterView? View, int Term, bool IsCutOff) _seen;
     private long _changedAt;
     private long? _shutAt;
 
+    public PrimaryWatch(ShardMember member, ClientRegistry clients, ServerStatistics statistics, AccessControl access) =>
+        (_member, _clients, _statistics, _access, Paths) = (member, clients, statistics, access, new(member, this));
+
     /// <summary>This node will found or join a cluster, which is standalone unless it turns out otherwise.</summary>
     public bool ExpectsStandalone { get; set; }
 
-    public RelayPaths Paths { get; } = new(server);
+    public RelayPaths Paths { get; }
+
+    /// <summary>False for a server without a listener, as in the simulator, which relays nothing.</summary>
+    public bool HasPort { get; set; }
 
     /// <summary>How long a new connection waits for a primary.</summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Ordinary connections must end at the primary.</summary>
-    public bool IsStandalone => server.View is var view
+    public bool IsStandalone => _member.View is var view
         && (view.IsStandalone || (ExpectsStandalone && view.Topology.AssignedSlots == 0 && !view.Topology.IsManaged()));
 
     /// <summary>The primary of a standalone cluster; null if there is none, or it is dead or being replaced.</summary>
     public NodeRecord? Primary =>
-        server.View is { IsStandalone: true, Topology: var topology } && topology.OwnerOf(0) is { } owner
+        _member.View is { IsStandalone: true, Topology: var topology } && topology.OwnerOf(0) is { } owner
         && topology.ShardOf(owner.Id) is not { IsElecting: true } && !IsLost(owner)
             ? owner
             : null;
 
     /// <summary>This node is that primary, and runs commands.</summary>
-    public bool IsServing => server.Gate.MayRun && Primary?.Id == server.Cluster.Self;
+    public bool IsServing => _member.Gate.MayRun && Primary?.Id == _member.Cluster.Self;
 
     /// <summary>Completes when it is worth looking again. Read it before looking. All waiters share one timer.</summary>
     /// <remarks>A shut gate also signals every change of the topology.</remarks>
     public Task Changed => _changed is { IsCompleted: false } pending
         ? pending
-        : _changed = Task.WhenAny(server.Gate.Changed, Task.Delay(Poll, server.Time));
+        : _changed = Task.WhenAny(_member.Gate.Changed, Task.Delay(Poll, _member.Time));
 
     /// <summary>Why there is no <see cref="Primary"/>, or why this node neither serves as it nor reaches it.</summary>
-    public string Obstacle => server.View.Topology switch
+    public string Obstacle => _member.View.Topology switch
     {
         var topology when topology.IsRemoved() => "this node was removed from its cluster",
         { AssignedSlots: 0 } => "the cluster has not formed yet",
-        _ when !server.Cluster.HasMajority || Paths.IsIsolated => "this node cannot reach a majority of the cluster",
+        _ when !_member.Cluster.HasMajority || Paths.IsIsolated => "this node cannot reach a majority of the cluster",
         _ when Paths.CutOffPrimary is { Endpoints: var at } =>
             $"this node cannot reach the primary at {new HostPort(at.Host, at.RespPort)}",
         _ when Paths.DiskHangs() => "this node's disk hangs",
@@ -63,26 +74,29 @@ internal sealed class PrimaryWatch(KeyValueServer server)
     };
 
     /// <summary>Whether this node is still the primary that it was in that term of its gate.</summary>
-    public bool StillServes(int term) => server.View is { IsStandalone: true } view && view.Owns(0)
-        && server.Gate.Term == term && (!_isCutOff || server.Gate.MayRun);
+    public bool StillServes(int term) => _member.View is { IsStandalone: true } view && view.Owns(0)
+        && _member.Gate.Term == term && (!_isCutOff || _member.Gate.MayRun);
 
     /// <summary>Whether another node has taken the place of this primary, or it is given up.</summary>
-    public bool IsLost(NodeRecord primary) => server.View.Topology is var topology
+    public bool IsLost(NodeRecord primary) => _member.View.Topology is var topology
         && (topology.OwnerOf(0)?.Id != primary.Id || topology.IsRemoved()
-            || (primary.Id != server.Cluster.Self && server.Cluster.HealthOf(primary.Id).State == NodeLiveness.Dead));
+            || (primary.Id != _member.Cluster.Self && _member.Cluster.HealthOf(primary.Id).State == NodeLiveness.Dead));
 
-    public int Count(RouteState state) => server.Clients.All.Count(client => client.Route.State == state);
+    public PrimarySearch Search(string client, string dialed, bool isForNode, CancellationToken closed) =>
+        new(_member, _statistics, this, _access, client, dialed, closed) { IsForNode = isForNode };
+
+    public int Count(RouteState state) => _clients.All.Count(client => client.Route.State == state);
 
     /// <summary>Sweeps after each change until its grace is over, which also finds connections that raced with it.</summary>
     public void Tick()
     {
-        var (time, now) = (server.Time, server.Time.GetTimestamp());
-        _shutAt = server.Gate.MayRun ? null : _shutAt ?? now;
+        var (time, now) = (_member.Time, _member.Time.GetTimestamp());
+        _shutAt = _member.Gate.MayRun ? null : _shutAt ?? now;
 
         // No lease will come back soon, and without one no reply can leave: such connections get no grace.
         var isHopeless = _shutAt is not null && (Paths.DiskHangs() || (IsStandalone && Paths.IsIsolated));
         _isCutOff = isHopeless || (_shutAt is { } shutAt && time.GetElapsedTime(shutAt, now) > CutOffAfter);
-        var seen = (server.View, server.Gate.Term, _isCutOff);
+        var seen = (_member.View, _member.Gate.Term, _isCutOff);
         if (seen != _seen)
         {
             (_seen, _changedAt) = (seen, now);
@@ -91,7 +105,7 @@ internal sealed class PrimaryWatch(KeyValueServer server)
         if (_changedAt != 0)
         {
             var isLast = time.GetElapsedTime(_changedAt, now) > Grace;
-            foreach (var client in server.Clients.All)
+            foreach (var client in _clients.All)
             {
                 client.Route.Sweep(isOverdue: isLast || (isHopeless && client.Route.IsAtPrimary));
             }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Net.Sockets;
 using Trefoil.Client;
-using Trefoil.KeyValue.Connections;
 
 namespace Trefoil.KeyValue.Relay;
 

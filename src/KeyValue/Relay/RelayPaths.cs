@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -9,7 +8,7 @@ namespace Trefoil.KeyValue.Relay;
 internal sealed record Hop(NodeRecord Node, bool IsDetour);
 
 /// <summary>The paths from this node to the primary, given broken links and a hung disk. Thread-safe.</summary>
-internal sealed class RelayPaths(KeyValueServer server)
+internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
 {
     /// <summary>Whether this node's disk hangs. It then cannot store a new topology, and keeps an old one.</summary>
     public Func<bool> DiskHangs { get; set; } = static () => false;
@@ -22,17 +21,17 @@ internal sealed class RelayPaths(KeyValueServer server)
 
     /// <summary>Null if no other node is known as the primary, or the link to it is broken.</summary>
     public Hop? Direct =>
-        server.Primary.Primary is { } primary && primary.Id != server.Cluster.Self && !IsCutOff(primary)
+        watch.Primary is { } primary && primary.Id != member.Cluster.Self && !IsCutOff(primary)
             ? new(primary, IsDetour: false)
             : null;
 
     /// <summary>The primary, if the link to it is broken.</summary>
-    public NodeRecord? CutOffPrimary => server.Primary.Primary is { } primary && IsCutOff(primary) ? primary : null;
+    public NodeRecord? CutOffPrimary => watch.Primary is { } primary && IsCutOff(primary) ? primary : null;
 
     public bool NeedsDetour => DiskHangs() || CutOffPrimary is not null;
 
     /// <summary>It is cut off from at least as many members as it has on its side, itself included.</summary>
-    public bool IsIsolated => server.View.Topology.Nodes is var nodes && nodes.Count(IsCutOff) is > 0 and var cutOff
+    public bool IsIsolated => member.View.Topology.Nodes is var nodes && nodes.Count(IsCutOff) is > 0 and var cutOff
         && cutOff >= nodes.Count(node => !IsCutOff(node) && StateOf(node) != NodeLiveness.Dead);
 
     /// <summary>Waiting for a failover would not help. A primary that others suspect too will be replaced.</summary>
@@ -43,23 +42,23 @@ internal sealed class RelayPaths(KeyValueServer server)
     /// <summary>Each turn gives the next third node; null if none is needed, allowed or within reach.</summary>
     public Hop? Detour(uint turn)
     {
-        var topology = server.View.Topology;
+        var topology = member.View.Topology;
         if (!NeedsDetour || FeatureLevel.Of(topology) < FeatureLevel.RelayDetours)
         {
             return null;
         }
 
-        var thirds = topology.Nodes.Where(node => node.Id != server.Cluster.Self && !topology.Owns(node.Id, 0))
+        var thirds = topology.Nodes.Where(node => node.Id != member.Cluster.Self && !topology.Owns(node.Id, 0))
             .Select(node => new Hop(node, IsDetour: true)).Where(hop => !IsBroken(hop)).ToList();
         return thirds.Count == 0 ? null : thirds[(int)(turn % thirds.Count)];
     }
 
     /// <summary>Whether connections over a hop must end. A third node itself ends them at a failover.</summary>
     public bool IsBroken(Hop hop) => IsCutOff(hop.Node) || (hop.IsDetour
-        ? StateOf(hop.Node) == NodeLiveness.Dead || server.View.Topology.IsRemoved()
-        : server.Primary.IsLost(hop.Node));
+        ? StateOf(hop.Node) == NodeLiveness.Dead || member.View.Topology.IsRemoved()
+        : watch.IsLost(hop.Node));
 
-    private bool IsCutOff(NodeRecord node) => server.Cluster.HealthOf(node.Id).IsCutOff;
+    private bool IsCutOff(NodeRecord node) => member.Cluster.HealthOf(node.Id).IsCutOff;
 
-    private NodeLiveness StateOf(NodeRecord node) => server.Cluster.HealthOf(node.Id).State;
+    private NodeLiveness StateOf(NodeRecord node) => member.Cluster.HealthOf(node.Id).State;
 }

@@ -1,5 +1,5 @@
+using Trefoil.KeyValue.Eviction;
 using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Replication;
 using Trefoil.Storage;

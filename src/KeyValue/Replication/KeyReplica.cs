@@ -142,7 +142,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
                 return false;
             }
 
-            ReadyKeys.ServeWoken(_server);
+            ReadyKeys.ServeWoken(_server.Member);
             return true;
         }
         catch (IOException failure)

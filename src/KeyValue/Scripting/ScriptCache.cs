@@ -52,11 +52,11 @@ internal sealed class ScriptCache
     }
 
     /// <summary>The script in an argument, compiled if it is new; null with the error written.</summary>
-    public CachedScript? Add(CommandContext context, int index, bool isPermanent)
+    public CachedScript? Add(CommandContext context, ScriptHost host, int index, bool isPermanent)
     {
         if (!_bySource.TryGetValue(context[index], out var script)
-            && (Engine ??= ScriptEngine.TryCreate(context, isForFunctions: false)) is { } engine
-            && (script = Compile(context, engine, context[index])) is not null)
+            && (Engine ??= ScriptEngine.TryCreate(context, host, isForFunctions: false)) is { } engine
+            && (script = Compile(context, engine, context[index], host.MemoryLimit)) is not null)
         {
             _bySha.Dictionary[script.Sha] = _bySource.Dictionary[script.Source] = script;
             SourceBytes += script.Source.Length;
@@ -100,9 +100,9 @@ internal sealed class ScriptCache
 
     /// <summary>The runtime binds the native library on entry to this method, so the engine must exist before.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private CachedScript? Compile(CommandContext context, ScriptEngine engine, ReadOnlySpan<byte> source)
+    private CachedScript? Compile(CommandContext context, ScriptEngine engine, ReadOnlySpan<byte> source, long limit)
     {
-        if ((Shebang.Read(source, out var flags, out var start) ?? MakeRoom(context, source.Length)) is { } problem)
+        if ((Shebang.Read(source, out var flags, out var start) ?? MakeRoom(limit / 8, source.Length)) is { } problem)
         {
             context.Reply.Error(problem);
             return null;
@@ -110,7 +110,7 @@ internal sealed class ScriptCache
 
         var state = engine.State;
         CachedScript? script = null;
-        state.MemoryLimit = context.Server.Scripts.MemoryLimit;
+        state.MemoryLimit = limit;
         if (state.TryCompile(source[start..], "@user_script"))
         {
             script = new CachedScript(new byte[ShaLength], source.ToArray(), flags, state.Stack.Keep());
@@ -126,9 +126,8 @@ internal sealed class ScriptCache
     }
 
     /// <summary>Sources may take an eighth of the limit, which leaves room for their compiled form and for running.</summary>
-    private string? MakeRoom(CommandContext context, int bytes)
+    private string? MakeRoom(long limit, int bytes)
     {
-        var limit = context.Server.Scripts.MemoryLimit / 8;
         while (bytes <= limit && SourceBytes + bytes > limit && _evictable.Count > 0)
         {
             EvictOne();

@@ -31,11 +31,11 @@ internal sealed class ScriptEngine : IDisposable
     public long MemoryUsed { get; private set; }
 
     /// <summary>Null, with the error written, if this platform has no Lua.</summary>
-    public static ScriptEngine? TryCreate(CommandContext context, bool isForFunctions)
+    public static ScriptEngine? TryCreate(CommandContext context, ScriptHost host, bool isForFunctions)
     {
         if (LuaState.TryCreate(out var state, out var problem))
         {
-            return new ScriptEngine(state, context.Server.Scripts, isForFunctions);
+            return new ScriptEngine(state, host, isForFunctions);
         }
 
         context.Reply.Error($"ERR {problem}");

@@ -1,8 +1,9 @@
 using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Connections;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Diagnostics;
+using Trefoil.KeyValue.Dispatch;
+using Trefoil.KeyValue.Eviction;
 
 namespace Trefoil.KeyValue.Scripting;
 
@@ -11,7 +12,9 @@ namespace Trefoil.KeyValue.Scripting;
 /// One instance serves one run after another. Commands run on a client of its own, so that SELECT and the protocol
 /// version do not reach the caller. Whatever depends on the node's state is refused before the first write.
 /// </remarks>
-internal sealed class ScriptRun(KeyValueServer server)
+internal sealed class ScriptRun(
+    ShardMember member, Guard guard, ServerStatistics statistics, MemoryLimit memory, Monitors monitors,
+    BusyScripts busy, Dispatcher dispatcher, ScriptHost scripts, Connection client)
 {
     private const string OutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
@@ -21,9 +24,8 @@ internal sealed class ScriptRun(KeyValueServer server)
     /// <summary>Half of the size at which the log splits a record.</summary>
     private const long MaxEffectBytes = 128 << 20;
 
-    private readonly Connection _client = new("lua", "", server, () => { });
     private readonly RunningScript _running = new();
-    private readonly ReplicationChecks _copies = new(server);
+    private readonly ReplicationChecks _copies = new(member);
     private ScriptFlags _flags;
     private bool _lacksMemory;
     private long _maxStoreBytes;
@@ -32,10 +34,10 @@ internal sealed class ScriptRun(KeyValueServer server)
     public CommandContext Caller => _running.Caller;
 
     /// <summary>Takes the arguments of the script's commands, and has their replies.</summary>
-    public CommandContext Inner => _client.Context;
+    public CommandContext Inner => client.Context;
 
     /// <summary>False between runs, as while a library is loaded.</summary>
-    public bool IsOn => _client.ScriptCaller is not null;
+    public bool IsOn => client.ScriptCaller is not null;
 
     public bool IsFunction => _running.IsFunction;
 
@@ -70,7 +72,7 @@ internal sealed class ScriptRun(KeyValueServer server)
     {
         var isReadOnlyCommand = caller.Command.Has(CommandFlags.ReadOnly);
         _flags = isReadOnlyCommand ? flags | ScriptFlags.NoWrites : flags;
-        _lacksMemory = caller.LacksMemory && server.Memory.IsExceeded
+        _lacksMemory = caller.LacksMemory && memory.IsExceeded
             && (flags & (ScriptFlags.AllowOom | ScriptFlags.NoWrites)) == 0;
         if (!Has(ScriptFlags.NoWrites) && _copies.TryPark(caller))
         {
@@ -83,17 +85,17 @@ internal sealed class ScriptRun(KeyValueServer server)
             return false;
         }
 
-        if (server.Monitors.Any)
+        if (monitors.Any)
         {
-            server.Monitors.Show(caller, caller.Command);
+            monitors.Show(caller, caller.Command);
         }
 
         // One reading of the clock for the whole script. A transaction has its own already.
-        var micros = caller.Client.Running is null ? server.NowMicros : caller.NowMs * 1000;
+        var micros = caller.Client.Running is null ? member.NowMicros : caller.NowMs * 1000;
         Inner.NowMs = caller.NowMs = micros / 1000;
         Inner.Shard = caller.Shard;
-        _client.ActFor(caller.Client, micros);
-        _client.Output.MaxBytes = (int)Math.Min(server.Scripts.MemoryLimit, Array.MaxLength);
+        client.ActFor(caller.Client, micros);
+        client.Output.MaxBytes = (int)Math.Min(scripts.MemoryLimit, Array.MaxLength);
         _running.Begin(caller, isFunction);
         (_maxStoreBytes, SkipsReplication) = (0, false);
         return true;
@@ -101,13 +103,13 @@ internal sealed class ScriptRun(KeyValueServer server)
 
     public void End()
     {
-        server.Busy.End(_running);
-        _client.ScriptCaller = null;
-        _client.Output.Drain(_client.Output.Length);
+        busy.End(_running);
+        client.ScriptCaller = null;
+        client.Output.Drain(client.Output.Length);
     }
 
     /// <summary>Serves other clients if the script is overdue. True if it was killed.</summary>
-    public bool Interrupt() => IsOn && server.Busy.Poll(_running);
+    public bool Interrupt() => IsOn && busy.Poll(_running);
 
     /// <summary>Runs or refuses the command in <see cref="Inner"/>, whose reply is then the only one there.</summary>
     public void Call()
@@ -118,16 +120,16 @@ internal sealed class ScriptRun(KeyValueServer server)
         if ((spec is null ? "ERR Unknown command called from script" : Refusal(spec)) is { } refusal)
         {
             inner.Reply.Error(refusal);
-            server.Statistics.Rejected(inner, spec, mark: 0);
+            statistics.Rejected(inner, spec, mark: 0);
             return;
         }
 
-        if (server.Dispatcher.RunNested(inner, spec!, Caller))
+        if (dispatcher.RunNested(inner, spec!, Caller))
         {
             return;
         }
 
-        server.Statistics.Rejected(inner, spec, mark: 0);
+        statistics.Rejected(inner, spec, mark: 0);
         if (Has(ScriptFlags.AllowCrossSlotKeys) && inner.Reply.Written.EndsWith("same slot\r\n"u8))
         {
             inner.Reply.Truncate(0);
@@ -138,18 +140,18 @@ internal sealed class ScriptRun(KeyValueServer server)
     /// <summary>The row of the command in <see cref="Inner"/>, or null.</summary>
     public CommandSpec? Find()
     {
-        var spec = server.Table.Find(Inner[0]);
+        var spec = Inner.Commands.Find(Inner[0]);
         return spec?.SubcommandIndex is null || Inner.Count == 1 ? spec : CommandTable.Find(spec, Inner[1]);
     }
 
     public Denial? DenialOf(CommandSpec spec) =>
-        server.Guard.DenialOf(Caller.Client, spec, Inner.Words, _client.Database);
+        guard.DenialOf(Caller.Client, spec, Inner.Words, client.Database);
 
     private bool Has(ScriptFlags flag) => (_flags & flag) != 0;
 
     private string? StartRefusal(ScriptFlags flags, bool isReadOnlyCommand)
     {
-        var view = server.View;
+        var view = member.View;
         var mayWrite = (flags & (ScriptFlags.NoWrites | ScriptFlags.Undeclared)) == 0;
         return mayWrite && _lacksMemory ? OutOfMemory
             : mayWrite && _copies.WriteRefusal(view) is { } refusal ? refusal
@@ -166,18 +168,18 @@ internal sealed class ScriptRun(KeyValueServer server)
             return "ERR Wrong number of args calling command from script";
         }
 
-        if (!spec.IsScriptable && !(spec.Name == "debug" && server.Scripts.AllowsDebug))
+        if (!spec.IsScriptable && !(spec.Name == "debug" && scripts.AllowsDebug))
         {
             return "ERR This Redis command is not allowed from script";
         }
 
         if (DenialOf(spec) is { } denial)
         {
-            server.Guard.NoteRefusal(_client, spec, denial, Caller.Client.UserName);
+            guard.NoteRefusal(client, spec, denial, Caller.Client.UserName);
             return $"ERR ACL failure in script: {denial.Message(Caller.Client.UserName)}";
         }
 
-        if (Has(ScriptFlags.AllowStale) && !spec.Has(CommandFlags.Stale) && server.View.IsReplica && _copies.IsStale)
+        if (Has(ScriptFlags.AllowStale) && !spec.Has(CommandFlags.Stale) && member.View.IsReplica && _copies.IsStale)
         {
             return "ERR Can not execute the command on a stale replica";
         }
@@ -193,11 +195,11 @@ internal sealed class ScriptRun(KeyValueServer server)
     {
         var refusal = _lacksMemory && spec.Has(CommandFlags.DenyOom)
             ? OutOfMemory
-            : _copies.WriteRefusal(server.View) ?? (_running.TryWrite() ? null : "ERR Script killed by user");
+            : _copies.WriteRefusal(member.View) ?? (_running.TryWrite() ? null : "ERR Script killed by user");
         if (refusal is null)
         {
-            var room = server.Settings.MemoryRoom;
-            _maxStoreBytes = room > 0 ? room / 8 * 7 : server.Store.Bytes + MaxGrowth;
+            var room = member.Settings.MemoryRoom;
+            _maxStoreBytes = room > 0 ? room / 8 * 7 : member.Store.Bytes + MaxGrowth;
         }
 
         return refusal;
@@ -206,11 +208,11 @@ internal sealed class ScriptRun(KeyValueServer server)
     /// <summary>As in Redis, <c>maxmemory</c> does not stop a script halfway. These limits keep the process alive.</summary>
     private string? LaterWriteRefusal(CommandSpec spec)
     {
-        var room = server.Settings.MemoryRoom;
+        var room = member.Settings.MemoryRoom;
         var maxEffects = room > 0 ? Math.Min(room / 16, MaxEffectBytes) : MaxEffectBytes;
         return Caller.Locks!.CountOpenBytes() > maxEffects
             ? $"ERR The script has written more than {maxEffects} bytes, the limit of one script. Divide the work among calls"
-            : spec.Has(CommandFlags.DenyOom) && server.Store.Bytes > _maxStoreBytes
+            : spec.Has(CommandFlags.DenyOom) && member.Store.Bytes > _maxStoreBytes
             ? "OOM The script's writes have used up the memory that one script may take. Divide the work among calls"
             : null;
     }

@@ -1,6 +1,5 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Scripting.Lua;
 using Trefoil.Wire.Resp;
 

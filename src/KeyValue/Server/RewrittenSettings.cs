@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
 using Trefoil.Storage;
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Persistence;
@@ -39,7 +40,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
         ArgumentNullException.ThrowIfNull(server);
         var storage = server.Storage ?? throw new ArgumentException("Without a storage there is no log.", nameof(server));
         (_server, _keys, _log) = (server, server.Store, storage.Log);
-        _import = new SlotImport(server);
+        _import = new SlotImport(server.Member, server.Memory);
         _flushes = _keys.Flushes;
     }
 
@@ -137,7 +138,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     /// <remarks>Who waits for a key, or for messages, of a slot that is another node's now is told so.</remarks>
     public void Thaw(IReadOnlyList<SlotRange> ranges)
     {
-        var view = _server.View;
+        var view = _server.Member.View;
         _server.Holds.Thaw(ranges);
         _server.Blocked.DropMoved();
         _server.PubSub.DropMoved(view);
@@ -154,7 +155,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     public string? BeginImport(IReadOnlyList<SlotRange> ranges, bool mayHoldKeys)
     {
         // From here on nothing in these slots expires: the view that the core has seen hides them.
-        _ = _server.View;
+        _ = _server.Member.View;
         if (mayHoldKeys)
         {
             _import.Empty(ranges);

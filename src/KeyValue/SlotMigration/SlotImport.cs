@@ -1,5 +1,6 @@
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Eviction;
 using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -13,7 +14,7 @@ namespace Trefoil.KeyValue.SlotMigration;
 /// Recording is only right while this node's log is the shard's. While a hand-over is under way (the gate is shut) whoever comes waits, and once
 /// another node is the primary nothing happens: what was to be changed belongs to an epoch that is over, and so does the core's interest in it.
 /// </remarks>
-internal sealed class SlotImport(KeyValueServer server)
+internal sealed class SlotImport(ShardMember member, MemoryLimit memory)
 {
     private const string OutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
@@ -23,7 +24,7 @@ internal sealed class SlotImport(KeyValueServer server)
     /// <summary>How often somebody who waits for the gate looks whether it matters any more.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(5);
 
-    private readonly CancellationToken _stopping = server.Stopping;
+    private readonly CancellationToken _stopping = member.Stopping;
 
     /// <summary>Makes a record true; null, or why not.</summary>
     public string? Apply(ReadOnlySpan<byte> record)
@@ -45,17 +46,17 @@ internal sealed class SlotImport(KeyValueServer server)
             }
         }
 
-        if (!server.Memory.TryMakeAllRoom())
+        if (!memory.TryMakeAllRoom())
         {
             return OutOfMemory;
         }
 
-        var table = server.Store.Table(effect.Slot);
+        var table = member.Store.Table(effect.Slot);
         while (MayChange())
         {
             lock (table)
             {
-                if (server.Gate.IsOpen && !server.Store.IsFollowing)
+                if (member.Gate.IsOpen && !member.Store.IsFollowing)
                 {
                     return LibraryCopy.IsKnown(table, record) || table.Import(record) ? null : Unknown(record);
                 }
@@ -70,7 +71,7 @@ internal sealed class SlotImport(KeyValueServer server)
     {
         foreach (var slot in ranges.Slots())
         {
-            if (server.Store.ExistingTable(slot) is not { Count: > 0 } table)
+            if (member.Store.ExistingTable(slot) is not { Count: > 0 } table)
             {
                 continue;
             }
@@ -79,7 +80,7 @@ internal sealed class SlotImport(KeyValueServer server)
             {
                 lock (table)
                 {
-                    isDone = server.Gate.IsOpen && !server.Store.IsFollowing;
+                    isDone = member.Gate.IsOpen && !member.Store.IsFollowing;
                     if (isDone)
                     {
                         table.RemoveAll();
@@ -109,7 +110,7 @@ internal sealed class SlotImport(KeyValueServer server)
                 }
             }
 
-            server.Store.Log!.Commit();
+            member.Store.Log!.Commit();
         }
 
         return null;
@@ -118,17 +119,17 @@ internal sealed class SlotImport(KeyValueServer server)
     /// <summary>Waits at a shut gate; false once there is nothing to wait for: another node is the primary, or the server stops.</summary>
     private bool MayChange()
     {
-        while (!server.Gate.IsOpen)
+        while (!member.Gate.IsOpen)
         {
-            if (server.Store.IsFollowing || _stopping.IsCancellationRequested)
+            if (member.Store.IsFollowing || _stopping.IsCancellationRequested)
             {
                 return false;
             }
 
-            server.Gate.Changed.Wait(Look);
+            member.Gate.Changed.Wait(Look);
         }
 
-        return !server.Store.IsFollowing;
+        return !member.Store.IsFollowing;
     }
 
     private static string Unknown(ReadOnlySpan<byte> record) =>

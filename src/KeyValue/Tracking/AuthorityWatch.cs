@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -8,14 +7,14 @@ namespace Trefoil.KeyValue.Tracking;
 /// <summary>
 /// Flushes the clients' caches when this node may no longer see every change of the keys that it served.
 /// </summary>
-internal sealed class AuthorityWatch(KeyValueServer server)
+internal sealed class AuthorityWatch(ShardMember member)
 {
     private (int Term, bool MayRun, Task? Changed) _gate = (1, true, null);
 
     /// <summary>After the new view is in force, so that no read under the old one can follow the flush.</summary>
     public void ViewChanged(ClusterView before, ClusterView now)
     {
-        if (server.Store.Tracking is { } table && !ReferenceEquals(before.Topology, now.Topology)
+        if (member.Store.Tracking is { } table && !ReferenceEquals(before.Topology, now.Topology)
             && (before.Primary != now.Primary || before.IsStandalone != now.IsStandalone || LosesSlots(before, now)))
         {
             table.Flush();
@@ -25,20 +24,20 @@ internal sealed class AuthorityWatch(KeyValueServer server)
     public void Tick()
     {
         var before = _gate;
-        _gate = (server.Gate.Term, server.Gate.MayRun, server.Gate.Changed);
-        if (server.Store.Tracking is not TrackingTable table)
+        _gate = (member.Gate.Term, member.Gate.MayRun, member.Gate.Changed);
+        if (member.Store.Tracking is not TrackingTable table)
         {
             return;
         }
 
         table.Trim();
         var mayHaveServed = before.MayRun || before.Changed != _gate.Changed; // if only between two ticks
-        if (before.Term != _gate.Term || (mayHaveServed && !_gate.MayRun && !server.View.IsReplica))
+        if (before.Term != _gate.Term || (mayHaveServed && !_gate.MayRun && !member.View.IsReplica))
         {
             table.Flush();
         }
 
-        if (!server.Gate.HoldsLease)
+        if (!member.Gate.HoldsLease)
         {
             // The flush would wait behind replies that cannot leave, while another node may take writes.
             foreach (var tracker in table.Trackers.Where(tracker => tracker.Client.NeedsLease))

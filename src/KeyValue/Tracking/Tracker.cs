@@ -1,6 +1,5 @@
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Tracking;
 
@@ -9,8 +8,8 @@ namespace Trefoil.KeyValue.Tracking;
 /// Any thread adds invalidations. Only the client's own flow sends them, between commands, so none overtakes the reply
 /// that carried the old value. Redirected ones also wait until the replies before them have left.
 /// </remarks>
-internal sealed class Tracker(Connection client, KeyValueServer server, TrackingOptions options)
-    : TrackingState(options)
+internal sealed class Tracker(Connection client, TrackingTable table, TrackingOptions options)
+    : TrackingState(options), ITracker
 {
     /// <summary>More waiting invalidations than this are replaced by one that flushes the client's cache.</summary>
     private const int MaxOwedBytes = 8 << 20;
@@ -59,7 +58,6 @@ internal sealed class Tracker(Connection client, KeyValueServer server, Tracking
         }
     }
 
-    /// <summary>On the client's flow, between commands.</summary>
     public void SendOwed()
     {
         if (_owed is null || _held is not null)
@@ -78,7 +76,6 @@ internal sealed class Tracker(Connection client, KeyValueServer server, Tracking
         }
     }
 
-    /// <summary>On the client's flow: so many bytes of its output have left.</summary>
     public void Sent(int bytes)
     {
         if (_held is { } messages && (_heldBehind -= bytes) <= 0)
@@ -111,7 +108,7 @@ internal sealed class Tracker(Connection client, KeyValueServer server, Tracking
             (owed, _owed, _owedBytes) = (_owed ?? [], null, 0);
         }
 
-        server.Tracking.Sending();
+        table.Sending();
         var keys = owed.Where(one => one.Key is not null);
         List<byte[]> messages = Options.Broadcasts
             ? [.. Batches(keys).Select(Invalidation.Of)]
@@ -121,7 +118,7 @@ internal sealed class Tracker(Connection client, KeyValueServer server, Tracking
 
     /// <summary>One batch for each prefix, without the keys that the client's user may not read.</summary>
     private IEnumerable<byte[][]> Batches(IEnumerable<Owed> owed) => owed
-        .Where(one => server.Guard.MayRead(client, one.Key!, one.Database))
+        .Where(one => table.MayRead(client, one.Key!, one.Database))
         .GroupBy(one => one.Prefix ?? [], one => one.Key!, ByteComparer.Instance)
         .OrderBy(group => group.Key, ByteOrder)
         .Select(group => group.Distinct(ByteComparer.Instance).Order(ByteOrder).ToArray());
@@ -129,7 +126,7 @@ internal sealed class Tracker(Connection client, KeyValueServer server, Tracking
     private void Send(List<byte[]> messages)
     {
         var redirect = Options.Redirect;
-        var target = redirect == 0 ? client : server.Clients.Find(redirect);
+        var target = redirect == 0 ? client : table.Clients.Find(redirect);
         foreach (var push in messages)
         {
             IsRedirectBroken |= target is null;

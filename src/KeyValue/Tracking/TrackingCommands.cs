@@ -4,9 +4,9 @@ using Trefoil.KeyValue.Commands;
 namespace Trefoil.KeyValue.Tracking;
 
 /// <summary>CLIENT TRACKING, TRACKINGINFO, GETREDIR and CACHING.</summary>
-internal static class TrackingCommands
+internal sealed class TrackingCommands(TrackingTable tracking)
 {
-    public static IEnumerable<CommandBinding> Bindings =>
+    public IEnumerable<CommandBinding> Bindings =>
     [
         new("client|tracking", Switch),
         new("client|trackinginfo", Answer),
@@ -15,13 +15,13 @@ internal static class TrackingCommands
     ];
 
     private static void Answer(CommandContext context) =>
-        TrackingState.Answer(context.Client.Tracker, context.Words, context.Reply);
+        TrackingState.Answer((Tracker?)context.Client.Tracker, context.Words, context.Reply);
 
-    private static void Switch(CommandContext context)
+    private void Switch(CommandContext context)
     {
-        var (client, server) = (context.Client, context.Server);
+        var client = context.Client;
         var problem = TrackingOptions.Read(
-            context.Words, client.Tracker?.Options, id => server.Clients.Find(id) is not null, out var next);
+            context.Words, ((Tracker?)client.Tracker)?.Options, id => tracking.Clients.Find(id) is not null, out var next);
         if (problem is not null)
         {
             context.Reply.Error(Encoding.Latin1.GetBytes(problem));
@@ -30,11 +30,11 @@ internal static class TrackingCommands
 
         if (next is null)
         {
-            server.Tracking.Stop(client);
+            tracking.Stop(client);
         }
         else
         {
-            server.Tracking.Start(client, next);
+            tracking.Start(client, next);
         }
 
         context.Reply.Ok();

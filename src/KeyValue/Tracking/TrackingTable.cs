@@ -1,8 +1,7 @@
 using System.Text;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Tracking;
@@ -13,7 +12,8 @@ namespace Trefoil.KeyValue.Tracking;
 /// its entry. Locks nest as slot, table, tracker. As in Valkey, a name stands for the key in every database.
 /// The store knows of the table only while somebody tracks.
 /// </remarks>
-internal sealed class TrackingTable(KeyValueServer server) : IKeyObserver
+internal sealed class TrackingTable(
+    ShardMember member, ClientRegistry clients, Func<Connection, byte[], int, bool> mayRead) : IKeyObserver
 {
     /// <summary>The table's size if the process has no memory limit. With one, it takes at most a sixteenth.</summary>
     private const long MaxBytes = 512L << 20;
@@ -33,6 +33,11 @@ internal sealed class TrackingTable(KeyValueServer server) : IKeyObserver
 
     /// <summary>The client whose write command runs on this thread, for NOLOOP.</summary>
     public static Tracker? Writer { get => _writer; set => _writer = value; }
+
+    public ClientRegistry Clients => clients;
+
+    /// <summary>Whether a client may be told of a key in a database.</summary>
+    public Func<Connection, byte[], int, bool> MayRead => mayRead;
 
     public (int Clients, int Keys, long Items, int Prefixes) Counts
     {
@@ -61,7 +66,7 @@ internal sealed class TrackingTable(KeyValueServer server) : IKeyObserver
     {
         lock (_lock)
         {
-            var tracker = _trackers[client.Id] = client.Tracker ??= new(client, server, options);
+            var tracker = _trackers[client.Id] = (Tracker)(client.Tracker ??= new Tracker(client, this, options));
             tracker.Options = options;
             foreach (var prefix in options.Prefixes.Select(Encoding.Latin1.GetBytes))
             {
@@ -71,14 +76,14 @@ internal sealed class TrackingTable(KeyValueServer server) : IKeyObserver
                     : [.. _prefixLengths.Append(prefix.Length).Order()];
             }
 
-            (server.Store.Tracking, _isFlushOwed) = (this, false);
+            (member.Store.Tracking, _isFlushOwed) = (this, false);
         }
     }
 
     /// <summary>On the client's flow. Does nothing if it does not track.</summary>
     public void Stop(Connection client)
     {
-        if (client.Tracker is not { } tracker)
+        if (client.Tracker is not Tracker tracker)
         {
             return;
         }
@@ -100,7 +105,7 @@ internal sealed class TrackingTable(KeyValueServer server) : IKeyObserver
 
             if (_trackers.Count == 0)
             {
-                (server.Store.Tracking, _keys) = (null, new());
+                (member.Store.Tracking, _keys) = (null, new());
             }
         }
 
@@ -195,7 +200,7 @@ internal sealed class TrackingTable(KeyValueServer server) : IKeyObserver
     /// </summary>
     private void Evict(int effort)
     {
-        var (maxKeys, room) = (server.Settings.TrackingTableMaxKeys, server.Settings.MemoryRoom);
+        var (maxKeys, room) = (member.Settings.TrackingTableMaxKeys, member.Settings.MemoryRoom);
         var maxBytes = room > 0 ? Math.Min(room / 16, MaxBytes) : MaxBytes;
         while ((maxKeys > 0 && _keys.Count > maxKeys && effort-- > 0) || _keys.Bytes > maxBytes)
         {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
@@ -12,6 +13,7 @@ internal sealed unsafe class EpollConnection : IDisposable
 
     private readonly EpollLoop _loop;
     private readonly KeyValueServer _server;
+    private readonly CommandLoop _commands;
     private readonly QueryBuffer _query = new();
     private TlsAdmission? _admission; // until the client may send commands
     private TlsChannel? _tls;
@@ -25,13 +27,10 @@ internal sealed unsafe class EpollConnection : IDisposable
     {
         (_loop, _server) = (loop, server);
         Descriptor = descriptor;
-        Client = new Connection(address, localAddress, server, Abort)
-        {
-            Descriptor = descriptor,
-            Loops = loop.Lock,
-            Wake = () => loop.Post(this, Posted.Mail),
-            Completions = TaskCreationOptions.None,
-        };
+        _commands = server.Open(address, localAddress, Abort);
+        Client = _commands.Client;
+        (Client.Descriptor, Client.Loops, Client.Parking.Completions) = (descriptor, loop.Lock, TaskCreationOptions.None);
+        Client.Wake = () => loop.Post(this, Posted.Mail);
         _admission = server.Tls is { } tls ? new(tls, descriptor, loop, () => loop.Post(this, Posted.Handshake)) : null;
     }
 
@@ -124,14 +123,14 @@ internal sealed unsafe class EpollConnection : IDisposable
         _server.Statistics.ReadsProcessed++;
         if (_query.Length > 0 || _state != LoopState.Hungry)
         {
-            var needed = Client.Loop.Needed - _query.Length;
-            var room = _query.Reserve((int)Math.Clamp(needed, EpollLoop.ReceiveBytes, 1 << 20), Client.Loop.Needed);
+            var needed = _commands.Needed - _query.Length;
+            var room = _query.Reserve((int)Math.Clamp(needed, EpollLoop.ReceiveBytes, 1 << 20), _commands.Needed);
             var count = Receive(room);
             if (count > 0)
             {
                 _query.Added(count);
                 _query.Report(Client);
-                if (_state != LoopState.Hungry && !Client.Loop.MayHold(_query.Length))
+                if (_state != LoopState.Hungry && !_commands.MayHold(_query.Length))
                 {
                     Close();
                 }
@@ -155,12 +154,12 @@ internal sealed unsafe class EpollConnection : IDisposable
             LoopState state;
             using (_loop.Loan.Offer(this))
             {
-                state = Client.Loop.Run(shared, ref start, received);
+                state = _commands.Run(shared, ref start, received);
             }
 
             if (start < received)
             {
-                _query.Append(shared.AsSpan(start, received - start), Client.Loop.Needed);
+                _query.Append(shared.AsSpan(start, received - start), _commands.Needed);
                 _query.Report(Client);
             }
 
@@ -171,7 +170,7 @@ internal sealed unsafe class EpollConnection : IDisposable
     private LoopState RunQuery()
     {
         using var offering = _loop.Loan.Offer(this);
-        return _query.Run(Client);
+        return _query.Run(_commands);
     }
 
     /// <summary>Does what was posted.</summary>
@@ -191,7 +190,7 @@ internal sealed unsafe class EpollConnection : IDisposable
             case Posted.Handshake when !IsClosed:
                 Admit(_admission!.OnStepped());
                 break;
-            case Posted.Mail when !IsClosed && _state == LoopState.Hungry && Client.Route.WantsTurn:
+            case Posted.Mail when !IsClosed && _state == LoopState.Hungry && _commands.Route.WantsTurn:
                 Continue(RunQuery());
                 break;
             case Posted.Mail when !IsClosed && Client.TakeMail():
@@ -208,7 +207,7 @@ internal sealed unsafe class EpollConnection : IDisposable
             return;
         }
 
-        if (!Client.Loop.Work.IsCompletedSuccessfully)
+        if (!_commands.Work.IsCompletedSuccessfully)
         {
             // Its reply is unknown, and later ones would be taken for it.
             Close();
@@ -216,7 +215,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
 
         var isBorrowed = _loop.Loan.IsBorrowed;
-        if (isBorrowed && !Client.Loop.ResumesWithoutKeys)
+        if (isBorrowed && !_commands.ResumesWithoutKeys)
         {
             _loop.Postpone(this, Posted.Done);
             return;
@@ -229,7 +228,7 @@ internal sealed unsafe class EpollConnection : IDisposable
                 _loop.Lock!.RunAlone();
             }
 
-            Client.Loop.Resume();
+            _commands.Resume();
         }
 
         Continue(Client.CloseAfterReply ? LoopState.Closing : RunQuery());
@@ -252,7 +251,7 @@ internal sealed unsafe class EpollConnection : IDisposable
 
             UpdateInterest();
         }
-        else if (_state == LoopState.Closing || (_state == LoopState.Hungry && _inputEnded && !Client.Route.OutlivesInput()))
+        else if (_state == LoopState.Closing || (_state == LoopState.Hungry && _inputEnded && !_commands.Route.OutlivesInput()))
         {
             Close();
         }
@@ -324,7 +323,7 @@ internal sealed unsafe class EpollConnection : IDisposable
                 return;
             case LoopState.Deferred:
                 _resumesAlone = _loop.Lock is { IsAlone: true };
-                Client.Loop.Work.GetAwaiter().UnsafeOnCompleted(() => _loop.Post(this, Posted.Done));
+                _commands.Work.GetAwaiter().UnsafeOnCompleted(() => _loop.Post(this, Posted.Done));
                 break;
         }
 
@@ -356,7 +355,7 @@ internal sealed unsafe class EpollConnection : IDisposable
     private bool SendEncrypted(TlsChannel tls)
     {
         var sendable = 0;
-        while (!(_blocked = !tls.TrySend()) && (sendable = Client.Sendable(_server)) > 0)
+        while (!(_blocked = !tls.TrySend()) && (sendable = Client.Sendable()) > 0)
         {
             var sent = tls.Encrypt(Client.Output.WrittenMemory[..sendable]);
             _server.Statistics.OutputBytes += sent;
@@ -382,7 +381,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         var output = Client.Output;
         _blocked = false;
         int sendable;
-        while ((sendable = Client.Sendable(_server)) > 0)
+        while ((sendable = Client.Sendable()) > 0)
         {
             nint sent;
             fixed (byte* bytes = output.Written)

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
@@ -451,13 +451,13 @@ internal sealed class EpollLoop : IDisposable
 
         if (Loan.IsBorrowed)
         {
-            _server.CommitLog();
+            _server.Member.CommitLog();
             return;
         }
 
         var self = Thread.CurrentThread;
         Interlocked.Exchange(ref _writing, self);
-        _server.CommitLog();
+        _server.Member.CommitLog();
         if (Interlocked.CompareExchange(ref _writing, null, self) != self)
         {
             OnReleased();

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;

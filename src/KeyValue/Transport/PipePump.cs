@@ -1,14 +1,16 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
 
 /// <summary>Carries one connection's bytes between Kestrel's pipes and its <see cref="CommandLoop"/>.</summary>
 internal sealed class PipePump(
-    KeyValueServer server, ConnectionContext connection, Connection client, QueryBuffer query, MailBell bell)
+    KeyValueServer server, ConnectionContext connection, CommandLoop commands, QueryBuffer query, MailBell bell)
 {
+    private readonly Connection _client = commands.Client;
     private readonly PipeReader _input = connection.Transport.Input;
     private bool _inputEnded;
     private bool _hasNewInput;
@@ -16,7 +18,7 @@ internal sealed class PipePump(
     /// <summary>Returns when the connection is to be closed.</summary>
     public async Task RunAsync()
     {
-        while (query.Run(client) is var state)
+        while (query.Run(commands) is var state)
         {
             if (state == LoopState.Abort)
             {
@@ -28,13 +30,13 @@ internal sealed class PipePump(
             if (state == LoopState.Deferred)
             {
                 await WorkAsync();
-                client.Loop.Resume();
+                commands.Resume();
                 await SendAsync();
             }
 
             var needsInput = state == LoopState.Hungry && !_hasNewInput;
-            if (state == LoopState.Closing || client.CloseAfterReply
-                || (needsInput && _inputEnded && !client.Route.OutlivesInput()))
+            if (state == LoopState.Closing || _client.CloseAfterReply
+                || (needsInput && _inputEnded && !commands.Route.OutlivesInput()))
             {
                 return;
             }
@@ -49,9 +51,9 @@ internal sealed class PipePump(
     private void Take(ReadResult read)
     {
         server.Statistics.InputBytes += read.Buffer.Length;
-        client.InputBytes += read.Buffer.Length;
-        query.Append(read.Buffer, client.Loop.Needed);
-        query.Report(client);
+        _client.InputBytes += read.Buffer.Length;
+        query.Append(read.Buffer, commands.Needed);
+        query.Report(_client);
         _input.AdvanceTo(read.Buffer.End);
         (_inputEnded, _hasNewInput) = (read.IsCompleted, true);
     }
@@ -61,41 +63,41 @@ internal sealed class PipePump(
     {
         if (connection.ConnectionClosed.IsCancellationRequested)
         {
-            client.Blocked?.Abandon();
+            _client.Blocked?.Abandon();
         }
 
-        var work = client.Loop.Work.AsTask();
+        var work = commands.Work.AsTask();
         while (!work.IsCompleted)
         {
             bell.Reset();
-            if (client.TakeMail())
+            if (_client.TakeMail())
             {
                 await SendAsync();
             }
 
             // The end of a blocked client arrives only behind all that it has sent.
             var news = Task.WhenAny(work, bell.Rung);
-            await (client.Blocked is null ? news : ReadAheadAsync(news));
+            await (_client.Blocked is null ? news : ReadAheadAsync(news));
         }
 
         await work;
-        await Task.Yield(); // Whoever completed it has other things to do than to run this client's next commands.
+        await Task.Yield(); // Whoever completed it has other things to do than to run this _client's next commands.
     }
 
     private async ValueTask SendAsync()
     {
-        if (client.Output.Length == 0)
+        if (_client.Output.Length == 0)
         {
             return;
         }
 
-        server.CommitLog();
-        if (client.Sendable(server) != client.Output.Length)
+        server.Member.CommitLog();
+        if (_client.Sendable() != _client.Output.Length)
         {
             await HoldAsync();
         }
 
-        var pending = client.Output.WrittenMemory;
+        var pending = _client.Output.WrittenMemory;
         server.Statistics.OutputBytes += pending.Length;
         var sending = connection.Transport.Output.WriteAsync(pending);
         if (sending.IsCompletedSuccessfully)
@@ -107,7 +109,7 @@ internal sealed class PipePump(
             await ReadAheadAsync(sending.AsTask());
         }
 
-        client.Sent(pending.Length);
+        _client.Sent(pending.Length);
     }
 
     /// <summary>
@@ -124,7 +126,7 @@ internal sealed class PipePump(
             }
 
             Take(await reading);
-            if (!client.Loop.MayHold(query.Length))
+            if (!commands.MayHold(query.Length))
             {
                 throw new ConnectionAbortedException();
             }
@@ -141,14 +143,14 @@ internal sealed class PipePump(
         {
             // First the tasks, then the question: what happens in between completes one of them.
             var (released, changed) = (server.Store.Log?.NextRelease ?? Task.CompletedTask, server.Gate.Changed);
-            server.CommitLog();
-            var sendable = client.Sendable(server);
+            server.Member.CommitLog();
+            var sendable = _client.Sendable();
             if (sendable == Connection.Deposed)
             {
                 throw new ConnectionAbortedException();
             }
 
-            if (sendable == client.Output.Length)
+            if (sendable == _client.Output.Length)
             {
                 return;
             }

@@ -1,5 +1,6 @@
 using System.Buffers;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Dispatch;
 using Trefoil.Wire;
 
 namespace Trefoil.KeyValue.Transport;
@@ -30,15 +31,15 @@ internal sealed class QueryBuffer : IDisposable
     }
 
     /// <summary>Runs what is complete; gives the buffer back once it is empty.</summary>
-    public LoopState Run(Connection client)
+    public LoopState Run(CommandLoop commands)
     {
-        var state = client.Loop.Run(_bytes, ref _start, _end, CommandLoop.PauseBytes);
+        var state = commands.Run(_bytes, ref _start, _end, CommandLoop.PauseBytes);
         if (_start == _end && state == LoopState.Hungry)
         {
             Dispose();
         }
 
-        Report(client);
+        Report(commands.Client);
         return state;
     }
 

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Http;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
@@ -16,7 +15,10 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         // Off the caller's thread, which may hold a lock: with inline scheduling the pump would run on it.
-        var client = new Connection(Text(connection.RemoteEndPoint), Text(connection.LocalEndPoint), server, () => ThreadPool.UnsafeQueueUserWorkItem(Abort, connection));
+        var commands = server.Open(
+            Text(connection.RemoteEndPoint), Text(connection.LocalEndPoint),
+            () => ThreadPool.UnsafeQueueUserWorkItem(Abort, connection));
+        var client = commands.Client;
         var bell = new MailBell(connection.Transport.Input);
         client.Wake = bell.Ring;
         if (server.Clients.Count >= server.Settings.MaxClients)
@@ -37,7 +39,7 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
         try
         {
             KeepAlive(connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
-            await new PipePump(server, connection, client, query, bell).RunAsync();
+            await new PipePump(server, connection, commands, query, bell).RunAsync();
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException or SocketException)
         {

@@ -23,7 +23,7 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
         var shard = reader.Node();
         KeyCalls.Require(reader.Ended);
         _ = new KeyTerm(server, shard);
-        var (view, answer) = (server.View, KeyCalls.Answer());
+        var (view, answer) = (server.Member.View, KeyCalls.Answer());
         answer.Varint((ulong)Enumerable.Range(0, Tables.Count)
             .Where(slot => slot != Tables.Catalog && RoleIn(view, slot) != SlotRole.None)
             .Sum(slot => (long)server.Store.CountIn(slot)));
@@ -40,7 +40,7 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
     {
         var (shard, version, slots, mustOwn) = Parse(request.Span);
         var term = new KeyTerm(server, shard, version);
-        var view = server.View;
+        var view = server.Member.View;
         using var copy = new Copy(slots.Start, RoleIn(view, slots.Start), mustOwn, server.Store.LastLsn);
         try
         {
@@ -101,7 +101,7 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
         bool isLarge;
         lock (table ?? (object)copy.Positions)
         {
-            var view = server.View;
+            var view = server.Member.View;
             (var importers, isLarge) = (ImportersOf(view, slot), table?.Bytes > LargeSlotBytes);
 
             // A slot that is frozen may have another owner already, who has acknowledged writes.

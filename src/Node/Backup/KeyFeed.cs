@@ -32,7 +32,7 @@ internal sealed class KeyFeed : IDisposable
     {
         (_server, _log) = (server, server.Store.Log!);
         _log.Timeline = _timeline = new LogTimeline(server.Time, _log.LastLsn);
-        server.Refresh();
+        server.Member.Refresh();
         _leaseEnd = server.Time.CreateTimer(_ => EndLease(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -48,7 +48,7 @@ internal sealed class KeyFeed : IDisposable
             return Answer(next, "", hasMore, record);
         }
 
-        var (nowVersion, lsn) = (_server.View.Topology.Version, _log.LastLsn);
+        var (nowVersion, lsn) = (_server.Member.View.Topology.Version, _log.LastLsn);
         var throughMs = _timeline.TimeOf(lsn + 1).Ms - 1;
         await term.AwaitHeldAsync(lsn, cancellation);
         var end = new LogPlace(asked.Shard, LogStart.After, term.EpochAt(lsn), lsn, nowVersion, throughMs);
@@ -58,7 +58,7 @@ internal sealed class KeyFeed : IDisposable
         ReadOnlyMemory<byte> Answer(LogPlace next, string lost, bool hasMore, ChangeRecord? record)
         {
             // A shard that the archiver does not know could have taken slots by the time that this answer vouches for.
-            if (KeyCallNames.ShardsOf(_server.View.Topology) != shards || !term.Lasts)
+            if (KeyCallNames.ShardsOf(_server.Member.View.Topology) != shards || !term.Lasts)
             {
                 throw BackupRefusal.NotOwner("the cluster's shards have changed");
             }
@@ -89,7 +89,7 @@ internal sealed class KeyFeed : IDisposable
 
     private bool HasSlots()
     {
-        var view = _server.View;
+        var view = _server.Member.View;
         return view.Topology.SlotCountOf(view.Self) > 0 || view.Hidden is not null
             || view.Topology.Marks.Any(mark => mark.Holder == view.Self);
     }
@@ -102,7 +102,7 @@ internal sealed class KeyFeed : IDisposable
             case LogStart.Now:
                 return (null, "");
             case LogStart.Beginning:
-                var cluster = _server.View.Topology.ClusterId;
+                var cluster = _server.Member.View.Topology.ClusterId;
                 var first = _log.History.Entries.FirstOrDefault(
                     epoch => epoch.Cluster == cluster && epoch.Epoch > asked.Version);
                 var before = first.FirstLsn - 1;

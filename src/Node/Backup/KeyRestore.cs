@@ -159,7 +159,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         var table = server.Store.Table(record.Slot);
         lock (table)
         {
-            var view = server.View;
+            var view = server.Member.View;
             var isCatalog = record.Slot == Tables.Catalog;
             if (!term.Lasts || table.IsBarred
                 || (!isCatalog && (!view.Owns(record.Slot) || view.MarkOf(Tables.SlotOf(record.Slot)) is not null)))

@@ -18,7 +18,7 @@ internal sealed class KeyTerm
     public KeyTerm(KeyValueServer server, NodeId? shard = null, ulong version = 0)
     {
         (_server, _term) = (server, server.Gate.Term);
-        var view = server.View;
+        var view = server.Member.View;
         if (!Lasts || view.Topology.Version < version || view.Topology.Find(view.Self) is not { IsPrimary: true } self
             || (shard is not null && KeyCallNames.ShardOf(self) != shard))
         {
@@ -63,7 +63,7 @@ internal sealed class KeyTerm
                 return false;
             }
 
-            _server.CommitLog();
+            _server.Member.CommitLog();
             if (_server.Replication.Status is null)
             {
                 // A static node has no epochs that would tell that a power cut took records back.

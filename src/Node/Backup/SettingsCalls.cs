@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.Assertions.Http;
-using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Security;
 using Trefoil.Sharding;
 

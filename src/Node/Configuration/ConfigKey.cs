@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Configuration;

@@ -1,13 +1,13 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Http;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Node.Security;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
-using static Trefoil.KeyValue.Commands.Server.SettingType;
+using static Trefoil.KeyValue.Server.Admin.SettingType;
 using static Trefoil.Node.Configuration.ConfigKey;
 
 namespace Trefoil.Node.Configuration;

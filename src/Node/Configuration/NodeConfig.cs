@@ -5,13 +5,13 @@ using Trefoil.Assertions.Http;
 using Trefoil.ControlPlane;
 using Trefoil.Gateway.Http;
 using Trefoil.Http;
-using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
-using static Trefoil.KeyValue.Commands.Server.SettingType;
+using static Trefoil.KeyValue.Server.Admin.SettingType;
 
 namespace Trefoil.Node.Configuration;
 

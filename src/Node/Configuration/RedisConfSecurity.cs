@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
 using Trefoil.Security;
 

@@ -1,5 +1,5 @@
 using Trefoil.Http;
-using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Configuration;

@@ -1,6 +1,6 @@
 using Trefoil.Http;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.Node.Observability;

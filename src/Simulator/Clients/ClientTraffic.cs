@@ -97,7 +97,7 @@ internal sealed class ClientTraffic
         while (unread.TryDequeue(out next))
         {
             var slot = slotOf(next);
-            if (_world.Nodes.Any(node => node.Migrations.Executes(slot) && node.Keys.Server.View.IsUp))
+            if (_world.Nodes.Any(node => node.Migrations.Executes(slot) && node.Keys.Server.Member.View.IsUp))
             {
                 return true;
             }

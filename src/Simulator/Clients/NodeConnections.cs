@@ -252,7 +252,7 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
             }
 
             // Every record is with the kernel before its reply is (correctness.md, 4).
-            _server!.CommitLog();
+            _server!.Member.CommitLog();
             ServerConnection[] dirty = [.. _dirty];
             _dirty.Clear();
             foreach (var connection in dirty)

@@ -1,4 +1,6 @@
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Transport;
 
@@ -12,20 +14,18 @@ internal sealed class ServerConnection : IDisposable
     private readonly QueryBuffer _query = new();
     private readonly Action<byte[]> _send;
     private readonly Action _closed;
+    private readonly CommandLoop _commands;
     private LoopState _state;
     private bool _ended;
 
     public ServerConnection(NodeConnections all, KeyValueServer server, string address, Action<byte[]> send, Action closed)
     {
         (_all, _server, _send, _closed) = (all, server, send, closed);
-        Client = new Connection(address, "10.0.0.0:7000", server, () => all.Post(this, Posted.Close))
-        {
-            Wake = () => all.Post(this, Posted.Mail),
-            Completions = TaskCreationOptions.None,
-        };
+        _commands = server.Open(address, "10.0.0.0:7000", () => all.Post(this, Posted.Close));
+        (Client.Wake, Client.Parking.Completions) = (() => all.Post(this, Posted.Mail), TaskCreationOptions.None);
     }
 
-    public Connection Client { get; }
+    public Connection Client => _commands.Client;
 
     public bool IsClosed { get; private set; }
 
@@ -47,7 +47,7 @@ internal sealed class ServerConnection : IDisposable
         }
 
         _server.Statistics.InputBytes += bytes.Length;
-        _query.Append(bytes, Client.Loop.Needed);
+        _query.Append(bytes, _commands.Needed);
         _query.Report(Client);
     }
 
@@ -63,7 +63,7 @@ internal sealed class ServerConnection : IDisposable
     {
         if (!IsClosed && _state == LoopState.Hungry && _query.Length > 0)
         {
-            Continue(_query.Run(Client));
+            Continue(_query.Run(_commands));
         }
 
         Settle();
@@ -72,20 +72,20 @@ internal sealed class ServerConnection : IDisposable
     /// <summary>Goes on if the work that a command waits for is done.</summary>
     public void Look()
     {
-        if (!IsDeferred || !Client.Loop.IsWorkDone)
+        if (!IsDeferred || !_commands.IsWorkDone)
         {
             return;
         }
 
-        if (Client.Loop.HasWorkFailed)
+        if (_commands.HasWorkFailed)
         {
             // Its reply is unknown, and later ones would be taken for it.
             Close();
             return;
         }
 
-        Client.Loop.Resume();
-        Continue(Client.CloseAfterReply ? LoopState.Closing : _query.Run(Client));
+        _commands.Resume();
+        Continue(Client.CloseAfterReply ? LoopState.Closing : _query.Run(_commands));
     }
 
     public void OnPosted(Posted what)
@@ -116,7 +116,7 @@ internal sealed class ServerConnection : IDisposable
             }
             else if (_state == LoopState.Full)
             {
-                Continue(_query.Run(Client));
+                Continue(_query.Run(_commands));
             }
         }
 
@@ -169,7 +169,7 @@ internal sealed class ServerConnection : IDisposable
     private bool Send()
     {
         int sendable;
-        while ((sendable = _all.Sendable(Client, Client.Sendable(_server))) > 0)
+        while ((sendable = _all.Sendable(Client, Client.Sendable())) > 0)
         {
             _send(Client.Output.Written[..sendable].ToArray());
             _server.Statistics.OutputBytes += sendable;

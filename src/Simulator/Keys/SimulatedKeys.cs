@@ -1,5 +1,4 @@
 using System.Text;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
@@ -163,7 +162,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
             Guarded(() =>
             {
                 Store.Clear();
-                Server.CommitLog();
+                Server.Member.CommitLog();
             });
         }
     }

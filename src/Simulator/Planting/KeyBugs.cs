@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
 using Trefoil.Replication;
 using Trefoil.Sharding;
 using Trefoil.Storage;

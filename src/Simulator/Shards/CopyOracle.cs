@@ -28,7 +28,7 @@ internal sealed class CopyOracle(Simulation world)
 
                 // One map gives a slot to one node: most of the time nothing is left to ask. Where slots are given to anybody without their owner's
                 // consent, the old one learns of it later.
-                if (world.Churns || one.Keys.Server.View.Topology.Version == other.Keys.Server.View.Topology.Version)
+                if (world.Churns || one.Keys.Server.Member.View.Topology.Version == other.Keys.Server.Member.View.Topology.Version)
                 {
                     continue;
                 }

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Docs.ReferenceTests;

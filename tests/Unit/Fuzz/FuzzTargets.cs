@@ -10,7 +10,7 @@ using Trefoil.Assertions.Reliability;
 using Trefoil.Client;
 using Trefoil.Consensus;
 using Trefoil.ControlPlane;
-using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Values;
 using Trefoil.Membership;

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Commands.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Node.Configuration;
 using Trefoil.Sharding;
 using Trefoil.Unit.Compatibility;

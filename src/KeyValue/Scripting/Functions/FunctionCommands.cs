@@ -1,18 +1,16 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Data;
-using Trefoil.KeyValue.Commands.Session;
 using Trefoil.KeyValue.Effects;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Scripting.Functions;
 
 /// <summary>FUNCTION, FCALL and FCALL_RO. All but KILL, STATS and HELP run with <see cref="CommandContext.Locks"/>.</summary>
-internal static class FunctionCommands
+internal sealed class FunctionCommands(BusyScripts busy, FunctionLibraries functions)
 {
     private const int MaxQuoted = 128;
 
-    public static IEnumerable<CommandBinding> Bindings =>
+    public IEnumerable<CommandBinding> Bindings =>
     [
         new("fcall", Call),
         new("fcall_ro", Call),
@@ -23,17 +21,17 @@ internal static class FunctionCommands
         new("function|dump", context => LibraryPayload.Write(Open(context).All, context.Reply)),
         new("function|restore", Restore),
         new("function|stats", Stats),
-        new("function|kill", context => context.Server.Busy.Kill(context, functions: true)),
+        new("function|kill", context => busy.Kill(context, functions: true)),
         new("function|help", HelpText.Subcommands),
     ];
 
-    private static FunctionLibraries Open(CommandContext context)
+    private FunctionLibraries Open(CommandContext context)
     {
-        context.Server.Functions.Follow(context.Locks!.Join(Tables.Catalog));
-        return context.Server.Functions;
+        functions.Follow(context.Locks!.Join(Tables.Catalog));
+        return functions;
     }
 
-    private static void Call(CommandContext context)
+    private void Call(CommandContext context)
     {
         var libraries = Open(context);
         if (libraries.Find(context[1]) is { } function)
@@ -46,7 +44,7 @@ internal static class FunctionCommands
         }
     }
 
-    private static void Load(CommandContext context)
+    private void Load(CommandContext context)
     {
         for (var i = 2; i < context.Count - 1; i++)
         {
@@ -67,18 +65,18 @@ internal static class FunctionCommands
         }
     }
 
-    private static void Delete(CommandContext context)
+    private void Delete(CommandContext context)
     {
         var (libraries, name) = (Open(context), Encoding.Latin1.GetString(context[2]));
         Answer(context, libraries.Has(name) ? libraries.Delete(name) : "Library not found");
     }
 
-    private static void Flush(CommandContext context) => Answer(context,
+    private void Flush(CommandContext context) => Answer(context,
         context.Count > 3 ? TooMany(context)
         : context.Count == 3 && !context.Is(2, "SYNC"u8) && !context.Is(2, "ASYNC"u8) ? "FUNCTION FLUSH only supports SYNC|ASYNC option"
         : Open(context).Install([], RestorePolicy.Flush));
 
-    private static void Restore(CommandContext context)
+    private void Restore(CommandContext context)
     {
         RestorePolicy? policy = context.Count == 3 || context.Is(3, "APPEND"u8) ? RestorePolicy.Append
             : context.Is(3, "REPLACE"u8) ? RestorePolicy.Replace
@@ -91,7 +89,7 @@ internal static class FunctionCommands
             : LibraryPayload.Read(context[2], sources) ?? Open(context).Install(sources, policy.Value));
     }
 
-    private static void List(CommandContext context)
+    private void List(CommandContext context)
     {
         var (withCode, pattern) = (false, (byte[]?)null);
         for (var i = 2; i < context.Count; i++)
@@ -160,13 +158,13 @@ internal static class FunctionCommands
         }
     }
 
-    private static void Stats(CommandContext context)
+    private void Stats(CommandContext context)
     {
-        var (server, reply) = (context.Server, context.Reply);
-        var script = server.Busy.Overdue;
+        var reply = context.Reply;
+        var script = busy.Overdue;
         if (script is { IsFunction: false })
         {
-            server.Busy.Refuse(context);
+            busy.Refuse(context);
             return;
         }
 
@@ -182,14 +180,14 @@ internal static class FunctionCommands
             reply.Array(words.Length);
             Array.ForEach(words, word => reply.Bulk(word));
             reply.Bulk("duration_ms"u8);
-            reply.Integer((long)server.Time.GetElapsedTime(since).TotalMilliseconds);
+            reply.Integer((long)context.Member.Time.GetElapsedTime(since).TotalMilliseconds);
         }
         else
         {
             reply.Null();
         }
 
-        var totals = server.Functions.Totals();
+        var totals = functions.Totals();
         reply.Bulk("engines"u8);
         reply.Map(1);
         reply.Bulk("LUA"u8);

@@ -1,7 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Scripting.Lua;
-using Trefoil.KeyValue.Server;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Scripting.Functions;
@@ -13,18 +12,19 @@ namespace Trefoil.KeyValue.Scripting.Functions;
 /// </remarks>
 internal sealed class FunctionEngine : IDisposable
 {
-    private readonly KeyValueServer _server;
+    private readonly TimeProvider _time;
+    private readonly ScriptHost _scripts;
     private readonly ScriptEngine _engine;
     private readonly int _loadingGlobals;
     private Library? _loading;
 
-    private FunctionEngine(KeyValueServer server, LuaState state)
+    private FunctionEngine(TimeProvider time, ScriptHost scripts, LuaState state)
     {
-        (_server, _engine) = (server, new ScriptEngine(state, server.Scripts, isForFunctions: true));
+        (_time, _scripts, _engine) = (time, scripts, new ScriptEngine(state, scripts, isForFunctions: true));
         var stack = state.Stack;
         stack.NewTable();
         stack.NewTable();
-        ServerApi.AddCommon(stack, server.Scripts.Log);
+        ServerApi.AddCommon(stack, scripts.Log);
         stack.SetFunction("register_function"u8, Register);
 
         // A table that has served as the globals raises an error for a missing name, as Redis' table does here.
@@ -41,16 +41,16 @@ internal sealed class FunctionEngine : IDisposable
     public LuaState State => _engine.State;
 
     /// <summary>Null, with the problem, if this platform has no Lua.</summary>
-    public static FunctionEngine? Create(KeyValueServer server, out string? problem) =>
-        LuaState.TryCreate(out var state, out problem) ? new FunctionEngine(server, state) : null;
+    public static FunctionEngine? Create(TimeProvider time, ScriptHost scripts, out string? problem) =>
+        LuaState.TryCreate(out var state, out problem) ? new FunctionEngine(time, scripts, state) : null;
 
     /// <summary>Runs the library's code, which adds its functions. Returns null, or the error without its code.</summary>
     /// <remarks>After an error, <see cref="Unload"/> is still needed.</remarks>
     public string? Load(Library library, TimeSpan limit)
     {
         var (interrupt, began) = (State.Interrupt, 0L);
-        State.Interrupt = () => _server.Time.GetElapsedTime(began = began == 0 ? _server.Time.GetTimestamp() : began) > limit;
-        State.MemoryLimit = _server.Scripts.MemoryLimit;
+        State.Interrupt = () => _time.GetElapsedTime(began = began == 0 ? _time.GetTimestamp() : began) > limit;
+        State.MemoryLimit = _scripts.MemoryLimit;
         State.UseGlobals(_loadingGlobals);
         _loading = library;
         try

@@ -1,7 +1,8 @@
 using System.Text;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Sharding;
@@ -21,7 +22,7 @@ internal enum RestorePolicy
 /// The catalog is the truth, and a restart, the primary's log, a snapshot or a migration may change it. A watch on the
 /// table notices all of these, and <see cref="Follow"/> then compiles what differs.
 /// </remarks>
-internal sealed class FunctionLibraries(KeyValueServer server) : IDisposable
+internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, ScriptHost scripts) : IDisposable
 {
     private const int MaxStackName = 256;
 
@@ -43,9 +44,9 @@ internal sealed class FunctionLibraries(KeyValueServer server) : IDisposable
     public FunctionEngine? Engine { get; private set; }
 
     /// <summary>Whether all nodes that may get this node's records know the catalog.</summary>
-    public bool MayWrite => server.View.Supports(FeatureLevel.Standalone);
+    public bool MayWrite => member.View.Supports(FeatureLevel.Standalone);
 
-    private string? LevelProblem => server.View.LevelProblem(FeatureLevel.Standalone, "Functions");
+    private string? LevelProblem => member.View.LevelProblem(FeatureLevel.Standalone, "Functions");
 
     public bool Has(string library) => _libraries.ContainsKey(library);
 
@@ -59,10 +60,10 @@ internal sealed class FunctionLibraries(KeyValueServer server) : IDisposable
     /// <summary>For a caller that holds no table, or the locks. While a script is busy, the totals may be old.</summary>
     public LibraryTotals Totals()
     {
-        if (_watch.IsBroken && !server.Busy.IsOn && server.Store.ExistingTable(Tables.Catalog) is not null)
+        if (_watch.IsBroken && !busy.IsOn && member.Store.ExistingTable(Tables.Catalog) is not null)
         {
-            using var hold = server.Store.Locks.Enter();
-            Follow(server.Store.Locks.Join(Tables.Catalog));
+            using var hold = member.Store.Locks.Enter();
+            Follow(member.Store.Locks.Join(Tables.Catalog));
         }
 
         return _totals;
@@ -119,7 +120,7 @@ internal sealed class FunctionLibraries(KeyValueServer server) : IDisposable
 
     public void Dispose()
     {
-        using var hold = server.Store.Locks.Enter();
+        using var hold = member.Store.Locks.Enter();
         _libraries.Clear();
         _watch.IsBroken = true;
         Index();
@@ -140,7 +141,7 @@ internal sealed class FunctionLibraries(KeyValueServer server) : IDisposable
     private string? Run(Library library, TimeSpan limit)
     {
         string? problem = null;
-        Engine ??= FunctionEngine.Create(server, out problem);
+        Engine ??= FunctionEngine.Create(member.Time, scripts, out problem);
         return problem ?? Engine!.Load(library, limit);
     }
 
@@ -214,7 +215,7 @@ internal sealed class FunctionLibraries(KeyValueServer server) : IDisposable
         {
             Release(library);
             var name = LibraryHeader.IsName(library.Name) ? library.Name : "with an invalid name";
-            server.Warn($"the stored function library {name} did not load, so its functions cannot be called. "
+            member.Warn($"the stored function library {name} did not load, so its functions cannot be called. "
                 + "FUNCTION LOAD REPLACE with its code shows why");
         }
     }

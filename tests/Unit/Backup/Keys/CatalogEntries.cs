@@ -16,7 +16,7 @@ internal static class CatalogEntries
                 [.. Tables.FunctionPrefix, .. Encoding.UTF8.GetBytes(name)], Encoding.UTF8.GetBytes(code), Entry.NoExpiry);
         }
 
-        node.Server.CommitLog();
+        node.Server.Member.CommitLog();
     }
 
     public static List<string> Libraries(this Copy node) =>

@@ -62,7 +62,7 @@ internal sealed class LoneKeys : IDisposable
     {
         Clock.Advance(TimeSpan.FromMilliseconds(10));
         Assert.DoesNotMatch("^-", Node.Session.Call(words));
-        Node.Server.CommitLog();
+        Node.Server.Member.CommitLog();
         return Node.Server.NowMs;
     }
 

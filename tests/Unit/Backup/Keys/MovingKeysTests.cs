@@ -101,7 +101,7 @@ public sealed class MovingKeysTests : IDisposable
     private static void Do(Copy node, params string[] commands)
     {
         Assert.All(commands, command => Assert.DoesNotMatch("^-", node.Session.Call(command)));
-        node.Server.CommitLog();
+        node.Server.Member.CommitLog();
     }
 
     private void Open()

@@ -85,7 +85,7 @@ public sealed class BlockingReadTests
         Assert.False(replica.Session.CanResume);
 
         primary.Session.Call("XADD s 1-1 f v");
-        primary.Server.CommitLog();
+        primary.Server.Member.CommitLog();
         new Pipe(new Prng(1)) { IsBad = false }.CatchUp(primary, replica);
 
         Assert.Equal(Entry, replica.Session.Resume().Flat());
@@ -113,7 +113,7 @@ public sealed class BlockingReadTests
     {
         using var shards = new TwoShards();
         using var reader = Waiting(shards.Source.Session, read);
-        shards.Source.Server.CommitLog();
+        shards.Source.Server.Member.CommitLog();
         shards.Begin(TwoShards.SlotsOf("s"));
         shards.Freeze(shards.CopyAll(() => { }));
         shards.Complete();

@@ -9,7 +9,7 @@ namespace Trefoil.Unit.KeyValue.Commands;
 /// <summary>The table as a whole: what must hold for every row of it.</summary>
 public sealed class CommandTableTests
 {
-    private static readonly CommandTable Table = CommandTable.Build(AllCommands.Bindings);
+    private static readonly CommandTable Table = CommandTable.Served();
 
     [Fact]
     public void Names_are_sorted_unique_and_found_in_any_case()
@@ -23,6 +23,17 @@ public sealed class CommandTableTests
 
         Assert.Null(Table.Find("nope"u8));
         Assert.Null(Table.Find(""u8));
+    }
+
+    [Fact]
+    public void A_server_has_a_handler_for_exactly_the_rows_that_tools_take_as_served()
+    {
+        using var session = new RespSession();
+
+        Assert.Equal(Rows(Table), Rows(session.Server.Table));
+
+        static IEnumerable<(string, bool)> Rows(CommandTable table) =>
+            table.All.Select(spec => (spec.Name, spec.Handler is null));
     }
 
     [Fact]

@@ -227,7 +227,7 @@ public sealed class FieldExpiryTests : IDisposable
     {
         using var shards = new TwoShards();
         shards.Source.Session.Call("HSETEX a PX 10 FIELDS 1 f 1");
-        shards.Source.Server.CommitLog();
+        shards.Source.Server.Member.CommitLog();
         shards.Begin(TwoShards.SlotsOf("a"));
         shards.Freeze(shards.CopyAll(() => { }));
         var later = shards.Source.Server.NowMs + 10;
@@ -294,7 +294,7 @@ public sealed class FieldExpiryTests : IDisposable
     private string Run(string commands)
     {
         var replies = _node.Session.Run(commands);
-        _node.Server.CommitLog();
+        _node.Server.Member.CommitLog();
         return replies;
     }
 
@@ -307,7 +307,7 @@ public sealed class FieldExpiryTests : IDisposable
     private int Cycle()
     {
         var removed = _node.Keys.ExpireCycle(_node.Server.NowMs, TimeSpan.MaxValue);
-        _node.Server.CommitLog();
+        _node.Server.Member.CommitLog();
         return removed;
     }
 }

@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Commands;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Commands;

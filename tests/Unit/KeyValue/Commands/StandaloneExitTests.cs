@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Server;
@@ -45,7 +45,7 @@ public sealed class StandaloneExitTests : IDisposable
     {
         Assert.Equal("", _admin.Call("CONFIG SET sharded yes"));
         Tick(1);
-        Assert.Equal($"-{Databases.Closing}\r\n", _client.Call("SET a 1"));
+        Assert.Equal($"-{DataErrors.DatabasesClosing}\r\n", _client.Call("SET a 1"));
 
         Tick(1);
 

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
 using Trefoil.Unit.KeyValue.Server;
 using Xunit;

@@ -17,7 +17,7 @@ public sealed class SlowLogTests
         }
 
         Assert.Equal(":3\r\n", session.Call("SLOWLOG LEN"));
-        var newest = session.Server.SlowLog.Newest(2);
+        var newest = session.Server.Diagnostics.SlowLog.Newest(2);
         Assert.Equal("SLOWLOG LEN", Text(newest[0].Arguments));
         Assert.Equal("GET key:4", Text(newest[1].Arguments));
         Assert.Equal(newest[1].Id + 1, newest[0].Id);
@@ -28,9 +28,9 @@ public sealed class SlowLogTests
     {
         using var session = Everything();
         session.Call("SET", "key", new string('x', 200));
-        Assert.Equal($"SET key {new string('x', 128)}... (72 more bytes)", Text(session.Server.SlowLog.Newest(1)[0].Arguments));
+        Assert.Equal($"SET key {new string('x', 128)}... (72 more bytes)", Text(session.Server.Diagnostics.SlowLog.Newest(1)[0].Arguments));
         session.Call(["DEL", .. Enumerable.Range(0, 40).Select(i => $"{{a}}{i}")]);
-        var clipped = session.Server.SlowLog.Newest(1)[0].Arguments;
+        var clipped = session.Server.Diagnostics.SlowLog.Newest(1)[0].Arguments;
         Assert.Equal(32, clipped.Count);
         Assert.Equal("... (10 more arguments)", Encoding.ASCII.GetString(clipped[31]));
     }
@@ -44,7 +44,7 @@ public sealed class SlowLogTests
     {
         using var session = Everything();
         session.Call(command);
-        Assert.Equal(shown, Text(session.Server.SlowLog.Newest(1)[0].Arguments));
+        Assert.Equal(shown, Text(session.Server.Diagnostics.SlowLog.Newest(1)[0].Arguments));
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class SlowLogTests
         session.Call("MULTI");
         session.Call("SET a 1");
         session.Call("EXEC");
-        Assert.Equal(["SET a 1", "MULTI"], session.Server.SlowLog.Newest(2).Select(entry => Text(entry.Arguments)));
+        Assert.Equal(["SET a 1", "MULTI"], session.Server.Diagnostics.SlowLog.Newest(2).Select(entry => Text(entry.Arguments)));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class SlowLogTests
         session.Call("SLOWLOG RESET");
         session.Call("GET");
         session.Call("CONFIG SET slowlog-log-slower-than -1");
-        Assert.DoesNotContain(session.Server.SlowLog.Newest(10), entry => Text(entry.Arguments) == "GET");
+        Assert.DoesNotContain(session.Server.Diagnostics.SlowLog.Newest(10), entry => Text(entry.Arguments) == "GET");
     }
 
     private static RespSession Everything()

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -16,6 +18,7 @@ internal sealed class FuzzedServer : IDisposable
     private const int MostReplyBytes = 64 << 20;
 
     private readonly ScriptedCluster _cluster = RespSession.Whole().Upgraded();
+    private CommandLoop _loop = null!;
     private Connection _client;
 
     public FuzzedServer()
@@ -45,13 +48,13 @@ internal sealed class FuzzedServer : IDisposable
     public string? Feed(byte[] bytes, Prng pieces, out int replies)
     {
         var start = 0;
-        var client = _client;
+        var (client, loop) = (_client, _loop);
         var reader = new RespReplyReader();
         replies = 0;
         var arrived = pieces.Chance(0.5) ? bytes.Length : pieces.Below(bytes.Length + 1);
         while (true)
         {
-            var state = client.Loop.Run(bytes, ref start, arrived);
+            var state = loop.Run(bytes, ref start, arrived);
             if (client.Streaming is { } snapshot)
             {
                 Hang(); // SYNC by accident: what follows is no RESP.
@@ -77,9 +80,9 @@ internal sealed class FuzzedServer : IDisposable
                 return failure;
             }
 
-            if (state is LoopState.Deferred && client.Loop.Work.IsCompleted)
+            if (state is LoopState.Deferred && loop.Work.IsCompleted)
             {
-                client.Loop.Resume();
+                loop.Resume();
             }
             else if (state is LoopState.Closing or LoopState.Abort or LoopState.Deferred)
             {
@@ -137,7 +140,8 @@ internal sealed class FuzzedServer : IDisposable
 
     private Connection Connect()
     {
-        var client = new Connection("127.0.0.1:50000", "127.0.0.1:7000", Server, () => { });
+        _loop = Server.Open("127.0.0.1:50000", "127.0.0.1:7000", () => { });
+        var client = _loop.Client;
         client.Output.MaxBytes = MostReplyBytes;
         Server.Clients.Add(client);
         return client;

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Geo;
+using Trefoil.KeyValue.Handlers.Geo;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Standalone;
 using Xunit;

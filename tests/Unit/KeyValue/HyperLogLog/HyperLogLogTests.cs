@@ -42,7 +42,7 @@ public sealed class HyperLogLogTests
         using var replica = Copy.Open(new MemoryDisk());
         var pipe = new Pipe(new Prng(1)) { IsBad = false };
         primary.Session.Run("PFADD h a b c");
-        primary.Server.CommitLog();
+        primary.Server.Member.CommitLog();
         pipe.CatchUp(primary, replica);
         var stale = replica.Contents();
         using var reader = replica.ReadAsReplica();
@@ -51,7 +51,7 @@ public sealed class HyperLogLogTests
         Assert.Equal(stale, replica.Contents());
 
         Assert.Equal(":3", primary.Session.Run("PFCOUNT h"));
-        primary.Server.CommitLog();
+        primary.Server.Member.CommitLog();
         pipe.CatchUp(primary, replica);
         Assert.NotEqual(stale, replica.Contents());
         Assert.Equal(primary.Contents(), replica.Contents());

@@ -39,7 +39,7 @@ public sealed class KeyEventTests
 
         void Replicate()
         {
-            primary.Server.CommitLog();
+            primary.Server.Member.CommitLog();
             pipe.CatchUp(primary, replica);
         }
     }

@@ -1,5 +1,5 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Relay;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Trefoil.KeyValue.Relay;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.Primitives;

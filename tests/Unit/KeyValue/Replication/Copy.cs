@@ -130,7 +130,7 @@ internal sealed class Copy : IDisposable
                 break;
         }
 
-        Server.CommitLog();
+        Server.Member.CommitLog();
     }
 
     /// <summary>Everything in the store, expired keys too, in a fixed order.</summary>

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Net.Sockets;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;

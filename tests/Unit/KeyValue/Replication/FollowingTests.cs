@@ -23,7 +23,7 @@ public sealed class FollowingTests
         primary.Lead(Cluster, 1);
         primary.Session.Call("SET", "k", "v", "PX", "100");
         var pipe = new Pipe(new Prng(1)) { IsBad = false };
-        primary.Server.CommitLog();
+        primary.Server.Member.CommitLog();
         pipe.CatchUp(primary, replica);
         clock.Advance(TimeSpan.FromMilliseconds(100));
         var (table, now) = (replica.Keys.Table(HashSlot.Of(Key)), replica.Server.NowMs);
@@ -46,7 +46,7 @@ public sealed class FollowingTests
         Assert.Equal(primary.Replica.LastLsn, replica.Replica.LastLsn);
 
         Assert.Equal(1, primary.Keys.ExpireCycle(now, TimeSpan.FromSeconds(1)));
-        primary.Server.CommitLog();
+        primary.Server.Member.CommitLog();
         pipe.CatchUp(primary, replica);
         Assert.Equal(0, replica.Keys.Count);
     }
@@ -77,7 +77,7 @@ public sealed class FollowingTests
         primary.Lead(Cluster, 9);
         replica.Lead(Cluster, 1);
         replica.Session.Send(string.Concat(Enumerable.Repeat("INCR k\r\n", 100)));
-        replica.Server.CommitLog();
+        replica.Server.Member.CommitLog();
         replica.Replica.Follow();
         var (reader, isWoken) = (replica.Session.Another(), false);
         reader.Client.Output.Integer(1);
@@ -87,7 +87,7 @@ public sealed class FollowingTests
         new Pipe(new Prng(1)) { IsBad = false }.CatchUp(primary, replica);
 
         Assert.InRange(replica.Keys.LastLsn, 1UL, 99UL);
-        Assert.Equal(":1\r\n".Length, reader.Client.Sendable(replica.Server));
+        Assert.Equal(":1\r\n".Length, reader.Client.Sendable());
         Assert.True(isWoken);
     }
 
@@ -117,7 +117,7 @@ public sealed class FollowingTests
             copy.Lead(Cluster, 5);
             Assert.True(copy.Storage.Snapshots.TryStart(isRewrite: false, out var saved) && Ended(saved));
             copy.Lead(Cluster, 9);
-            copy.Server.CommitLog();
+            copy.Server.Member.CommitLog();
             history = copy.Replica.History.ToString();
         }
 

@@ -192,7 +192,7 @@ public sealed class InstallCrashTests
             Assert.Contains("{d}late", again.Contents());
             Assert.Equal(logLater && start > 0, again.Contents().Contains("{d}logged", StringComparison.Ordinal));
             again.Session.Call("SET", "{d}logged", "1");
-            again.Server.CommitLog();
+            again.Server.Member.CommitLog();
             again.Pump();
         }
     }

@@ -139,7 +139,7 @@ public sealed class LoadedKeysTests
             copy.Session.Call("RPUSH", $"k{key}", new string('v', 1000));
         }
 
-        copy.Server.CommitLog();
+        copy.Server.Member.CommitLog();
         copy.Pump();
         return copy;
     }

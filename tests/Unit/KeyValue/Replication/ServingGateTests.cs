@@ -53,18 +53,18 @@ public sealed class ServingGateTests
         var (server, client, start) = (primary.Server, primary.Session.Client, 0);
         primary.Lead(new ClusterId(1, 1), 1);
         primary.Session.Call("SET a 0");
-        server.CommitLog();
-        client.Sendable(server);
+        server.Member.CommitLog();
+        client.Sendable();
         primary.Replica.Acked(primary.Replica.LastLsn);
         var pipeline = "SET a 1\r\nSET b 2\r\n"u8.ToArray();
-        client.Loop.Run(pipeline, ref start, pipeline.Length);
-        server.CommitLog();
-        Assert.Equal(0, client.Sendable(server));
+        primary.Session.Loop.Run(pipeline, ref start, pipeline.Length);
+        server.Member.CommitLog();
+        Assert.Equal(0, client.Sendable());
 
         clock.Advance(TimeSpan.FromMilliseconds(20));
         primary.Replica.Acked(primary.Replica.LastLsn);
 
-        Assert.Equal([10, 10], [client.Sendable(server), client.Sendable(server)]);
+        Assert.Equal([10, 10], [client.Sendable(), client.Sendable()]);
         var bucket = Assert.Single(server.Statistics.Waits.Read(), bucket => bucket.Count > 0);
         Assert.Equal((2, 40_000_000), (bucket.Count, bucket.Nanos));
     }

@@ -156,7 +156,7 @@ public sealed class EvalTests : IDisposable
         for (var round = 0; round < 2; round++)
         {
             var (start, before) = (0, GC.GetAllocatedBytesForCurrentThread());
-            _session.Client.Loop.Run(bytes, ref start, bytes.Length);
+            _session.Loop.Run(bytes, ref start, bytes.Length);
             allocated = GC.GetAllocatedBytesForCurrentThread() - before;
             Assert.True(_session.Client.Output.Written.EndsWith("*2\r\n$3\r\n1.5\r\n:1\r\n"u8));
             _session.Client.Output.Drain(_session.Client.Output.Length);

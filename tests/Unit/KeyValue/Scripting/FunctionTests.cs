@@ -110,7 +110,7 @@ public sealed class FunctionTests
             CatchUp(replica);
             replica.Lead(Cluster, 2);
             Assert.Equal($":3\r\n{NotFound}", replica.Session.Call("FCALL f 0") + replica.Session.Call("FCALL g 0"));
-            replica.Server.CommitLog();
+            replica.Server.Member.CommitLog();
             replica.Pump();
         }
 
@@ -123,7 +123,7 @@ public sealed class FunctionTests
             for (var i = 0; i < 40; i++)
             {
                 primary.Session.Call("SET", "filler", new string('x', 8 << 10));
-                primary.Server.CommitLog();
+                primary.Server.Member.CommitLog();
             }
 
             var pipe = new Pipe(new Prng(1)) { IsBad = false };

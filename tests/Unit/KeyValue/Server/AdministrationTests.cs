@@ -56,12 +56,12 @@ public sealed class AdministrationTests
         session.Call("CONFIG SET cluster-slot-stats-enabled yes");
         session.Call("GET b");
         Assert.StartsWith("*1\r\n*2\r\n:8191\r\n", session.Call("CLUSTER SLOT-STATS SLOTSRANGE 8191 9000"));
-        Assert.Equal(20, session.Server.Traffic.Of(3300).BytesIn);
+        Assert.Equal(20, session.Server.Diagnostics.Traffic.Of(3300).BytesIn);
 
         session.CallAndWait("CLUSTER DELSLOTS 3300");
         session.Server.Tick();
 
-        Assert.Equal(default, session.Server.Traffic.Of(3300));
+        Assert.Equal(default, session.Server.Diagnostics.Traffic.Of(3300));
     }
 
     [Fact]

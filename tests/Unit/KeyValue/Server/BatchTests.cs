@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
 using Xunit;
 
@@ -81,7 +81,7 @@ public sealed class BatchTests
         using var session = new RespSession();
         var bytes = Encoding.ASCII.GetBytes(Encode([.. Enumerable.Repeat("INCR a", 10)]));
         var (start, each) = (0, bytes.Length / 10);
-        Assert.Equal(LoopState.Full, session.Client.Loop.Run(bytes, ref start, bytes.Length, slice: 4 * each));
+        Assert.Equal(LoopState.Full, session.Loop.Run(bytes, ref start, bytes.Length, slice: 4 * each));
         Assert.Equal((5 * each, 5L), (start, session.Server.Statistics.Commands));
     }
 
@@ -101,7 +101,7 @@ public sealed class BatchTests
         }
 
         thread.Join();
-        Assert.Contains(session.Server.SlowLog.Newest(5), entry => entry.Arguments[1].AsSpan().SequenceEqual("slow"u8));
+        Assert.Contains(session.Server.Diagnostics.SlowLog.Newest(5), entry => entry.Arguments[1].AsSpan().SequenceEqual("slow"u8));
         Assert.Matches(@"cmdstat_set:calls=5,usec=\d{5,},", session.Call("INFO commandstats"));
     }
 

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Server;
@@ -16,7 +16,7 @@ public sealed class ReplyLimitTests
         var request = System.Text.Encoding.Latin1.GetBytes(RespSession.Encode("HRANDFIELD", "h", "-1000000", "WITHVALUES"));
         var start = 0;
 
-        Assert.Equal(LoopState.Abort, session.Client.Loop.Run(request, ref start, request.Length));
+        Assert.Equal(LoopState.Abort, session.Loop.Run(request, ref start, request.Length));
 
         Assert.Equal("$5\r\nfield\r\n", other.Call("HRANDFIELD h"));
         Assert.Contains("client_output_buffer_limit_disconnections:1", other.Call("INFO stats"), StringComparison.Ordinal);

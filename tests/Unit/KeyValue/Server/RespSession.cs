@@ -1,5 +1,7 @@
 using System.Text;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -36,13 +38,16 @@ internal sealed class RespSession : IDisposable
         Cluster = cluster;
         _ownsServer = server is null;
         Server = server ?? new KeyValueServer(keys ?? new Keyspace(), Cluster, TimeProvider.System, new ServerSettings(), new Prng(1));
-        _client = new Connection("127.0.0.1:50000", "127.0.0.1:7000", Server, () => WasAborted = true);
+        Loop = Server.Open("127.0.0.1:50000", "127.0.0.1:7000", () => WasAborted = true);
+        _client = Loop.Client;
         Server.Clients.Add(_client);
     }
 
     public ScriptedCluster Cluster { get; }
 
     public KeyValueServer Server { get; }
+
+    public CommandLoop Loop { get; }
 
     public bool WasAborted { get; private set; }
 
@@ -81,23 +86,23 @@ internal sealed class RespSession : IDisposable
     public bool Waits { get; private set; }
 
     /// <summary>Whether what it waits for has happened.</summary>
-    public bool CanResume => _client.Loop.Work.IsCompleted;
+    public bool CanResume => Loop.Work.IsCompleted;
 
     /// <summary>Goes on with what <see cref="Send"/> was given once what it waits for has happened, and gives what was written.</summary>
     public string Resume()
     {
-        if (!_client.Loop.Work.AsTask().Wait(TimeSpan.FromSeconds(20)))
+        if (!Loop.Work.AsTask().Wait(TimeSpan.FromSeconds(20)))
         {
             throw new TimeoutException("Nothing happened.");
         }
 
-        _client.Loop.Resume();
+        Loop.Resume();
         return Run();
     }
 
     private string Run()
     {
-        Waits = _client.Loop.Run(_bytes, ref _start, _bytes.Length) == LoopState.Deferred;
+        Waits = Loop.Run(_bytes, ref _start, _bytes.Length) == LoopState.Deferred;
         var reply = Encoding.Latin1.GetString(_client.Output.Written);
         _client.Output.Drain(_client.Output.Length);
         return reply;

@@ -1,6 +1,6 @@
 using Trefoil.ControlPlane;
-using Trefoil.KeyValue.Commands.Server;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage;

@@ -39,7 +39,7 @@ internal sealed class BusySlot(Copy node, Prng random)
         }
 
         Call(["MSET", .. Many(() => [SmallKey(), Number(1000)])]);
-        node.Server.CommitLog();
+        node.Server.Member.CommitLog();
     }
 
     /// <summary>Runs up to so many commands.</summary>
@@ -59,7 +59,7 @@ internal sealed class BusySlot(Copy node, Prng random)
             }).Split(' '));
         }
 
-        node.Server.CommitLog();
+        node.Server.Member.CommitLog();
     }
 
     private string AnyValue()

@@ -39,7 +39,7 @@ public sealed class SlicedMoveTests
         shards.Source.Session.Call("DEL b");
         var expected = shards.Source.Contents();
         shards.Complete();
-        _ = shards.Target.Server.View;
+        _ = shards.Target.Server.Member.View;
         Assert.Equal(expected, shards.Target.Contents());
     }
 
@@ -78,7 +78,7 @@ public sealed class SlicedMoveTests
         Assert.InRange(shards.To.Commit() - before, 22UL, 24UL);
         var expected = shards.Source.Contents();
         shards.Complete();
-        _ = shards.Target.Server.View;
+        _ = shards.Target.Server.Member.View;
         Assert.Equal(expected, shards.Target.Contents());
     }
 

@@ -270,7 +270,7 @@ public sealed class FrozenSlotTests
         var shards = new TwoShards();
         shards.Source.Session.Call("SET", "a", "1");
         shards.Source.Session.Call("RPUSH", "{a}l", "x");
-        shards.Source.Server.CommitLog();
+        shards.Source.Server.Member.CommitLog();
         shards.Begin(TwoShards.SlotsOf("a"));
         return shards;
     }

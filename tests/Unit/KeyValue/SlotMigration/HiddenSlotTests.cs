@@ -20,7 +20,7 @@ public sealed class HiddenSlotTests
         source.Session.Call("MSET", "{a}1", "1", "{a}2", "2");
         source.Session.Call("SET", "{a}t", "1", "PX", "100");
         source.Session.Call("SET", "b", "1");
-        source.Server.CommitLog();
+        source.Server.Member.CommitLog();
         shards.Begin(TwoShards.SlotsOf("a"));
         var copied = shards.CopyAll(() => { });
         Sees(source, 4);
@@ -58,7 +58,7 @@ public sealed class HiddenSlotTests
     {
         using var shards = new TwoShards();
         shards.Source.Session.Call("SET", "a", "1");
-        shards.Source.Server.CommitLog();
+        shards.Source.Server.Member.CommitLog();
         shards.Begin(TwoShards.SlotsOf("a", "b"));
         shards.CopyAll(() => { });
         shards.Abort();
@@ -82,7 +82,7 @@ public sealed class HiddenSlotTests
         var pipe = new Pipe(new Prng(1)) { IsBad = false };
         shards.Source.Session.Call("SET", "a", "1");
         shards.Source.Session.Call("SET", "b", "1");
-        shards.Source.Server.CommitLog();
+        shards.Source.Server.Member.CommitLog();
         pipe.CatchUp(shards.Source, replica);
         var ranges = TwoShards.SlotsOf("a");
         map.Commit(request => new TopologyCommand.BeginMigrations(request, map.Ids[0], [new MigrationPart(map.Ids[1], ranges)], 1));
@@ -127,7 +127,7 @@ public sealed class HiddenSlotTests
         Assert.Equal(live, session.Call("SCAN 0 COUNT 100").Split("\r\n").Count(line => line.StartsWith('$')) - 1);
         Assert.Equal(count == 0, session.Call("RANDOMKEY") == "$-1\r\n");
         Assert.Equal(count > 0, session.Call("INFO keyspace").Contains($"db0:keys={count},", StringComparison.Ordinal));
-        Assert.Equal(copy.Server.View.Owns(slot), session.Call($"CLUSTER COUNTKEYSINSLOT {slot}") != ":0\r\n");
-        Assert.Equal(copy.Server.View.Owns(slot), session.Call($"CLUSTER GETKEYSINSLOT {slot} 9") != "*0\r\n");
+        Assert.Equal(copy.Server.Member.View.Owns(slot), session.Call($"CLUSTER COUNTKEYSINSLOT {slot}") != ":0\r\n");
+        Assert.Equal(copy.Server.Member.View.Owns(slot), session.Call($"CLUSTER GETKEYSINSLOT {slot} 9") != "*0\r\n");
     }
 }

@@ -150,7 +150,7 @@ public sealed class LiveMoveTests
 
                 for (var end = 0; end < 2; end++)
                 {
-                    At(end).Server.CommitLog();
+                    At(end).Server.Member.CommitLog();
                     See(end);
                     Hand(end, new MigrationInput.Held(Map(end).ShardOf(Self(end))!.Epoch, ulong.MaxValue));
                     Hand(end, new MigrationInput.Appended());

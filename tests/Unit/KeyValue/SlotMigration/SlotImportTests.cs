@@ -91,7 +91,7 @@ public sealed class SlotImportTests
             shards.Source.Session.Call("SET", $"{{a}}{i}", new string('x', 1000));
         }
 
-        shards.Source.Server.CommitLog();
+        shards.Source.Server.Member.CommitLog();
         shards.Begin(TwoShards.SlotsOf("a"));
         var copy = new ByteWriter();
         shards.From.CopySlot(TwoShards.SlotOf("a"), copy);
@@ -150,7 +150,7 @@ public sealed class SlotImportTests
             Assert.Equal(4UL, end.Clear(TwoShards.SlotsOf("a", "c")));
             Assert.Equal(4UL, end.Clear(TwoShards.SlotsOf("a", "c")));
             copy.Session.Call("SET", "{a}2", "1");
-            copy.Server.CommitLog();
+            copy.Server.Member.CommitLog();
         }
 
         disk.Crash(new Prng(1), CrashMode.KeepAll);

@@ -98,7 +98,7 @@ public sealed class SlotMoveTests
             session.Call("SET", $"{{a}}key{i}", $"value{i}");
         }
 
-        shards.Source.Server.CommitLog();
+        shards.Source.Server.Member.CommitLog();
         var bytes = new ByteWriter();
         shards.From.CopySlot(TwoShards.SlotOf("a"), bytes);
         var records = TwoShards.Records(bytes);

@@ -132,7 +132,7 @@ public sealed class AtomicityTests
             _ => [.. WriteSamples.Draw(random, "").Select(word => word.Replace("{t}", "t", StringComparison.Ordinal))],
         });
         primary.Session.Call("EXEC");
-        primary.Server.CommitLog();
+        primary.Server.Member.CommitLog();
         return true;
     }
 

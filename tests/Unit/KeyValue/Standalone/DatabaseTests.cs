@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Commands.Data;
+using Trefoil.KeyValue.Dispatch;
+using Trefoil.KeyValue.Handlers.Data;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -119,8 +120,8 @@ public sealed class DatabaseTests : IDisposable
         stale.Run("DEL c");
 
         _session.Cluster.Set(PlacementSettings.ShardedKey, "true");
-        Assert.All(["SET c 1", "SWAPDB 0 1"], command => Assert.Equal($"-{Databases.Closing}", stale.Run(command)));
-        Assert.Equal($"-{Databases.Closing}", _session.Run("MOVE a 1"));
+        Assert.All(["SET c 1", "SWAPDB 0 1"], command => Assert.Equal($"-{DataErrors.DatabasesClosing}", stale.Run(command)));
+        Assert.Equal($"-{DataErrors.DatabasesClosing}", _session.Run("MOVE a 1"));
         Assert.Empty(Close());
         _session.Cluster.Set(PlacementSettings.StandaloneKey, "");
 

@@ -65,7 +65,7 @@ public sealed class TrackingTests
         string Ship(string command)
         {
             primary.Session.Run(command);
-            primary.Server.CommitLog();
+            primary.Server.Member.CommitLog();
             pipe.CatchUp(primary, replica);
             return Heard(client);
         }
@@ -187,7 +187,7 @@ public sealed class TrackingTests
 
         Assert.Equal(":0 :2 :1", primary.Session.Run("LLEN a; DBSIZE; RPUSH b 2"));
         Assert.Equal(":2 :1", source.Run("RPUSH a 2; PERSIST a"));
-        primary.Server.CommitLog();
+        primary.Server.Member.CommitLog();
         new Pipe(new Prng(1)) { IsBad = false }.CatchUp(primary, replica);
         Assert.Equal(primary.Contents(), replica.Contents());
     }

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Transport;
 using Xunit;
@@ -14,12 +13,12 @@ public sealed class StopTests
     {
         var service = await LoopbackServer.StartAsync(RespTransport.Kestrel);
         using var late = new Socket(SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 20_000 };
-        service.Server.Clients.Add(new Connection("", "", service.Server, abort: () =>
+        service.Server.Clients.Add(service.Server.Open("", "", abort: () =>
         {
             late.Connect(service.Endpoint);
             late.Send("PING\r\n"u8);
             late.Receive(new byte[16]);
-        }));
+        }).Client);
 
         await service.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 

@@ -1,0 +1,137 @@
+using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Security;
+using Trefoil.Sharding;
+
+namespace Trefoil.KeyValue.Cluster;
+
+/// <summary>This node as a member of a key shard: its keys, its view of the cluster, and its right to serve.</summary>
+internal sealed class ShardMember : IDisposable
+{
+    private readonly Lock _viewLock = new();
+    private readonly CancellationTokenSource _stopping = new();
+    private volatile ClusterView _view;
+
+    public ShardMember(Keyspace store, IClusterSource cluster, TimeProvider time, ServerSettings settings)
+    {
+        (Store, Cluster, Time, Settings) = (store, cluster, time, settings);
+        (Replication, Moves, Published) = (new(time), new(time), new(this));
+        HasSystemTimestamps = time == TimeProvider.System;
+        _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
+        (store.Hidden, store.IsStandalone) = (_view.Hidden, _view.IsStandalone);
+        (HoldsCopy, FullMap) = (_view.IsReplica, _view.Topology);
+    }
+
+    /// <summary>Raised with the topology of a new view, before any request can use that view.</summary>
+    public event Action<Topology>? ViewChanging;
+
+    /// <summary>Raised with the old view and the new one, once the new one is in force.</summary>
+    public event Action<ClusterView, ClusterView>? ViewChanged;
+
+    public Keyspace Store { get; }
+
+    /// <summary>Null if keys are not persisted.</summary>
+    public KeyStorage? Storage { get; init; }
+
+    public IClusterSource Cluster { get; }
+
+    public TimeProvider Time { get; }
+
+    public ServerSettings Settings { get; }
+
+    public ReplicationView Replication { get; }
+
+    public MigrationView Moves { get; }
+
+    public PublishedSettings Published { get; }
+
+    public ServingGate Gate { get; set; } = ServingGate.AlwaysOpen();
+
+    /// <summary>For the RESP port and for connections to other nodes; null for plaintext.</summary>
+    public Tls? Tls { get; set; }
+
+    /// <summary>40 hex digits, new at every start.</summary>
+    public string RunId { get; init; } = "";
+
+    /// <summary>False if <see cref="Time"/> is a virtual clock.</summary>
+    public bool HasSystemTimestamps { get; set; }
+
+    /// <summary>Logs a warning for the operator, from any thread.</summary>
+    public Action<string> Warn { get; set; } = _ => { };
+
+    public Action<IOException> DiskFailed { get; set; } =
+        failure => Environment.FailFast($"trefoil: disk failure: {failure.Message}");
+
+    /// <summary>Cancelled when the server is disposed.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
+    public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public long NowMicros => (Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>The keys here are a replica's, or what is left of them, so deleting them loses nothing.</summary>
+    public bool HoldsCopy { get; set; }
+
+    /// <summary>The last topology in which every slot had an owner, else the newest. CLUSTER SLOTS shows it.</summary>
+    public Topology FullMap { get; private set; }
+
+    /// <summary>The routing table of <see cref="IClusterSource.Topology"/>.</summary>
+    public ClusterView View => ReferenceEquals(_view.Topology, Cluster.Topology) ? _view : Renew();
+
+    /// <summary>Cheaper than comparing with <see cref="View"/>, and sufficient under a slot's lock.</summary>
+    public bool IsCurrent(ClusterView view) => ReferenceEquals(view, _view);
+
+    /// <summary>Builds the view again, after a change of the topology, a node's health or a setting.</summary>
+    public void Refresh()
+    {
+        Renew();
+        if (!Gate.MayRun)
+        {
+            Gate.Recheck();
+        }
+    }
+
+    /// <summary>Writes this round's WAL records to the kernel, before the round's replies are sent.</summary>
+    public void CommitLog()
+    {
+        try
+        {
+            Store.Log?.Commit();
+        }
+        catch (IOException failure)
+        {
+            DiskFailed(failure);
+            throw;
+        }
+    }
+
+    public void Dispose()
+    {
+        _stopping.Cancel();
+        _stopping.Dispose();
+    }
+
+    private ClusterView Renew()
+    {
+        lock (_viewLock)
+        {
+            var view = ClusterView.Of(Cluster, Settings.RequiresFullCoverageIn(Cluster.Topology));
+            // A node that was reset, or has joined another cluster, drops the old cluster's map.
+            if (view.Topology.AssignedSlots == HashSlot.Count || FullMap.AssignedSlots < HashSlot.Count
+                || view.Topology.ClusterId != FullMap.ClusterId)
+            {
+                FullMap = view.Topology;
+            }
+
+            Store.Log?.Timeline?.Viewed(view.Topology, view.Self, Store.LastLsn);
+            (Store.Hidden, Store.IsStandalone) = (view.Hidden, view.IsStandalone);
+            ViewChanging?.Invoke(view.Topology);
+            HoldsCopy = view.IsReplica || (HoldsCopy && view.Topology.SlotCountOf(view.Self) == 0);
+            var before = _view;
+            _view = view;
+            ViewChanged?.Invoke(before, view);
+            return view;
+        }
+    }
+}

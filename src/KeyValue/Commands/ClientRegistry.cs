@@ -1,0 +1,96 @@
+using Trefoil.KeyValue.Commands;
+
+namespace Trefoil.KeyValue.Connections;
+
+/// <summary>The connected clients, oldest first. Thread-safe.</summary>
+public sealed class ClientRegistry
+{
+    private readonly Lock _lock = new();
+    private readonly SortedDictionary<long, Connection> _clients = [];
+    private long _lastId;
+    private long _queryBytes;
+    private int _count;
+
+    /// <summary>How many there are.</summary>
+    public int Count => Volatile.Read(ref _count);
+
+    /// <summary>A copy, ordered by id.</summary>
+    public IReadOnlyList<Connection> All
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _clients.Values.Where(client => !client.IsClosing)];
+            }
+        }
+    }
+
+    /// <summary>Ends a client's tracking, subscriptions and MONITOR, when it closes or sends RESET.</summary>
+    internal Action<Connection> Forget { get; init; } = _ => { };
+
+    /// <summary>The capacity of all query buffers.</summary>
+    internal long QueryBytes => Volatile.Read(ref _queryBytes);
+
+    internal void QueryBufferChanged(long bytes) => Interlocked.Add(ref _queryBytes, bytes);
+
+    /// <summary>The client with this id, or null.</summary>
+    internal Connection? Find(long id)
+    {
+        lock (_lock)
+        {
+            return _clients.GetValueOrDefault(id);
+        }
+    }
+
+    internal long NextId() => Interlocked.Increment(ref _lastId);
+
+    internal void Add(Connection connection)
+    {
+        lock (_lock)
+        {
+            _clients.Add(connection.Id, connection);
+            _count++;
+        }
+    }
+
+    internal void Remove(Connection connection)
+    {
+        connection.Route.Close();
+        connection.DropWatches();
+        Forget(connection);
+        connection.Blocked?.Abandon();
+        connection.Streaming?.Dispose();
+        connection.QueryCapacity = 0;
+        lock (_lock)
+        {
+            if (_clients.Remove(connection.Id))
+            {
+                _count--;
+            }
+        }
+    }
+
+    /// <summary>Closes those that were idle too long or have not read their replies for too long.</summary>
+    internal void Tick(ServerSettings settings, bool hasSubscribers, long nowMs)
+    {
+        var idleMs = settings.IdleTimeoutSeconds * 1000L;
+        if (idleMs == 0 && settings.NormalOutput.Soft == 0 && (settings.PubSubOutput.Soft == 0 || !hasSubscribers))
+        {
+            return;
+        }
+
+        // The primary applies its own limits to the clients that are relayed to it.
+        foreach (var client in All.Where(client => client.Route.State != RouteState.Outgoing))
+        {
+            if (idleMs > 0 && nowMs - client.LastInteractionMs > idleMs && !client.Waiting && !client.IsSubscribed && !client.IsMonitor)
+            {
+                client.Abort();
+            }
+            else if (client.OverSoftLimit(client.LimitIn(settings), nowMs))
+            {
+                client.Cut();
+            }
+        }
+    }
+}

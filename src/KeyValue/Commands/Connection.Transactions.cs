@@ -1,0 +1,92 @@
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Store;
+
+namespace Trefoil.KeyValue.Connections;
+
+/// <summary>MULTI and WATCH.</summary>
+public sealed partial class Connection
+{
+    private List<KeyWatch>? _watches;
+
+    internal IReadOnlyList<KeyWatch> Watches => _watches ?? [];
+
+    /// <summary>What was queued since MULTI; null outside of one.</summary>
+    internal Transaction? Transaction { get; set; }
+
+    /// <summary>An EXEC under way, which may be waiting; null otherwise.</summary>
+    internal TransactionRun? Running { get; set; }
+
+    internal int WatchCount => _watches?.Count ?? 0;
+
+    /// <summary>Under the key's slot lock.</summary>
+    internal void AddWatch(KeyWatch watch)
+    {
+        _watches ??= [];
+        foreach (var known in _watches)
+        {
+            if (known.Slot == watch.Slot && known.Key.SequenceEqual(watch.Key))
+            {
+                return;
+            }
+        }
+
+        _watches.Add(watch);
+        Context.Store.Table(watch.Slot).Watch(watch);
+    }
+
+    /// <summary>A watch that no table knows of.</summary>
+    internal void AddBrokenWatch()
+    {
+        if (!HasBrokenWatch)
+        {
+            (_watches ??= []).Add(new KeyWatch(0, []) { IsBroken = true });
+        }
+    }
+
+    /// <summary>Watches nothing any more; takes the locks of the slots.</summary>
+    internal void DropWatches()
+    {
+        if (_watches is not null)
+        {
+            Unwatch(_watches);
+            _watches = null;
+        }
+    }
+
+    /// <summary>True if no watched key is in another slot.</summary>
+    internal bool WatchesOnly(int slot) => _watches is null || _watches.TrueForAll(watch => watch.Slot == slot);
+
+    /// <summary>True if a watched key is known to have changed; takes no lock.</summary>
+    internal bool HasBrokenWatch => _watches?.Exists(watch => watch.IsBroken) == true;
+
+    /// <summary>True if a watched key has changed; takes the locks of their slots, since that has expired meanwhile has.</summary>
+    internal bool IsWatchBroken(long nowMs)
+    {
+        foreach (var watch in _watches ?? [])
+        {
+            var table = Context.Locks?.Join(watch.Slot) ?? Context.Store.Table(watch.Slot);
+            lock (table)
+            {
+                table.ExpireIfDue(watch.Key, nowMs);
+            }
+        }
+
+        return HasBrokenWatch;
+    }
+
+    private void Unwatch(List<KeyWatch> watches) => _busy.OrLater(() =>
+    {
+        foreach (var watch in watches)
+        {
+            for (var isDone = false; !isDone;)
+            {
+                var table = Context.Store.Table(watch.Slot);
+                lock (table)
+                {
+                    table.Unwatch(watch);
+                    isDone = watch.Slot == table.Slot;
+                }
+            }
+        }
+    });
+}

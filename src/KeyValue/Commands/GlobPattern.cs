@@ -1,0 +1,110 @@
+namespace Trefoil.KeyValue.Commands;
+
+/// <summary>Glob matching as Redis' <c>stringmatchlen</c>: <c>* ? [a-z] [^a] \x</c>, bytes and not characters.</summary>
+/// <remarks>
+/// Users depend on its answers to malformed patterns too: an unclosed class ends at the pattern's end, a
+/// range may stand the wrong way round and compares signed bytes. The one liberty Redis takes with memory, reading the zero byte
+/// behind the pattern, is said by <see cref="At"/>.
+/// </remarks>
+internal static class GlobPattern
+{
+    /// <summary>True if the whole of <paramref name="text"/> matches.</summary>
+    /// <remarks>
+    /// Only the last star is ever retried: if it finds no match, no earlier one can. So many stars cost neither
+    /// exponential time (CVE-2022-36021) nor stack.
+    /// </remarks>
+    public static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
+    {
+        var (at, afterStar) = (0, -1);
+        var retry = text;
+        while (at < pattern.Length || !text.IsEmpty)
+        {
+            if (!text.IsEmpty && At(pattern, at) == '*')
+            {
+                afterStar = ++at;
+                retry = text;
+                if (at == pattern.Length)
+                {
+                    return true;
+                }
+            }
+            else if (at < pattern.Length && !text.IsEmpty && MatchesOne(pattern, ref at, text[0]))
+            {
+                text = text[1..];
+                at++;
+                while (text.IsEmpty && At(pattern, at) == '*')
+                {
+                    at++;
+                }
+            }
+            else if (afterStar >= 0 && retry.Length > 1)
+            {
+                text = retry = retry[1..];
+                at = afterStar;
+            }
+            else
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Matches one byte against the item at <paramref name="at"/>, and leaves that at its last byte.</summary>
+    private static bool MatchesOne(ReadOnlySpan<byte> pattern, ref int at, byte symbol)
+    {
+        if (pattern[at] is (byte)'?' or (byte)'[')
+        {
+            return pattern[at] == '?' || MatchesClass(pattern, ref at, symbol);
+        }
+
+        at += pattern[at] == '\\' && at + 1 < pattern.Length ? 1 : 0;
+        return pattern[at] == symbol;
+    }
+
+    /// <summary>Matches one byte against the class that opens at <paramref name="at"/>, and leaves that at the class' last byte.</summary>
+    private static bool MatchesClass(ReadOnlySpan<byte> pattern, ref int at, byte symbol)
+    {
+        at++;
+        var negated = At(pattern, at) == '^';
+        at += negated ? 1 : 0;
+        var match = false;
+        while (true)
+        {
+            var left = pattern.Length - at;
+            if (left >= 2 && pattern[at] == '\\')
+            {
+                at++;
+                match |= pattern[at] == symbol;
+            }
+            else if (At(pattern, at) == ']')
+            {
+                break;
+            }
+            else if (left <= 0)
+            {
+                at--;
+                break;
+            }
+            else if (left >= 3 && pattern[at + 1] == '-')
+            {
+                match |= IsBetween((sbyte)symbol, (sbyte)pattern[at], (sbyte)pattern[at + 2]);
+                at += 2;
+            }
+            else
+            {
+                match |= pattern[at] == symbol;
+            }
+
+            at++;
+        }
+
+        return match != negated;
+    }
+
+    private static bool IsBetween(sbyte symbol, sbyte first, sbyte second) =>
+        symbol >= Math.Min(first, second) && symbol <= Math.Max(first, second);
+
+    private static byte At(ReadOnlySpan<byte> pattern, int at) => at < pattern.Length ? pattern[at] : (byte)0;
+}

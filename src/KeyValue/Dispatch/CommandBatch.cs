@@ -1,0 +1,109 @@
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Wire.Resp;
+
+namespace Trefoil.KeyValue.Dispatch;
+
+/// <summary>The next commands of a pipeline, parsed ahead so that the cache misses of their keys overlap.</summary>
+/// <remarks>
+/// It holds only what follows from the bytes, and decides nothing. What has not run when the loop returns is dropped
+/// and parsed again, so one batch serves all connections of a thread.
+/// </remarks>
+internal sealed class CommandBatch
+{
+    /// <summary>Enough to keep the memory system busy, few enough that what was fetched stays in the cache.</summary>
+    private const int MaxCommands = 32;
+
+    /// <summary>A longer command is timed alone, because copying its arguments takes time.</summary>
+    private const int SmallBytes = 1024;
+
+    [ThreadStatic]
+    private static CommandBatch? _spare;
+
+    private readonly ParsedCommand[] _commands = new ParsedCommand[MaxCommands];
+
+    /// <summary>The arguments of all commands, each counted from its command's first byte.</summary>
+    public ArgumentRange[] Ranges { get; } = new ArgumentRange[16 * MaxCommands];
+
+    public static CommandBatch Rent()
+    {
+        var batch = _spare ?? new CommandBatch();
+        _spare = null;
+        return batch;
+    }
+
+    public void Return() => _spare = this;
+
+    /// <summary>The commands that <see cref="WholeCommand"/> accepts at the start of the input; maybe none.</summary>
+    public ReadOnlySpan<ParsedCommand> Read(ReadOnlySpan<byte> input, long maxBulk, CommandContext context)
+    {
+        var commands = _commands.AsSpan();
+        var (count, used) = (0, 0);
+        ReadOnlySpan<byte> lastName = default;
+        CommandSpec? spec = null;
+        for (; count < commands.Length && !input.IsEmpty; count++)
+        {
+            var ranges = Ranges.AsSpan(used);
+            var length = WholeCommand.Read(input, maxBulk, ranges, out var arguments);
+            if (length == 0)
+            {
+                break;
+            }
+
+            var name = input.Slice(ranges[0].Start, ranges[0].Length);
+            if (spec is not null && name.SequenceEqual(lastName))
+            {
+                ref var previous = ref commands[count - 1];
+                previous.SharesClock = spec.IsQuick && previous.Length <= SmallBytes && length <= SmallBytes;
+            }
+            else
+            {
+                spec = context.Commands.Find(name);
+                lastName = name;
+            }
+
+            ref var command = ref commands[count];
+            (command.Length, command.FirstRange, command.Count) = (length, used, arguments);
+            (command.Spec, command.SharesClock, command.Slot) = (spec, false, -1);
+            if (spec is { Keys.First: 1 } && arguments > 1)
+            {
+                var key = input.Slice(ranges[1].Start, ranges[1].Length);
+                command.Slot = HashSlot.Of(key);
+                context.Store.PrefetchTable(command.Slot);
+                command.Hash = KeyHash.Of(key);
+            }
+
+            used += arguments;
+            input = input[length..];
+        }
+
+        if (count > 1)
+        {
+            Prefetch(commands[..count], context.Store);
+        }
+
+        return commands[..count];
+    }
+
+    /// <summary>A table leads to a bucket and that to an entry. Each stage is started for all before the next.</summary>
+    private static void Prefetch(ReadOnlySpan<ParsedCommand> commands, Keyspace store)
+    {
+        foreach (ref readonly var command in commands)
+        {
+            if (command.Slot >= 0)
+            {
+                store.ExistingTable(command.Slot)?.PrefetchBucket(command.Hash);
+            }
+        }
+
+        foreach (ref readonly var command in commands)
+        {
+            if (command.Slot >= 0)
+            {
+                store.ExistingTable(command.Slot)?.PrefetchEntry(command.Hash);
+            }
+        }
+    }
+}

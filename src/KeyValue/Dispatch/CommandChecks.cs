@@ -1,0 +1,134 @@
+using System.Text;
+using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Eviction;
+
+namespace Trefoil.KeyValue.Dispatch;
+
+/// <summary>Checks that do not depend on a command's keys. Each writes the error if it fails.</summary>
+internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
+{
+    public static CommandSpec? Find(CommandContext context, CommandSpec? spec)
+    {
+        if (spec is null)
+        {
+            context.Reply.Error(Unknown(context));
+            return null;
+        }
+
+        if (context.Count == 1)
+        {
+            return spec;
+        }
+
+        var child = CommandTable.Find(spec, context[1]);
+        if (child is null)
+        {
+            var name = Encoding.Latin1.GetString(Clip(context[1]));
+            var unserved = context.Commands.FindUnserved(Encoding.Latin1.GetBytes($"{spec.Name}|{name}"));
+            var advice = (unserved is null ? null : Unserved.Reason(unserved))
+                ?? $"Try {spec.Name.ToUpperInvariant()} HELP";
+            context.Reply.Error(Encoding.Latin1.GetBytes($"ERR unknown subcommand '{name}'. {advice}."));
+        }
+
+        return child;
+    }
+
+    /// <summary>Arity, a missing login or permission, a write while this node is offered to another cluster.</summary>
+    public bool Refuse(CommandContext context, CommandSpec spec)
+    {
+        if (!spec.AcceptsArity(context.Count) || spec.Handler is null)
+        {
+            context.Reply.Error($"ERR wrong number of arguments for '{spec.Name}' command");
+            return true;
+        }
+
+        if (guard.Refuse(context, spec))
+        {
+            return true;
+        }
+
+        if (context.Client.Transaction is not null && spec.Has(CommandFlags.NoMulti))
+        {
+            context.Reply.Error($"ERR Command '{spec.Name}' not allowed inside a transaction");
+            return true;
+        }
+
+        return RefuseWrite(context, spec);
+    }
+
+    /// <summary>In RESP2 a subscriber's replies and messages cannot be told apart, so it may only speak of subscriptions; a monitor may not touch keys.</summary>
+    public static bool RefuseListener(CommandContext context, CommandSpec spec)
+    {
+        if (context.Client.IsMonitor && (spec.IsReplicated || spec.Has(CommandFlags.ReadOnly)))
+        {
+            context.Reply.Error("ERR Replica can't interact with the keyspace"u8);
+            return true;
+        }
+
+        if (!context.Client.IsSubscribed || context.Reply.Protocol == 3 || spec.Has(CommandTraits.ForSubscribers))
+        {
+            return false;
+        }
+
+        context.Reply.Error($"ERR Can't execute '{spec.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+        return true;
+    }
+
+    public static bool RefuseWrite(CommandContext context, CommandSpec spec)
+    {
+        if (!spec.Has(CommandFlags.Write) || context.Cluster.AcceptsWrites)
+        {
+            return false;
+        }
+
+        context.Reply.Error(context.Cluster.RefusalReason ?? "CLUSTERDOWN The cluster is down");
+        return true;
+    }
+
+    /// <summary>Memory is full: makes room, and if that does not help refuses what may grow.</summary>
+    public bool RefuseGrowth(CommandContext context, CommandSpec spec)
+    {
+        context.LacksMemory = !memory.TryMakeRoom();
+        if (!context.LacksMemory)
+        {
+            return false;
+        }
+
+        var grows = spec.Has(CommandFlags.DenyOom) || (spec.Name == "exec" && context.Client.Transaction is { Grows: true });
+        if (grows)
+        {
+            context.Reply.Error("OOM command not allowed when used memory > 'maxmemory'."u8);
+        }
+
+        return grows;
+    }
+
+    private static byte[] Unknown(CommandContext context)
+    {
+        if (context.Commands.FindUnserved(context[0]) is { } unserved && Unserved.Reason(unserved) is { } reason)
+        {
+            return Encoding.Latin1.GetBytes($"ERR unknown command '{Encoding.Latin1.GetString(Clip(context[0]))}': {reason}");
+        }
+
+        var text = new StringBuilder($"ERR unknown command '{Encoding.Latin1.GetString(Clip(context[0]))}', with args beginning with: ");
+        var used = 0;
+        for (var i = 1; i < context.Count && used < 128; i++)
+        {
+            var argument = Clip(context[i]);
+            var shown = Encoding.Latin1.GetString(argument[..Math.Min(argument.Length, 128 - used)]);
+            text.Append('\'').Append(shown).Append("' ");
+            used += shown.Length + 3;
+        }
+
+        return Encoding.Latin1.GetBytes(text.ToString());
+    }
+
+    /// <summary>What Redis quotes of an argument: 128 bytes at most, and none from a zero byte on.</summary>
+    private static ReadOnlySpan<byte> Clip(ReadOnlySpan<byte> argument)
+    {
+        argument = argument.Length > 128 ? argument[..128] : argument;
+        var end = argument.IndexOf((byte)0);
+        return end < 0 ? argument : argument[..end];
+    }
+}

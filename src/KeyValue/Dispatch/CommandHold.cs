@@ -1,0 +1,34 @@
+using Trefoil.KeyValue.Blocking;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Store;
+
+namespace Trefoil.KeyValue.Dispatch;
+
+/// <summary>A command's or transaction's hold of <see cref="SlotLocks"/>: sets <see cref="CommandContext.Locks"/>.</summary>
+internal readonly struct CommandHold : IDisposable
+{
+    private readonly CommandContext? _context;
+    private readonly SlotLocks.Hold _hold;
+
+    public CommandHold(CommandContext context)
+    {
+        (_context, _hold) = (context, context.Store.Locks.Enter());
+        (context.Locks, context.ReadsAllTables) = (context.Store.Locks, false);
+    }
+
+    /// <summary>Logs the effects, serves blocked pops, and makes the reply wait for what it wrote and read.</summary>
+    public static void Finish(CommandContext context, int term)
+    {
+        var (locks, client) = (context.Locks!, context.Client);
+        locks.Commit();
+        client.WrittenLsn = Math.Max(client.WrittenLsn, locks.WrittenLsn);
+        client.DependsOn(context.ReadsAllTables ? context.Store.LastLsn : locks.LastLsn, term);
+        ReadyKeys.Serve(context.Member, locks, term);
+    }
+
+    public void Dispose()
+    {
+        _context?.Locks = null;
+        _hold.Dispose();
+    }
+}

@@ -1,0 +1,386 @@
+using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Diagnostics;
+using Trefoil.KeyValue.Eviction;
+using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Relay;
+using Trefoil.KeyValue.Tracking;
+using Trefoil.Wire.Resp;
+
+namespace Trefoil.KeyValue.Dispatch;
+
+/// <summary>Runs the commands in a connection's bytes, in order, whatever transport brought them.</summary>
+internal sealed class CommandLoop(
+    Connection client, ShardMember member, Guard guard, ServerStatistics statistics, MemoryLimit memory,
+    Monitors monitors, BusyScripts busy, Dispatcher dispatcher, PrimaryRoute route)
+{
+    /// <summary>Replies pending at which the loop pauses to send, if no larger output limit is configured: what one slow reader can hold.</summary>
+    public const int PauseBytes = 1 << 20;
+
+    /// <summary>What one array holds, with room for another read.</summary>
+    public const int MaxHeldBytes = 2000 << 20;
+
+    private readonly CommandParser _parser = new();
+    private bool _parked;
+    private bool _resumed;
+
+    /// <summary>Bytes from the unfinished command's first one that are needed before it can go on; 0 when not known.</summary>
+    public long Needed => _parser.Needed;
+
+    public Connection Client => client;
+
+    public PrimaryRoute Route => route;
+
+    /// <summary>The work that <see cref="LoopState.Deferred"/> waits for.</summary>
+    public ValueTask Work => client.Work;
+
+    /// <summary><see cref="Work"/> is done, whatever came of it: for who looks now and then instead of waiting.</summary>
+    public bool IsWorkDone => Work.IsCompleted;
+
+    /// <summary>It is done, and ended in an error that nobody expected.</summary>
+    public bool HasWorkFailed => Work.IsCompleted && !Work.IsCompletedSuccessfully;
+
+    /// <summary>What follows <see cref="Work"/> only writes a reply or dispatches again, so a busy script allows it.</summary>
+    public bool ResumesWithoutKeys => client.Running is null && (_parked
+        || client.LastCommand?.Has(CommandFlags.AllowBusy | CommandFlags.Blocking) == true);
+
+    /// <summary>Runs what is complete in <paramref name="buffer"/>[start..end) and moves <paramref name="start"/> past it.</summary>
+    /// <remarks>
+    /// After <paramref name="slice"/> bytes it returns <see cref="LoopState.Full"/>, so that others get a turn.
+    /// </remarks>
+    public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
+    {
+        if (route.Run(buffer, ref start, end) is { } routed)
+        {
+            _parked = routed == LoopState.Deferred;
+            return _parked ? Wait(new ValueTask(route.Work)) : routed;
+        }
+
+        if (monitors.Any)
+        {
+            // A monitor is promised the order in which commands ran.
+            client.Loops?.RunAlone();
+        }
+
+        var shard = client.Context.Shard = statistics.Hold();
+        var batch = CommandBatch.Rent();
+        try
+        {
+            return RunAll(batch, buffer, ref start, end, slice);
+        }
+        finally
+        {
+            client.Context.Timer.Settle();
+            batch.Return();
+            shard.Release();
+        }
+    }
+
+    private LoopState RunAll(CommandBatch batch, byte[] buffer, ref int start, int end, int slice)
+    {
+        var (context, sliceEnd) = (client.Context, (long)start + slice);
+        var nowMs = member.NowMs;
+        context.NowMs = nowMs;
+        client.LastInteractionMs = nowMs;
+        client.Parking.Until = _resumed ? client.Parking.Until : 0;
+        _resumed = false;
+        _parser.Limits = member.Settings.Limits;
+        _parser.Unauthenticated = !client.Authenticated && guard.NeedsLogin;
+        if (client.Running is not null && RunOn(context) is var paused and not LoopState.Hungry)
+        {
+            return paused;
+        }
+
+        client.TakeMail();
+        if (client.Streaming is { } stream)
+        {
+            return Stream(context, stream);
+        }
+
+        while (start < end)
+        {
+            var first = start;
+            if (first > sliceEnd)
+            {
+                return LoopState.Full;
+            }
+
+            // A login may lift the parser's limits, so nothing is parsed ahead before it. Others change between runs.
+            var commands = _parser.IsBetweenCommands && !_parser.Unauthenticated
+                ? batch.Read(buffer.AsSpan(start, end - start), _parser.Limits.MaxBulk, context)
+                : default;
+            var state = commands.IsEmpty
+                ? RunOne(context, buffer, ref start, end)
+                : RunBatch(batch, commands, buffer, ref start, sliceEnd);
+            if (state != LoopState.Hungry)
+            {
+                return state;
+            }
+
+            if (start == first)
+            {
+                break;
+            }
+        }
+
+        _parser.Trim();
+        return MayHold(end - start) ? LoopState.Hungry : LoopState.Abort;
+    }
+
+    /// <summary>
+    /// Whether so many bytes may wait to be run. If not, that is counted and the connection must be closed.
+    /// </summary>
+    public bool MayHold(int bytes)
+    {
+        var lacksMemory = bytes > PauseBytes && memory.AreQueriesTooLarge;
+        if (bytes <= Math.Min(member.Settings.Limits.MaxQueryBuffer, MaxHeldBytes) && !lacksMemory)
+        {
+            return true;
+        }
+
+        statistics.QueryBufferLimitDisconnections++;
+        member.Warn($"client {client.Address} is closed: {bytes} bytes of its commands are waiting to run. "
+            + $"Send smaller pipelines, or raise {(lacksMemory ? "the memory limit" : "client-query-buffer-limit")}");
+        return false;
+    }
+
+    /// <summary>To be called when <see cref="Work"/> has completed, before running on; then its reply is complete, or its command runs again.</summary>
+    public void Resume()
+    {
+        client.Waiting = false;
+        _resumed = true;
+        if (_parked)
+        {
+            _parked = false;
+        }
+        else if (client.Running is null)
+        {
+            // What stood before the reply may have left meanwhile.
+            var mark = client.Output.Length;
+            client.Context.AnswerDeferred();
+            statistics.AnsweredLater(client.Context, mark);
+            AfterReply(mark);
+        }
+    }
+
+    /// <summary>A command of a transaction was deferred and is done: the next ones, perhaps another that is deferred.</summary>
+    private LoopState RunOn(CommandContext context)
+    {
+        var mark = client.Output.Length;
+        context.Timer.Start();
+        context.AnswerDeferred();
+        dispatcher.Transactions.Continue(context);
+        if (context.Deferred is { } work)
+        {
+            Silence(mark);
+            return Wait(work);
+        }
+
+        AfterReply(mark);
+        client.TakeMail();
+        return client.CloseAfterReply ? LoopState.Closing : LoopState.Hungry;
+    }
+
+    /// <summary>One piece at a time, each once the one before it has left.</summary>
+    private LoopState Stream(CommandContext context, SnapshotStream stream)
+    {
+        if (client.Output.Length > 0)
+        {
+            return LoopState.Full;
+        }
+
+        if (client.CloseAfterReply)
+        {
+            return LoopState.Closing;
+        }
+
+        context.Defer(NextPieceAsync(context, stream));
+        return Wait(context.Deferred!.Value);
+    }
+
+    private LoopState Wait(ValueTask work)
+    {
+        client.Work = work;
+        client.Waiting = true;
+        return LoopState.Deferred;
+    }
+
+    private LoopState RunBatch(
+        CommandBatch batch, ReadOnlySpan<ParsedCommand> commands, byte[] buffer, ref int start, long sliceEnd)
+    {
+        var context = client.Context;
+        context.Timer.Start();
+        foreach (ref readonly var command in commands)
+        {
+            if (start > sliceEnd)
+            {
+                return LoopState.Full;
+            }
+
+            context.Take(buffer, start, batch.Ranges, command);
+            var state = Execute(context, command.Spec, command.SharesClock);
+            start += _parked ? 0 : command.Length;
+            if (state != LoopState.Hungry)
+            {
+                return state;
+            }
+
+            if (!command.SharesClock)
+            {
+                context.Timer.Settle();
+            }
+        }
+
+        return LoopState.Hungry;
+    }
+
+    /// <summary>Takes what comes next: a line, an error, a large command. Consumes nothing if incomplete.</summary>
+    private LoopState RunOne(CommandContext context, byte[] buffer, ref int start, int end)
+    {
+        var status = _parser.Read(new ReadOnlySpan<byte>(buffer, start, end - start), out var consumed);
+        if (status == ParseStatus.Error)
+        {
+            client.Output.Error(_parser.Error);
+            client.CloseAfterReply = true;
+            return LoopState.Closing;
+        }
+
+        var state = LoopState.Hungry;
+        if (status == ParseStatus.Command)
+        {
+            var line = _parser.Line;
+            context.Arguments(line ?? buffer, line is null ? start : 0, _parser.Ranges, _parser.Count);
+            context.Timer.Start();
+            state = Execute(context, context.Commands.Find(context[0]), sharesClock: false);
+        }
+
+        start += _parked ? 0 : consumed;
+        return state;
+    }
+
+    private LoopState Execute(CommandContext context, CommandSpec? named, bool sharesClock)
+    {
+        context.Deferred = null;
+        if (client.Tracker is Tracker tracker)
+        {
+            BeginTracked(context, tracker);
+        }
+
+        var output = client.Output;
+        var mark = output.Length;
+        try
+        {
+            dispatcher.Run(context, named, sharesClock);
+        }
+        catch (ReplyTooLongException)
+        {
+            // What the command changed until then is changed and logged; nobody can be told.
+            statistics.OutputLimitDisconnections++;
+            return LoopState.Abort;
+        }
+
+        if (context.Parked is { } landing)
+        {
+            context.Parked = null;
+            _parked = true;
+            return Wait(new ValueTask(landing));
+        }
+
+        if (context.Deferred is { } work && (client.Running is not null || !work.IsCompletedSuccessfully))
+        {
+            Silence(mark);
+            return Wait(work);
+        }
+
+        context.AnswerDeferred();
+        AfterReply(mark);
+        client.TakeMail();
+        _parser.Unauthenticated &= !client.Authenticated;
+        if (client.CloseAfterReply)
+        {
+            return LoopState.Closing;
+        }
+
+        if (client.Streaming is not null)
+        {
+            return LoopState.Full;
+        }
+
+        return output.Length > PauseBytes ? Overfull(output.Length) : LoopState.Hungry;
+    }
+
+    /// <summary>Evicts early, so that the invalidations of evicted keys precede the reply, as in Valkey.</summary>
+    private void BeginTracked(CommandContext context, Tracker tracker)
+    {
+        tracker.BeginCommand(context[0]);
+        if (memory.IsExceeded && !busy.Any)
+        {
+            memory.TryMakeRoom();
+            client.TakeMail();
+        }
+    }
+
+    /// <summary>What is written of a transaction's reply so far may leave while it waits: not if the client wants none.</summary>
+    private void Silence(int mark)
+    {
+        if (client.Replies is ReplyMode.Off or ReplyMode.Skip)
+        {
+            client.Output.Truncate(mark);
+        }
+    }
+
+    private void AfterReply(int mark)
+    {
+        ((Tracker?)client.Tracker)?.EndCommand(client.Transaction is not null);
+        switch (client.Replies)
+        {
+            case ReplyMode.On:
+                return;
+            case ReplyMode.SkipNext:
+                client.Replies = ReplyMode.Skip;
+                break;
+            case ReplyMode.Skip:
+                client.Replies = ReplyMode.On;
+                break;
+        }
+
+        client.Output.Truncate(mark);
+    }
+
+    /// <summary>A configured hard limit must be reachable, so the loop runs on up to it; without one it pauses and memory stays bounded.</summary>
+    private LoopState Overfull(int pending)
+    {
+        var limit = member.Settings.NormalOutput;
+        if (limit.Hard == 0)
+        {
+            return LoopState.Full;
+        }
+
+        if (pending <= limit.Hard)
+        {
+            return LoopState.Hungry;
+        }
+
+        statistics.OutputLimitDisconnections++;
+        return LoopState.Abort;
+    }
+
+    /// <summary>Waits for the next piece; one that never comes, or the end, ends the connection.</summary>
+    private static async ValueTask<Action<RespWriter>> NextPieceAsync(CommandContext context, SnapshotStream stream)
+    {
+        try
+        {
+            var chunk = await stream.NextAsync();
+            return reply =>
+            {
+                context.Client.CloseAfterReply = chunk is null;
+                reply.Raw(chunk);
+            };
+        }
+        catch (IOException)
+        {
+            return _ => context.Client.Abort();
+        }
+    }
+}

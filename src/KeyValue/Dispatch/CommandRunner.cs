@@ -1,0 +1,254 @@
+using System.Runtime.CompilerServices;
+using Trefoil.KeyValue.Blocking;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Tracking;
+using Trefoil.KeyValue.Values;
+
+namespace Trefoil.KeyValue.Dispatch;
+
+/// <summary>Runs the handler of a routed command under the locks it needs, as one log record.</summary>
+internal sealed class CommandRunner(
+    ShardMember member, SlotHolds holds, KeysInFlight inFlight, ClientPause pause, TrackingTable tracking,
+    Router router, Admission admission)
+{
+    /// <summary>Waits for the other loops if the command must run alone. False if a pause has begun meanwhile.</summary>
+    private bool Isolate(CommandContext context, CommandSpec spec)
+    {
+        context.Parked = Isolation.Isolate(context, spec) ? pause.Obstacle(context, spec) : null;
+        return context.Parked is null;
+    }
+
+    public bool RunKeyless(CommandContext context, CommandSpec spec)
+    {
+        if (!Isolate(context, spec) || (inFlight.Any && IsParked(context, spec)))
+        {
+            return false;
+        }
+
+        if (!spec.Has(CommandFlags.Write | CommandFlags.ReadOnly))
+        {
+            spec.Handler!(context);
+            return true;
+        }
+
+        if (!admission.TryPass(context, spec, out var term) || !holds.TryRunOnAll(context, spec))
+        {
+            return false;
+        }
+
+        context.Client.DependsOn(context.Store.LastLsn, term);
+        return true;
+    }
+
+    /// <summary>Runs under the slot's lock; false, with the error written, if the slot turned out to be no longer served as it was routed.</summary>
+    public bool RunInSlot(CommandContext context, CommandSpec spec, ClusterView view)
+    {
+        var table = context.Store.Table(context.Slot);
+        lock (table)
+        {
+            if (!Admit(context, spec, view, table, out var term))
+            {
+                return false;
+            }
+
+            // Again under the lock: who refuses writes and then counts the keys lock by lock must see them all.
+            if (!CommandChecks.RefuseWrite(context, spec))
+            {
+                Handle(context, spec);
+                ReadyKeys.Serve(member, table, term);
+            }
+
+            context.Client.DependsOn(table.LastLsn, term);
+        }
+
+        if (table.HasReadyKeys)
+        {
+            ReadyKeys.ServeUnlocked(member, table);
+        }
+
+        return true;
+    }
+
+    /// <summary>As <see cref="RunInSlot"/>, for a command that may touch several tables. It need not have keys.</summary>
+    public bool RunAcross(CommandContext context, CommandSpec spec, ClusterView view)
+    {
+        if (context.Slot < 0 && !Isolate(context, spec))
+        {
+            return false;
+        }
+
+        using var hold = new CommandHold(context);
+        if (context.Locks!.IsAtomic != view.IsStandalone)
+        {
+            // The mode has changed since the command was routed.
+            context.Parked = Task.CompletedTask;
+            return false;
+        }
+
+        if (!Admit(context, spec, view, context.Slot < 0 ? null : context.Locks.Join(context.Slot), out var term))
+        {
+            return false;
+        }
+
+        context.IsOnPrimary = term != 0 || member.Gate.MayRun;
+        context.ReadsAllTables = context.Slot < 0;
+        if (!CommandChecks.RefuseWrite(context, spec))
+        {
+            Invoke(context, spec);
+        }
+
+        CommandHold.Finish(context, term);
+        return true;
+    }
+
+    /// <summary>Under the lock of the first key's table: false if the command is parked, or its error is written.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool Admit(CommandContext context, CommandSpec spec, ClusterView view, SlotTable? table, out int term)
+    {
+        term = 0;
+        if ((inFlight.Any && IsParked(context, spec)) || !admission.TryPass(context, spec, out term))
+        {
+            return false;
+        }
+
+        // Slots that move, and a view that grew old while this command waited for the lock: almost never.
+        if ((view.HasMarks || table is { IsBarred: true } || !member.IsCurrent(view) || context.Store.WasSwapped)
+            && !AdmitAgain(context, spec, table, term))
+        {
+            return false;
+        }
+
+        table?.IsUntouched = LeavesNoTrace(context, spec);
+        return true;
+    }
+
+    private bool AdmitAgain(CommandContext context, CommandSpec spec, SlotTable? table, int term)
+    {
+        // Which table has the key depends on the last SWAPDB.
+        if (context.Store.WasSwapped)
+        {
+            context.Client.DependsOn(context.Store.Table(Tables.Catalog).LastLsn, term);
+        }
+
+        if (table is null)
+        {
+            return router.Route(context, spec, member.View) != Router.Refused;
+        }
+
+        if (router.Admit(context, spec, table))
+        {
+            return true;
+        }
+
+        if (context.Parked is null)
+        {
+            // ASK says that the key is not here: not before it is certain that it stays away.
+            context.Client.DependsOn(table.LastLsn, term);
+        }
+
+        return false;
+    }
+
+    /// <summary>CLIENT NO-TOUCH: what this client reads does not count as used, unless it says TOUCH.</summary>
+    private static bool LeavesNoTrace(CommandContext context, CommandSpec spec) => context.Client.NoTouch && spec.Name != "touch";
+
+    /// <summary>Keys on their way to another node may be neither read nor changed until it is known where they are.</summary>
+    private bool IsParked(CommandContext context, CommandSpec spec)
+    {
+        context.Parked = inFlight.Obstacle(context, spec);
+        return context.Parked is not null;
+    }
+
+    public void RunLocked(CommandContext context, CommandSpec spec)
+    {
+        if (context.Slot >= 0)
+        {
+            context.Store.Table(context.Slot).IsUntouched = LeavesNoTrace(context, spec);
+        }
+
+        if (context.Slot >= 0 || context.Locks is not { IsAtomic: false } || !spec.Has(CommandFlags.Write)
+            || spec.Reach == CommandReach.Catalog)
+        {
+            Invoke(context, spec);
+        }
+        else if (!holds.TryRunOnAllNow(context, spec))
+        {
+            context.Reply.Error("TRYAGAIN A hash slot is changing its owner"u8);
+        }
+    }
+
+    /// <summary>What a command changes is one record of the log, so that a crash keeps all of it or nothing.</summary>
+    private void Handle(CommandContext context, CommandSpec spec)
+    {
+        if (!spec.Has(CommandFlags.Write))
+        {
+            Invoke(context, spec);
+            return;
+        }
+
+        var table = context.Store.Table(context.Slot);
+        table.BeginRecord();
+        try
+        {
+            Invoke(context, spec);
+        }
+        finally
+        {
+            table.EndRecord();
+        }
+
+        context.Client.WrittenLsn = table.LastLsn;
+    }
+
+    private void Invoke(CommandContext context, CommandSpec spec)
+    {
+        if (spec.Reach == CommandReach.Script)
+        {
+            // What its commands remove is freed after each of them.
+            spec.Handler!(context);
+            return;
+        }
+
+        using var garbage = Garbage.Defer();
+        try
+        {
+            if (context.Store is { Tracking: null, IsInImportMode: false })
+            {
+                spec.Handler!(context);
+            }
+            else
+            {
+                InvokeAsClient(context, spec);
+            }
+        }
+        catch (InsufficientMemoryException)
+        {
+            context.Reply.Error(DataErrors.NoRoom);
+        }
+    }
+
+    /// <summary>For client tracking and import mode, where it matters to the store who runs a command.</summary>
+    private void InvokeAsClient(CommandContext context, CommandSpec spec)
+    {
+        var (client, writes) = (context.Client.ScriptCaller ?? context.Client, spec.Has(CommandFlags.Write));
+        TrackingTable.Writer = writes ? (Tracker?)client.Tracker : null;
+        ImportMode.Expired =
+            client.IsImportSource ? ExpiredKeys.Visible : writes ? ExpiredKeys.Removed : ExpiredKeys.Hidden;
+        try
+        {
+            spec.Handler!(context);
+        }
+        finally
+        {
+            (TrackingTable.Writer, ImportMode.Expired) = (null, ExpiredKeys.Removed);
+        }
+
+        if (client.Tracker is Tracker tracker && spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.PubSub))
+        {
+            tracking.Remember(tracker, context, spec);
+        }
+    }
+}

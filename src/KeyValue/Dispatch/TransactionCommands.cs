@@ -1,0 +1,64 @@
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Store;
+
+namespace Trefoil.KeyValue.Dispatch;
+
+/// <summary>MULTI, EXEC, DISCARD, WATCH, UNWATCH.</summary>
+internal sealed class TransactionCommands(TransactionRunner runner)
+{
+    public IEnumerable<CommandBinding> Bindings =>
+    [
+        new("multi", Multi),
+        new("exec", runner.Exec),
+        new("discard", Discard),
+        new("watch", Watch),
+        new("unwatch", Unwatch),
+    ];
+
+    /// <summary>The keys cannot be looked at while a script is busy, so they count as changed: EXEC answers nil.</summary>
+    public static void WatchWhileBusy(CommandContext context)
+    {
+        context.Client.AddBrokenWatch();
+        context.Reply.Ok();
+    }
+
+    private static void Multi(CommandContext context)
+    {
+        context.Client.Transaction = new Transaction();
+        context.Reply.Ok();
+    }
+
+    private static void Discard(CommandContext context)
+    {
+        if (context.Client.Transaction is null)
+        {
+            context.Reply.Error("ERR DISCARD without MULTI"u8);
+            return;
+        }
+
+        context.Client.Transaction = null;
+        context.Client.DropWatches();
+        context.Reply.Ok();
+    }
+
+    /// <summary>Runs under the lock of the keys' slot, so that no change falls between looking and watching.</summary>
+    private static void Watch(CommandContext context)
+    {
+        for (var i = 1; i < context.Count; i++)
+        {
+            var table = context.Table(i);
+
+            // What has expired is removed first: that it goes is no change that anybody watches for.
+            table.ExpireIfDue(context[i], context.NowMs);
+            context.Client.AddWatch(new KeyWatch(table.Slot, context[i].ToArray()));
+        }
+
+        context.Reply.Ok();
+    }
+
+    private static void Unwatch(CommandContext context)
+    {
+        context.Client.DropWatches();
+        context.Reply.Ok();
+    }
+}

@@ -1,0 +1,348 @@
+using Trefoil.KeyValue.Blocking;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Store;
+
+namespace Trefoil.KeyValue.Dispatch;
+
+/// <summary>Queues what follows MULTI, and runs it at EXEC.</summary>
+/// <remarks>
+/// Keys of one transaction are in one slot, as in Redis Cluster: neighbouring commands with keys run under one hold of its lock and are one
+/// record of the log. Commands without keys run between, without the lock (some take the locks of other slots, some wait for consensus).
+/// While one waits, other clients go on; the rest of the transaction is then admitted to the slot anew.
+/// In standalone mode, or with scripts, all commands up to one that waits run under <see cref="SlotLocks"/>, as one record.
+/// </remarks>
+internal sealed class TransactionRunner(
+    ShardMember member, ServerStatistics statistics, SlotHolds holds, KeysInFlight inFlight, Router router,
+    Admission admission, Dispatcher dispatcher)
+{
+    /// <summary>Queues the command in the context, which was found to be served here.</summary>
+    public void Queue(CommandContext context, CommandSpec spec, bool isStandalone)
+    {
+        var transaction = context.Client.Transaction!;
+        transaction.IsStandalone |= isStandalone;
+        if (!transaction.IsAborted && !context.Client.HasBrokenWatch)
+        {
+            transaction.Add(context.Keep(spec));
+        }
+
+        if (transaction.Bytes > member.Settings.Limits.MaxQueryBuffer)
+        {
+            statistics.QueryBufferLimitDisconnections++;
+            context.Client.Abort();
+        }
+
+        context.Reply.Simple("QUEUED"u8);
+    }
+
+    public void Exec(CommandContext context)
+    {
+        var client = context.Client;
+        var transaction = client.Transaction;
+        client.Transaction = null;
+        if (transaction is null)
+        {
+            context.Reply.Error("ERR EXEC without MULTI"u8);
+            return;
+        }
+
+        if (transaction.IsAborted)
+        {
+            context.Reply.Error("EXECABORT Transaction discarded because of previous errors."u8);
+        }
+        else if (router.RouteAll(context, transaction) is not Router.Refused and var slot)
+        {
+            Start(context, new TransactionRun(transaction, slot)
+            {
+                IsSpanning = transaction.IsStandalone || transaction.HasScripts || member.View.IsStandalone,
+            });
+        }
+
+        if (context.Parked is not null)
+        {
+            client.Transaction = transaction;
+            return;
+        }
+
+        if (client.Running is null)
+        {
+            client.DropWatches();
+        }
+    }
+
+    /// <summary>Runs commands until none is left or one is deferred; to be called again once that one's work is done.</summary>
+    public void Continue(CommandContext context)
+    {
+        var run = context.Client.Running!;
+        context.Deferred = null;
+        while (!run.IsDone)
+        {
+            if (run.IsSpanning || run.Commands[run.Next].Slot >= 0)
+            {
+                RunInSlot(context, run);
+            }
+            else if (Obstacle(context, run) is { } landing)
+            {
+                context.Deferred = new ValueTask(landing);
+            }
+            else
+            {
+                RunKeyless(context, run);
+            }
+
+            if (context.Deferred is not null)
+            {
+                return;
+            }
+        }
+
+        context.Client.Running = null;
+        context.Client.DropWatches();
+        ServeReady(run);
+    }
+
+    /// <summary>A transaction that ended without the lock: what it put into keys goes to those who wait now, as none of it was to be seen before.</summary>
+    private void ServeReady(TransactionRun run)
+    {
+        if (run.Slot >= 0 && member.Store.Table(run.Slot) is { HasReadyKeys: true } table)
+        {
+            ReadyKeys.ServeUnlocked(member, table);
+        }
+    }
+
+    /// <summary>A command without keys; deferred while the gate is shut, if it looks at keys all the same.</summary>
+    private void RunKeyless(CommandContext context, TransactionRun run)
+    {
+        var spec = run.Commands[run.Next].Spec;
+        if (!spec.Has(CommandFlags.Write | CommandFlags.ReadOnly))
+        {
+            RunNext(context, run);
+        }
+        else if (TryPass(context, run, out var term))
+        {
+            if (spec.Has(CommandFlags.Write))
+            {
+                RunOnAllSlots(context, run);
+            }
+            else
+            {
+                RunNext(context, run);
+            }
+
+            context.Client.DependsOn(context.Store.LastLsn, term);
+        }
+    }
+
+    /// <summary>As <see cref="SlotHolds.TryRunOnAll"/>.</summary>
+    private void RunOnAllSlots(CommandContext context, TransactionRun run)
+    {
+        lock (holds.AllSlots)
+        {
+            if (holds.Any)
+            {
+                holds.Wait(context);
+                PutOff(context, run);
+            }
+            else
+            {
+                RunNext(context, run);
+            }
+        }
+    }
+
+    /// <summary>In the middle of a transaction: true if what follows may run now; false if it is deferred until it may, or the next command is refused.</summary>
+    private bool TryPass(CommandContext context, TransactionRun run, out int term)
+    {
+        if (admission.TryPass(context, run, out term))
+        {
+            return true;
+        }
+
+        PutOff(context, run);
+        return false;
+    }
+
+    /// <summary>The next command may not run now: it is deferred until it may, or its error is written.</summary>
+    private static void PutOff(CommandContext context, TransactionRun run)
+    {
+        if (context.Parked is { } opened)
+        {
+            context.Parked = null;
+            context.Deferred = new ValueTask(opened);
+        }
+        else
+        {
+            run.Next++;
+        }
+    }
+
+    /// <summary>Under the slot's lock: nothing watched has changed, everything may run here. Then the reply's head, and the commands.</summary>
+    private void Start(CommandContext context, TransactionRun run)
+    {
+        using (run.IsSpanning ? new CommandHold(context) : default)
+        {
+            var broken = context.Client.IsWatchBroken(context.NowMs);
+            var table = TableOf(context, run);
+            lock (table ?? (object)run)
+            {
+                if (!TryStart(context, run, table, broken, out var term))
+                {
+                    return;
+                }
+
+                context.Reply.Array(run.Commands.Count);
+                context.Client.Running = run;
+                if (!run.IsDone && (run.IsSpanning || run.Commands[0].Slot >= 0))
+                {
+                    RunSegment(context, run, table, term);
+                }
+            }
+        }
+
+        if (context.Deferred is null)
+        {
+            Continue(context);
+        }
+    }
+
+    private bool TryStart(CommandContext context, TransactionRun run, SlotTable? table, bool broken, out int term)
+    {
+        term = 0;
+        context.Parked = Obstacle(context, run);
+        if (context.Parked is not null || !admission.TryPass(context, run, out term) || !Admit(context, run, table, term))
+        {
+            return false;
+        }
+
+        if ((run.IsStandalone && !context.Locks!.IsAtomic ? NestedRouter.NowSharded : run.Writes ? member.Cluster.RefusalReason : null)
+            is { } reason)
+        {
+            context.Reply.Error($"EXECABORT Transaction discarded because of: {reason}");
+            return false;
+        }
+
+        if (broken || context.Client.HasBrokenWatch)
+        {
+            context.Reply.NullArray();
+            return false;
+        }
+
+        return true;
+    }
+
+    private static SlotTable? TableOf(CommandContext context, TransactionRun run) =>
+        run.Slot < 0 ? null : context.Locks?.Join(run.Slot) ?? context.Store.Table(run.Slot);
+
+    private void RunInSlot(CommandContext context, TransactionRun run)
+    {
+        using var hold = run.IsSpanning ? new CommandHold(context) : default;
+        var table = TableOf(context, run);
+        lock (table ?? (object)run)
+        {
+            if (Obstacle(context, run) is { } landing)
+            {
+                context.Deferred = new ValueTask(landing);
+            }
+            else if (!TryPass(context, run, out var term))
+            {
+                return;
+            }
+            else if (Admit(context, run, table, term))
+            {
+                RunSegment(context, run, table, term);
+            }
+            else
+            {
+                PutOff(context, run);
+            }
+        }
+    }
+
+    private bool Admit(CommandContext context, TransactionRun run, SlotTable? table, int term)
+    {
+        if (table is null || !(member.View.HasMarks || table.IsBarred || !member.View.Owns(run.Slot)) || router.AdmitAll(context, run, table))
+        {
+            return true;
+        }
+
+        if (context.Parked is null)
+        {
+            // As in Dispatcher: which keys are not here must be certain.
+            context.Client.DependsOn(table.LastLsn, term);
+        }
+
+        return false;
+    }
+
+    /// <summary>The commands with keys up to the next one without, or to one that is deferred: one record of the log.</summary>
+    private void RunSegment(CommandContext context, TransactionRun run, SlotTable? table, int term)
+    {
+        if (run.IsSpanning || table is null)
+        {
+            RunSpanning(context, run, term);
+            return;
+        }
+
+        table.BeginRecord();
+        try
+        {
+            do
+            {
+                RunNext(context, run);
+            }
+            while (!run.IsDone && run.Commands[run.Next].Slot >= 0 && context.Deferred is null);
+        }
+        finally
+        {
+            table.EndRecord();
+            context.Client.WrittenLsn = run.Writes ? table.LastLsn : context.Client.WrittenLsn;
+        }
+
+        if (run.IsDone)
+        {
+            ReadyKeys.Serve(member, table, term);
+        }
+
+        context.Client.DependsOn(table.LastLsn, term);
+    }
+
+    private void RunSpanning(CommandContext context, TransactionRun run, int term)
+    {
+        context.IsOnPrimary = term != 0 || member.Gate.MayRun;
+        do
+        {
+            RunNext(context, run);
+        }
+        while (!run.IsDone && context.Deferred is null);
+
+        CommandHold.Finish(context, term);
+    }
+
+    private void RunNext(CommandContext context, TransactionRun run)
+    {
+        var command = run.Commands[run.Next++];
+        context.Take(command);
+        context.Deferred = null;
+        dispatcher.RunQueued(context, command.Spec);
+        if (context.Deferred is { IsCompletedSuccessfully: true })
+        {
+            context.Deferred = null;
+            context.AnswerDeferred();
+        }
+    }
+
+    /// <summary>Keys of what is still to run may be on their way to another node: what to wait for then.</summary>
+    private Task? Obstacle(CommandContext context, TransactionRun run)
+    {
+        for (var i = run.Next; inFlight.Any && i < run.Commands.Count; i++)
+        {
+            context.Take(run.Commands[i]);
+            if (inFlight.Obstacle(context, run.Commands[i].Spec) is { } landing)
+            {
+                return landing;
+            }
+        }
+
+        return null;
+    }
+}

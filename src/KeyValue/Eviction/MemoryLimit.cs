@@ -1,0 +1,194 @@
+using System.Diagnostics;
+using Trefoil.KeyValue.Blocking;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Diagnostics;
+using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Store;
+
+namespace Trefoil.KeyValue.Eviction;
+
+/// <summary>Keeps what is stored within <c>maxmemory</c>: removes keys as the policy says, or has growing commands refused.</summary>
+/// <remarks>
+/// Keys, values, their indexes and tables count exactly, and client buffers as of the last second. Holes in slabs do
+/// not count: <see cref="MemoryUpkeep"/> closes them.
+/// While memory suffices a command pays one comparison.
+/// </remarks>
+internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, SlotHolds holds, LatencyMonitor latency)
+{
+    /// <summary>Keys removed between two looks at the clock.</summary>
+    private const int KeysPerLook = 16;
+
+    private const int BufferLookMs = 1000;
+
+    private static readonly TimeSpan TickBudget = TimeSpan.FromMilliseconds(5);
+
+    private long _bufferBytes;
+    private long _buffersLookedMs;
+    private long _exceededSince;
+    private long _exceededMs;
+    private long _warnAgainMs;
+
+    public MemoryUpkeep Upkeep { get; } = new(member.Store);
+
+    /// <summary>Bytes that count.</summary>
+    public long Used => member.Store.Bytes + member.Store.OverheadBytes + Volatile.Read(ref _bufferBytes);
+
+    /// <summary>Buffers of clients, as of the last look.</summary>
+    public long BufferBytes => Volatile.Read(ref _bufferBytes);
+
+    /// <summary>Most bytes that a tick has seen.</summary>
+    public long Peak { get; private set; }
+
+    /// <summary>More is used than there may be.</summary>
+    public bool IsExceeded => member.Settings.MaxMemory > 0 && Used > member.Settings.MaxMemory;
+
+    /// <summary>The query buffers of all clients together take more than the process can spare.</summary>
+    public bool AreQueriesTooLarge =>
+        member.Settings.MemoryRoom is > 0 and var room && clients.QueryBytes > room / 4;
+
+    /// <summary>Milliseconds during which the limit has been exceeded, since start.</summary>
+    public long ExceededMs => Volatile.Read(ref _exceededMs);
+
+    /// <summary>Milliseconds since the limit was last kept; 0 while it is.</summary>
+    public long ExceededForMs => Since(Volatile.Read(ref _exceededSince));
+
+    /// <summary>Removes keys until the limit is kept, or there was no more time. False if it is not kept and nothing more can go.</summary>
+    /// <remarks>
+    /// At a shut gate nothing is evicted, on a replica by nobody but its primary; what would grow is parked. Frozen slots keep their keys for the moment
+    /// that they are: if nothing else can go, the limit waits for them.
+    /// </remarks>
+    public bool TryMakeRoom() =>
+        !member.Gate.MayRun || TryMakeRoom(CommandBudget(member.Settings.EvictionTenacity)) || (CanEvict && holds.AnyFrozen);
+
+    /// <summary>For whoever is no client and has time: false if too much is used and nothing more can go.</summary>
+    public bool TryMakeAllRoom()
+    {
+        while (IsExceeded)
+        {
+            if (!TryMakeRoom(TickBudget))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>About ten times a second.</summary>
+    public void Tick(long nowMs)
+    {
+        if (nowMs - _buffersLookedMs >= BufferLookMs)
+        {
+            _buffersLookedMs = nowMs;
+            Volatile.Write(ref _bufferBytes, clients.All.Sum(client => (long)client.QueryCapacity + client.Output.Capacity));
+        }
+
+        if (IsExceeded)
+        {
+            _ = !member.Gate.MayRun || TryMakeRoom(TickBudget);
+        }
+        else
+        {
+            Kept();
+        }
+
+        Peak = Math.Max(Peak, Used);
+        Upkeep.Tick();
+    }
+
+    /// <summary>For a replica, which cannot evict: whether it has memory for more of its primary's records.</summary>
+    public bool MayCopyMore()
+    {
+        // Below the room itself, so that what was copied can be loaded again at the next start.
+        if (member.Settings.MemoryRoom == 0 || member.Store.Bytes <= member.Settings.MemoryRoom / 8 * 7)
+        {
+            return true;
+        }
+
+        WarnOfFullCopy();
+        return false;
+    }
+
+    /// <summary>The limit of a store that is loaded beside this server's; null if there is none.</summary>
+    public LoadLimit? LimitAside(Keyspace aside) =>
+        member.Settings.MemoryRoom > 0 ? new LoadLimit(aside, member.Settings.MemoryRoom - member.Store.Bytes) : null;
+
+    /// <summary>At most once a minute.</summary>
+    public void WarnOfFullCopy()
+    {
+        if (member.NowMs >= _warnAgainMs)
+        {
+            _warnAgainMs = member.NowMs + 60_000;
+            member.Warn("this replica has no memory for its primary's keys and has stopped copying them. "
+                + "Raise its memory limit and restart it");
+        }
+    }
+
+    /// <summary>Begins anew what CONFIG RESETSTAT resets.</summary>
+    public void ResetStatistics() => Volatile.Write(ref _exceededMs, 0);
+
+    private bool CanEvict =>
+        member.Settings.MaxMemoryPolicy != EvictionPolicy.NoEviction && !member.Store.IsInImportMode;
+
+    /// <summary>Redis' scale: linear to half a millisecond, then 15 % more with each step. What is missing at its end is left to the next ones and the tick.</summary>
+    private static TimeSpan CommandBudget(int tenacity) => tenacity switch
+    {
+        <= 10 => TimeSpan.FromMicroseconds(50 * tenacity),
+        < 100 => TimeSpan.FromMicroseconds(500 * Math.Pow(1.15, tenacity - 10)),
+        _ => TimeSpan.MaxValue,
+    };
+
+    private bool TryMakeRoom(TimeSpan budget)
+    {
+        var settings = member.Settings;
+        if (_exceededSince == 0)
+        {
+            _exceededSince = Stopwatch.GetTimestamp();
+        }
+
+        if (!CanEvict)
+        {
+            return false;
+        }
+
+        var start = Stopwatch.GetTimestamp();
+        var ran = Evict(settings, start, budget);
+        if (latency.ThresholdMs > 0)
+        {
+            latency.Observe(LatencyMonitor.EvictionCycle, (long)Stopwatch.GetElapsedTime(start).TotalMilliseconds, member.NowMs);
+        }
+
+        return ran;
+    }
+
+    private bool Evict(ServerSettings settings, long start, TimeSpan budget)
+    {
+        for (var removed = 1; member.Store.EvictOne(settings.MaxMemoryPolicy, settings.MaxMemorySamples); removed++)
+        {
+            Upkeep.Evicted();
+            if (!IsExceeded)
+            {
+                Kept();
+                return true;
+            }
+
+            if (removed % KeysPerLook == 0 && Stopwatch.GetElapsedTime(start) >= budget)
+            {
+                return true;
+            }
+        }
+
+        // Another thread may have evicted the last keys that could go.
+        return !IsExceeded;
+    }
+
+    private void Kept()
+    {
+        if (_exceededSince != 0)
+        {
+            Interlocked.Add(ref _exceededMs, Since(Interlocked.Exchange(ref _exceededSince, 0)));
+        }
+    }
+
+    private static long Since(long timestamp) => timestamp == 0 ? 0 : (long)Stopwatch.GetElapsedTime(timestamp).TotalMilliseconds;
+}

@@ -1,0 +1,145 @@
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Values;
+using Trefoil.Primitives;
+
+namespace Trefoil.KeyValue.Handlers.Data;
+
+/// <summary>HRANDFIELD: one field, or a number of them, distinct if the number is positive and with repetition if it is negative.</summary>
+internal static class HashRandom
+{
+    /// <summary>Below this share of the hash, distinct fields are drawn until there are enough; above, all are shuffled.</summary>
+    private const int DrawShare = 3;
+
+    public static void HRandField(CommandContext context)
+    {
+        long count = 0;
+        if (context.Count >= 3 && !TryCount(context, out count))
+        {
+            return;
+        }
+
+        var entry = context.Read();
+        if (!context.IsHashOrNone(entry))
+        {
+            return;
+        }
+
+        var live = entry.Hash?.CountAt(context.ExpiredByMs()) ?? 0;
+        if (context.Count > 2)
+        {
+            Many(context, live == 0 ? null : entry.Hash, count, withValues: context.Count == 4);
+        }
+        else if (live == 0)
+        {
+            context.Reply.Null();
+        }
+        else
+        {
+            context.Reply.Bulk(entry.Hash!.Value.Random(context.Store.ForkRandom(), context.ExpiredByMs()).Field);
+        }
+    }
+
+    private static bool TryCount(CommandContext context, out long count)
+    {
+        if (!context.TrySignedCount(2, out count))
+        {
+            return false;
+        }
+
+        if (context.Count > 4 || (context.Count == 4 && !context.Is(3, "WITHVALUES"u8)))
+        {
+            context.SyntaxError();
+            return false;
+        }
+
+        if (context.Count == 4 && count is < -(long.MaxValue / 2) or > long.MaxValue / 2)
+        {
+            context.Reply.Error(DataErrors.OutOfRange);
+            return false;
+        }
+
+        return true;
+    }
+
+    private static void Many(CommandContext context, HashValue? found, long count, bool withValues)
+    {
+        if (found is not { } hash || count == 0)
+        {
+            context.Reply.Array(0);
+            return;
+        }
+
+        var (random, nowMs, mark) = (context.Store.ForkRandom(), context.ExpiredByMs(), context.Reply.Length);
+        var live = hash.CountAt(nowMs);
+        if (count < 0)
+        {
+            // Among many expired fields a draw is slow. One walk over the hash bounds the cost of all of them.
+            var repeated = (int)Math.Min(-count, int.MaxValue / 2);
+            var all = live < hash.Count && repeated >= live ? Selected(hash, live, random, nowMs) : null;
+            for (var i = 0; i < repeated; i++)
+            {
+                Field(context, all?[random.Below(live)] ?? hash.Random(random, nowMs), withValues);
+            }
+
+            Head(context, mark, repeated, withValues);
+            return;
+        }
+
+        var fields = hash.IsPacked || count > live / DrawShare
+            ? Selected(hash, (int)Math.Min(count, live), random, nowMs)
+            : Drawn(hash, (int)count, random, nowMs);
+        foreach (var field in fields)
+        {
+            Field(context, field, withValues);
+        }
+
+        Head(context, mark, fields.Count, withValues);
+    }
+
+    private static List<HashField> Drawn(HashValue hash, int count, Prng random, long nowMs)
+    {
+        var drawn = new Dictionary<byte[], HashField>(ByteComparer.Instance);
+        while (drawn.Count < count)
+        {
+            var field = hash.Random(random, nowMs);
+            drawn[field.Field] = field;
+        }
+
+        return [.. drawn.Values];
+    }
+
+    /// <summary>Selection sampling (Knuth 3.4.2 S): keeps the hash's order, as Redis does for packed ones.</summary>
+    private static List<HashField> Selected(HashValue hash, int count, Prng random, long nowMs)
+    {
+        var selected = new List<HashField>(count);
+        var left = hash.CountAt(nowMs);
+        foreach (var pair in hash)
+        {
+            if (pair.ExpireAtMs > nowMs && random.Below(left--) < count - selected.Count)
+            {
+                selected.Add(new HashField(pair.Field.ToArray(), pair.Value.ToArray()));
+            }
+        }
+
+        return selected;
+    }
+
+    private static void Field(CommandContext context, HashField field, bool withValues)
+    {
+        if (withValues && context.Reply.Protocol == 3)
+        {
+            context.Reply.Array(2);
+        }
+
+        context.Reply.Bulk(field.Field);
+        if (withValues)
+        {
+            context.Reply.Bulk(field.Value);
+        }
+    }
+
+    /// <summary>RESP3 nests each pair, RESP2 writes them flat.</summary>
+    private static void Head(CommandContext context, int mark, int fields, bool withValues) =>
+        context.Reply.ArrayAt(mark, withValues && context.Reply.Protocol == 2 ? fields * 2 : fields);
+}

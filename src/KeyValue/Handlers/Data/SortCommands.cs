@@ -1,0 +1,199 @@
+using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
+
+namespace Trefoil.KeyValue.Handlers.Data;
+
+/// <summary>SORT, SORT_RO: the elements of a list, set or sorted set by number or by bytes, answered or stored as a list.</summary>
+internal sealed class SortCommands(Guard guard)
+{
+    public IEnumerable<CommandBinding> Bindings =>
+    [
+        new("sort", context => Sort(context, mayStore: true)),
+        new("sort_ro", context => Sort(context, mayStore: false)),
+    ];
+
+    private void Sort(CommandContext context, bool mayStore)
+    {
+        if (!SortOptions.TryParse(context, guard, mayStore, out var options))
+        {
+            return;
+        }
+
+        var entry = context.Read();
+        if (entry is { Exists: true, List: null, Set: null, SortedSet: null })
+        {
+            context.Reply.Error(DataErrors.WrongType);
+            return;
+        }
+
+        if (options.KeepsOrder && (options.Store > 0 || context.IsNested) && entry.Set is not null)
+        {
+            // A set has no order, so what is stored, or given to a script, gets one.
+            (options.KeepsOrder, options.IsAlphabetic, options.By) = (false, true, 0);
+        }
+
+        var elements = Elements(entry, options);
+        if (!options.KeepsOrder && !TryOrder(context, elements, options))
+        {
+            context.Reply.Error("ERR One or more scores can't be converted into double"u8);
+            return;
+        }
+
+        var from = (int)Math.Min(options.Skip, elements.Length);
+        var count = elements.Length - from;
+        count = options.Limit < 0 ? count : (int)Math.Min(options.Limit, count);
+        var result = options.Gets is { } patterns ? Get(context, elements.AsSpan(from, count), patterns) : elements.AsSpan(from, count);
+        if (options.Store > 0)
+        {
+            Store(context, options.Store, result);
+            return;
+        }
+
+        context.Reply.Array(result.Length);
+        foreach (var element in result)
+        {
+            if (element.IsMissing)
+            {
+                context.Reply.Null();
+            }
+            else
+            {
+                context.Reply.Bulk(element.Bytes.Span);
+            }
+        }
+    }
+
+    private static Span<Element> Get(CommandContext context, ReadOnlySpan<Element> elements, List<int> patterns)
+    {
+        var (found, bytes) = (new List<Element>(), 0L);
+        foreach (var element in elements)
+        {
+            foreach (var pattern in patterns)
+            {
+                var value = SortPattern.Look(context, context[pattern], element.Bytes.Span);
+                found.Add(new Element { Bytes = value, IsMissing = value is null });
+                Memory.SlabHeap.RequireRoom(bytes += (value?.Length ?? 0) + 64);
+            }
+        }
+
+        return System.Runtime.InteropServices.CollectionsMarshal.AsSpan(found);
+    }
+
+    private static Element[] Elements(KeyEntry entry, in SortOptions options)
+    {
+        var found = new ElementList(entry.List?.Count ?? entry.Set?.Count ?? entry.SortedSet?.Count ?? 0);
+        if (entry.List is { } list && list.Count > 0)
+        {
+            var backwards = options is { KeepsOrder: true, Descends: true };
+            for (var elements = list.From(backwards ? list.Count - 1 : 0, !backwards); elements.MoveNext();)
+            {
+                found.Add(elements.Current);
+            }
+        }
+        else if (entry.Set is { } set)
+        {
+            foreach (var member in set)
+            {
+                found.Add(member);
+            }
+        }
+        else if (entry.SortedSet is { } sorted)
+        {
+            var reverse = options is { KeepsOrder: true, Descends: true };
+            for (var members = sorted.Range(reverse ? sorted.Count - 1 : 0, sorted.Count, reverse); members.MoveNext();)
+            {
+                found.Add(members.Current.Member);
+            }
+        }
+
+        return found.Close();
+    }
+
+    private static bool TryOrder(CommandContext context, Element[] elements, in SortOptions options)
+    {
+        foreach (ref var element in elements.AsSpan())
+        {
+            element.By = options.By > 0 ? SortPattern.Look(context, context[options.By], element.Bytes.Span) : null;
+            var weight = options.By > 0 ? element.By : element.Bytes.Span;
+            if (!options.IsAlphabetic && (options.By == 0 || element.By is not null)
+                && !DoubleText.TryParseWeight(weight, out element.Weight))
+            {
+                return false;
+            }
+
+            // Missing weights come before all others.
+            element.Weight = options.IsAlphabetic && element.By is not null ? 1 : element.Weight;
+            element.By = options.IsAlphabetic ? element.By : null;
+        }
+
+        // Equal weights by the elements' bytes, as in Redis: the result does not depend on the way of sorting.
+        Array.Sort(elements, static (left, right) =>
+            left.Weight.CompareTo(right.Weight) is var order and not 0 ? order
+            : left.By.AsSpan().SequenceCompareTo(right.By) is var text and not 0 ? text
+            : left.Bytes.Span.SequenceCompareTo(right.Bytes.Span));
+        if (options.Descends)
+        {
+            Array.Reverse(elements);
+        }
+
+        return true;
+    }
+
+    private static void Store(CommandContext context, int index, ReadOnlySpan<Element> elements)
+    {
+        var key = context[index];
+        var table = context.Table(index);
+        using var destination = context.StoreAt(index, KeyEvents.List, "sortstore"u8);
+        ListValue? list = null;
+        foreach (var element in elements)
+        {
+            list = table.Push(key, list, element.Bytes.Span, atHead: false);
+        }
+
+        context.Reply.Integer(elements.Length);
+    }
+
+    /// <summary>An element's bytes, and its number unless bytes decide.</summary>
+    private struct Element
+    {
+        public ReadOnlyMemory<byte> Bytes;
+        public double Weight;
+        public byte[]? By;
+        public bool IsMissing;
+    }
+
+    /// <summary>Copies of elements, one behind the other in one array: what they were read from may be replaced by the result.</summary>
+    private sealed class ElementList(int count)
+    {
+        private readonly (int At, int Length)[] _places = new (int, int)[count];
+        private byte[] _bytes = new byte[Math.Max(256, count * 8)];
+        private int _count;
+        private int _end;
+
+        public void Add(ReadOnlySpan<byte> element)
+        {
+            if (_bytes.Length - _end < element.Length)
+            {
+                Array.Resize(ref _bytes, checked(Math.Max(_bytes.Length, element.Length) * 2));
+            }
+
+            element.CopyTo(_bytes.AsSpan(_end));
+            _places[_count++] = (_end, element.Length);
+            _end += element.Length;
+        }
+
+        public Element[] Close()
+        {
+            var elements = new Element[_count];
+            for (var i = 0; i < _count; i++)
+            {
+                elements[i].Bytes = _bytes.AsMemory(_places[i].At, _places[i].Length);
+            }
+
+            return elements;
+        }
+    }
+}

@@ -1,0 +1,28 @@
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
+using Trefoil.Wire.Resp;
+
+namespace Trefoil.KeyValue.Handlers.Data;
+
+/// <summary>The lowest or highest member with its key and score (BZPOPMIN, BZPOPMAX), or up to <paramref name="count"/> as an array (BZMPOP).</summary>
+internal sealed class SortedSetPop(bool lowest, long? count = null) : PopOperation
+{
+    /// <inheritdoc/>
+    public override bool Fits(KeyEntry entry) => entry.SortedSet is not null;
+
+    /// <inheritdoc/>
+    public override void Take(
+        SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, SlotTable targetTable, RespWriter reply, long nowMs)
+    {
+        var set = entry.SortedSet!.Value;
+        reply.Array(count is null ? 3 : 2);
+        reply.Bulk(key);
+        var taken = (int)Math.Min(count ?? 1, set.Count);
+        if (count is not null)
+        {
+            reply.Array(taken);
+        }
+
+        SortedSetPops.Take(table, reply, set, taken, lowest, nested: count is not null);
+    }
+}

@@ -1,0 +1,183 @@
+using System.Text;
+using Trefoil.KeyValue.Commands;
+using Trefoil.Sharding;
+using Trefoil.Wire.Resp;
+
+namespace Trefoil.KeyValue.Server.Admin;
+
+/// <summary>CONFIG GET, SET, REWRITE, RESETSTAT over <see cref="ConfigTable"/>.</summary>
+internal static class ConfigCommands
+{
+    public static void Get(CommandContext context)
+    {
+        var found = new SortedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        for (var i = 2; i < context.Count; i++)
+        {
+            var pattern = Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(context[i]).ToLowerInvariant());
+            foreach (var parameter in ConfigTable.All.Concat(context.Server.HostParameters))
+            {
+                if (GlobPattern.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name)))
+                {
+                    // An exact name is answered as it was spelled.
+                    var name = Ascii.EqualsIgnoreCase(context[i], parameter.Name)
+                        ? Encoding.ASCII.GetString(context[i])
+                        : parameter.Name;
+                    found[name] = parameter.Get(context.Server);
+                }
+            }
+        }
+
+        if (context.Client.SeesStandalone && found.ContainsKey("cluster-enabled"))
+        {
+            found["cluster-enabled"] = "no";
+        }
+
+        context.Reply.Map(found.Count);
+        foreach (var (name, value) in found)
+        {
+            context.Reply.Bulk(name);
+            context.Reply.Bulk(value);
+        }
+    }
+
+    /// <summary>All or nothing: everything is checked before anything is set.</summary>
+    public static void Set(CommandContext context)
+    {
+        if (context.Count % 2 != 0)
+        {
+            context.SyntaxError();
+            return;
+        }
+
+        var changes = new List<(ConfigParameter Parameter, string Value)>();
+        for (var i = 2; i < context.Count; i += 2)
+        {
+            var name = Encoding.Latin1.GetString(context[i]);
+            var parameter = ConfigTable.Find(name) ?? context.Server.HostParameters
+                .FirstOrDefault(known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+            if (parameter is null)
+            {
+                context.Reply.Error(Encoding.Latin1.GetBytes($"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"));
+                return;
+            }
+
+            var value = Encoding.UTF8.GetString(context[i + 1]);
+            if (parameter.Name == "cluster-enabled" && context.Client.SeesStandalone)
+            {
+                parameter = parameter with { Get = _ => "no" };
+            }
+
+            var problem = changes.Exists(change => change.Parameter == parameter)
+                ? "duplicate parameter"
+                : parameter.Check(context.Server, value);
+            if (problem is not null)
+            {
+                context.Reply.Error(Encoding.Latin1.GetBytes($"ERR CONFIG SET failed (possibly related to argument '{name}') - {problem}"));
+                return;
+            }
+
+            changes.Add((parameter, value));
+        }
+
+        changes.RemoveAll(change => change.Parameter.IsImmutable);
+        if (changes.Exists(change => change.Parameter.IsCommitted(context.Server)))
+        {
+            context.Defer(SetForAllAsync(context.Server, changes));
+            return;
+        }
+
+        Apply(context.Server, changes);
+        if (changes.Exists(change => NodeSettings.Names.Contains(change.Parameter.Name)))
+        {
+            context.Defer(PublishAsync(context.Server));
+            return;
+        }
+
+        context.Reply.Ok();
+    }
+
+    /// <summary>The value is this node's own, so it stays set even if the cluster cannot take note of it now.</summary>
+    private static async ValueTask<Action<RespWriter>> PublishAsync(KeyValueServer server)
+    {
+        if (await server.Member.Published.PublishAsync() is { } refusal)
+        {
+            server.Warn($"CONFIG SET has no effect on other nodes until the cluster accepts the value: {refusal}");
+        }
+
+        return reply => reply.Ok();
+    }
+
+    /// <summary>First what the cluster has to agree to; if it does not, nothing else is set either.</summary>
+    private static async ValueTask<Action<RespWriter>> SetForAllAsync(KeyValueServer server, List<(ConfigParameter Parameter, string Value)> changes)
+    {
+        foreach (var (parameter, value) in changes.Where(change => change.Parameter.IsCommitted(server)))
+        {
+            if (await parameter.CommitAsync(server, value) is CommandResult.Refused refused)
+            {
+                return reply => reply.Error(refused.Error);
+            }
+        }
+
+        return reply =>
+        {
+            Apply(server, changes);
+            reply.Ok();
+        };
+    }
+
+    private static void Apply(KeyValueServer server, List<(ConfigParameter Parameter, string Value)> changes)
+    {
+        foreach (var (parameter, value) in changes.Where(change => change.Parameter.ClusterKey is null))
+        {
+            parameter.Set(server, value);
+            server.Settings.Changed.Add(parameter.Name);
+        }
+    }
+
+    /// <summary>Keeps what CONFIG SET changed for the next start. The disk is synced, so not on this thread.</summary>
+    public static void Rewrite(CommandContext context)
+    {
+        if (context.Server.Rewritten is not { } file)
+        {
+            context.Reply.Error("ERR The server is running without a config file"u8);
+            return;
+        }
+
+        var server = context.Server;
+        var values = server.Settings.Changed.Select(name => KeyValuePair.Create(
+            name, server.Settings.Asked.GetValueOrDefault(name) ?? ConfigTable.Find(name)!.Get(server))).ToList();
+        context.Defer(RewriteAsync(file, values, isForFirstRelease: !server.Member.View.Supports(FeatureLevel.First + 1)));
+    }
+
+    private static async ValueTask<Action<RespWriter>> RewriteAsync(
+        RewrittenSettings file, List<KeyValuePair<string, string>> values, bool isForFirstRelease)
+    {
+        try
+        {
+            await Task.Run(() =>
+            {
+                lock (file)
+                {
+                    file.Write(values, isForFirstRelease);
+                }
+            });
+            return reply => reply.Ok();
+        }
+        catch (IOException error)
+        {
+            return reply => reply.Error($"ERR Rewriting config file: {error.Message}");
+        }
+    }
+
+    public static void ResetStatistics(CommandContext context)
+    {
+        context.Server.Statistics.Reset();
+        context.Server.Store.ResetStatistics();
+        context.Server.Memory.ResetStatistics();
+        context.Server.Diagnostics.Traffic.Reset();
+        context.Server.Replication.ResetStatistics();
+        context.Server.Guard.Log.ResetStatistics();
+        context.Server.Scripts.Cache.Evicted = 0;
+        context.Reply.Ok();
+    }
+}

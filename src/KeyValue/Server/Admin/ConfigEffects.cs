@@ -1,0 +1,121 @@
+using System.Globalization;
+using Trefoil.Http;
+using Trefoil.KeyValue.Store;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+using static Trefoil.KeyValue.Server.Admin.SettingType;
+
+namespace Trefoil.KeyValue.Server.Admin;
+
+/// <summary>The readers, checks and effects that are too long for a row of <see cref="ConfigTable"/>.</summary>
+internal static class ConfigEffects
+{
+    public const string DefaultLeaseMs = "1500";
+
+    /// <summary>The mode's name in commands, configuration and INFO.</summary>
+    public static string NameOf(ReplicationMode mode) => mode.ToString().ToLowerInvariant();
+
+    public static void SetMaxClients(KeyValueServer server, string value)
+    {
+        var asked = Math.Min(ToNumber(value), int.MaxValue);
+        server.Settings.Asked["maxclients"] = value;
+        server.Settings.MaxClients = (int)Math.Min(asked, server.Settings.ClientRoom);
+        if (server.Settings.MaxClients < asked)
+        {
+            server.Warn(Descriptors.Lowered("maxclients", asked, server.Settings.MaxClients));
+        }
+    }
+
+    /// <summary>Under a memory limit the default is half the room: a replica holds two copies while it resyncs.</summary>
+    public static void SetMaxMemory(KeyValueServer server, string value)
+    {
+        var (settings, asked, room) = (server.Settings, ToNumber(value), server.Settings.MemoryRoom);
+        settings.Asked["maxmemory"] = value;
+        settings.MaxMemory = room == 0 ? asked : asked == 0 ? room / 2 : Math.Min(asked, room / 4 * 3);
+        if (settings.MaxMemory != asked && (asked > 0 || server.Clients.Count > 0))
+        {
+            server.Warn($"maxmemory is lowered from {(asked > 0 ? asked : "unlimited")} to {settings.MaxMemory} to fit "
+                + "the memory limit of this process. Raise the container's limit to store more");
+        }
+
+        server.MaxMemoryChanged(asked == 0 ? 0 : settings.MaxMemory);
+    }
+
+    /// <summary>
+    /// As in Redis, keys keep their access bits when the meaning changes. Before the first client they are reset,
+    /// because a node applies its settings after loading its keys.
+    /// </summary>
+    public static void SetEvictionPolicy(KeyValueServer server, string value)
+    {
+        var (policy, clock) = (EvictionPolicies.Parse(value)!.Value, server.Store.Clock);
+        server.Settings.MaxMemoryPolicy = policy;
+        clock.IsUsed = policy.UsesClock();
+        if (clock.CountsAccesses != policy.IsFrequency())
+        {
+            clock.CountsAccesses = policy.IsFrequency();
+            if (server.Clients.Count == 0)
+            {
+                server.Store.RestartClocks();
+            }
+        }
+    }
+
+    /// <summary>Less than 16 KiB is 16 KiB, as in Redis.</summary>
+    public static void SetBacklog(KeyValueServer server, string value)
+    {
+        server.Settings.ReplicationBacklogBytes = Math.Max(ToNumber(value), 16 * 1024);
+        server.Storage?.Log.BacklogLimit = server.Settings.ReplicationBacklogBytes;
+    }
+
+    public static string LeaseMs(KeyValueServer server) => server.Cluster.Topology.SettingOf("lease_ms") ?? DefaultLeaseMs;
+
+    public static void SetNodeTimeout(KeyValueServer server, string value)
+    {
+        server.Member.Published.Set(NodeSettings.NodeTimeout, value);
+        if (ToNumber(value) < ToNumber(LeaseMs(server)))
+        {
+            server.Warn($"cluster-node-timeout {value} has no effect: a failover always waits for the lease of "
+                + $"{LeaseMs(server)} ms. Only lease_ms, when a cluster is founded, makes that shorter");
+        }
+    }
+
+    /// <summary>Without a WAL nothing becomes durable, so no write would be acknowledged.</summary>
+    public static string? AckConflict(KeyValueServer server, string value) =>
+        value == "durable" && server.Storage is not { Log.IsWritten: true }
+            ? "copies cannot be durable while appendonly is no"
+            : null;
+
+    /// <summary>A node below this level would ignore automatic placement and acknowledge writes on one copy.</summary>
+    public static string? PlacementConflict(KeyValueServer server, string value) =>
+        value == PlacementSettings.Auto && FeatureLevel.Of(server.Cluster.Topology) < FeatureLevel.ManagedPlacement
+            ? $"automatic placement needs feature level {FeatureLevel.ManagedPlacement}. Run 'trefoil cluster upgrade' first"
+            : null;
+
+    public static string StoredPlacement(Topology topology, string value) =>
+        value != PlacementSettings.Auto ? value
+        : topology.IsManaged() ? topology.SettingOf(PlacementSettings.Key)! : PlacementSettings.Converting;
+
+    public static string? StrategyConflict(KeyValueServer server, string value) =>
+        server.Cluster.Topology.Placement is { } placement && placement.Strategy != ShardingStrategy.Parse(value)
+            ? ShardsExist(placement.ShardCount)
+            : null;
+
+    /// <summary>The number of existing shards, if the setting is a shard count and there are some.</summary>
+    public static int? ShardCount(Topology topology, RangeSetting setting) => Enum.GetValues<RangeKind>()
+        .Where(kind => RangeSettings.ShardsKey(kind) == setting.Key).Select(topology.MapOf).FirstOrDefault()
+        is { ShardCount: > 0 } map ? map.ShardCount : null;
+
+    public static string ShardsExist(int shards) =>
+        $"this cluster has its {shards} shards already; the setting can only be changed in a new cluster";
+
+    /// <summary>As CONFIG and INFO show a percentile.</summary>
+    public static string ShowPercentile(double percentile) => percentile.ToString("0.######", CultureInfo.InvariantCulture);
+
+    public static double[]? Percentiles(string text)
+    {
+        var numbers = Array.ConvertAll(
+            text.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            word => double.TryParse(word, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : -1);
+        return numbers.Any(number => number is < 0 or > 100) ? null : numbers;
+    }
+}

@@ -1,0 +1,41 @@
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+
+namespace Trefoil.KeyValue.Server.Admin;
+
+/// <summary>The CONFIG parameter for the states of time-series shards.</summary>
+internal static class ShardStateSetting
+{
+    public static ConfigParameter Parameter { get; } = new(
+        ShardStates.Key.Replace('_', '-'), null,
+        SettingType.TextOf(ShardStates.Form, value => ShardStates.Parse(value) is null ? $"argument must be {ShardStates.Form}" : null)
+            with
+        { Normalize = value => value.StartsWith(ShardStates.Change) ? value : $"{ShardStates.Parse(value)}" },
+        "", Get)
+    {
+        ClusterKey = ShardStates.Key,
+        Conflict = Conflict,
+        IsState = true,
+        Reason = "A new cluster has no time-series shards yet. Use `trefoil ts set-shards`",
+    };
+
+    public static string Get(KeyValueServer server) => server.Cluster is StaticClusterSource { File: { } file }
+        ? $"{file.States}"
+        : server.Cluster.Topology.SettingOf(ShardStates.Key) ?? "";
+
+    private static int LevelFor(string value) =>
+        value[0] == ShardStates.Change ? FeatureLevel.ShardStateChanges : FeatureLevel.ShardStates;
+
+    private static string? Conflict(KeyValueServer server, string value) => server.Cluster.Topology switch
+    {
+        _ when server.Cluster is StaticClusterSource => "set read_only_shards or offline_shards in the cluster file",
+        _ when value.Length == 0 => null,
+        var topology when LevelFor(value) is var level && FeatureLevel.Of(topology) < level =>
+            $"shard states need feature level {level}: run `trefoil cluster upgrade`",
+        { Nodes.Count: < 2 } or { Placement: null } => "shards have states only where several nodes keep time series",
+        { Placement.ShardCount: var count } when ShardStates.Parse(value)!.Last >= count =>
+            $"the shards go from 0 to {count - 1}",
+        _ => null,
+    };
+}

@@ -1,0 +1,16 @@
+using System.Text;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Persistence;
+
+namespace Trefoil.KeyValue.Server.Admin;
+
+/// <summary>SYNC, as redis-cli --cluster backup uses it: all keys of this node as an RDB file, then the connection ends. No replication follows.</summary>
+internal static class SyncCommand
+{
+    public static void Run(CommandContext context)
+    {
+        var stream = SnapshotStream.Start(context.Store, context.NowMs);
+        context.Client.Streaming = stream;
+        context.Reply.Raw(Encoding.ASCII.GetBytes($"$EOF:{stream.Mark}\r\n"));
+    }
+}

@@ -1,0 +1,25 @@
+using System.Text;
+using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Values;
+using Trefoil.Unit.KeyValue.Streams;
+
+namespace Trefoil.Unit.KeyValue.Values;
+
+/// <summary>A value as text for comparing stores: its digest, and what a digest leaves out of hashes and streams.</summary>
+internal static class ValueText
+{
+    public static string Of(KeyEntry entry)
+    {
+        if (entry.Stream is { } stream)
+        {
+            return $"{KeyDigest.OfValue(entry)} {string.Join('|', StreamText.State(stream, hasSeenTimes: false))}";
+        }
+
+        List<HashField> fields = [];
+        entry.Hash?.Scan(0, int.MaxValue, fields);
+        return KeyDigest.OfValue(entry) + string.Concat(fields.Where(field => field.ExpireAtMs != Entry.NoExpiry)
+            .Select(field => $" {Encoding.Latin1.GetString(field.Field)}@{field.ExpireAtMs}")
+            .Order(StringComparer.Ordinal));
+    }
+}
