@@ -16,7 +16,6 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
 {
     private const string TopologyPath = "/v1/backup/cluster/topology";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LookPatience = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<HostPort, HttpClient> _clients = [];
@@ -58,17 +57,18 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
 
     public async Task<T> RetryAsync<T>(Func<Topology, Task<T>> step, CancellationToken cancellation)
     {
+        var schedule = RetrySchedule.Every(TimeSpan.FromMilliseconds(200)) with { Deadline = Patience };
         long? failedFirst = null;
-        while (true)
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
                 return await step(failedFirst is null && _known is { } known ? known : await TopologyAsync(cancellation));
             }
-            catch (BackupFailure failure) when (
-                failure.IsTransient && time.GetElapsedTime(failedFirst ??= time.GetTimestamp()) < Patience)
+            catch (BackupFailure failure) when (failure.IsTransient
+                && schedule.After(attempt, time.GetElapsedTime(failedFirst ??= time.GetTimestamp())) is { } pause)
             {
-                await Task.Delay(Pause, time, cancellation);
+                await Task.Delay(pause, time, cancellation);
             }
         }
     }

@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Cli;
 
 /// <summary>How long commands wait for nodes. A machine under load must not look like a dead one.</summary>
@@ -12,18 +14,22 @@ internal static class Timeouts
     /// <summary>For nodes to start, or for a cluster to reach a state.</summary>
     public static readonly TimeSpan Progress = TimeSpan.FromMinutes(2);
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly RetrySchedule Polls =
+        RetrySchedule.Every(TimeSpan.FromMilliseconds(100)) with { Deadline = Progress };
 
     /// <summary>Repeats an idempotent step until it reports no problem; returns the last problem on timeout.</summary>
     public static async Task<T?> RetryAsync<T>(Func<Task<T?>> step, TimeProvider time, CancellationToken cancellation)
         where T : class
     {
-        for (var start = time.GetTimestamp(); ; await Task.Delay(Pause, time, cancellation))
+        for (var (attempt, start) = (1, time.GetTimestamp()); ; attempt++)
         {
-            if (await step() is var problem && (problem is null || time.GetElapsedTime(start) > Progress))
+            var problem = await step();
+            if (problem is null || Polls.After(attempt, time.GetElapsedTime(start)) is not { } pause)
             {
                 return problem;
             }
+
+            await Task.Delay(pause, time, cancellation);
         }
     }
 }

@@ -15,10 +15,9 @@ public static class ClientErrors
     /// <summary>No node is known to serve the slot, not even after asking again.</summary>
     internal static byte[] NoOwner(int slot) => Error($"CLUSTERDOWN no node is known to serve slot {slot}");
 
-    /// <summary>True for errors after which the command surely did not run and may run soon: asking again is safe.</summary>
-    public static bool SaysNotRun(ReadOnlySpan<byte> reply) =>
-        reply is [(byte)'-', ..]
-        && (reply.StartsWith("-UNREACHABLE "u8) || reply.StartsWith("-CLUSTERDOWN"u8) || reply.StartsWith("-TRYAGAIN"u8) || reply.StartsWith("-LOADING"u8));
+    /// <summary>True for errors after which the command surely did not run and may run soon: a retry is safe.</summary>
+    public static bool SaysNotRun(ReadOnlySpan<byte> reply) => reply is [(byte)'-', .. var error]
+        && RedirectPolicy.NotRun.Contains(Encoding.Latin1.GetString(error[..Math.Max(0, error.IndexOfAny(" \r"u8))]));
 
     /// <summary>True if the slot, or for now the key, is another node's.</summary>
     public static bool IsRedirect(ReadOnlySpan<byte> reply) => reply.StartsWith("-MOVED "u8) || reply.StartsWith("-ASK "u8);

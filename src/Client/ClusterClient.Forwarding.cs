@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Wire.Resp;
 
 namespace Trefoil.Client;
 
@@ -86,8 +87,9 @@ public sealed partial class ClusterClient
     private static Errand Say(RespCommand command, CancellationToken cancellation) => async (connection, asking) =>
         (await connection.ExchangeAsync(asking ? [Asking, command] : [command], cancellation))[^1]; // with nothing between them: ASKING counts for the next command
 
-    private static bool MayRetry(byte[] reply, bool repeatable) =>
-        ClientErrors.SaysNotRun(reply) || (repeatable && ClientErrors.IsLost(reply));
+    private bool MayRetry(byte[] reply, bool repeatable) => reply is [(byte)'-', ..]
+        && _policy.After(RespReply.Parse(reply), default, out _) is var next
+        && (next == NextStep.Retry || (repeatable && next == NextStep.Unknown));
 
     private Task<byte[]> PersistAsync(Func<Task<byte[]>> attempt, bool repeatable, CancellationToken cancellation) =>
         PersistAsync(attempt, reply => MayRetry(reply, repeatable), cancellation);
@@ -97,17 +99,15 @@ public sealed partial class ClusterClient
         Func<Task<byte[]>> attempt, Func<byte[], bool> mayRetry, CancellationToken cancellation)
     {
         var start = time.GetTimestamp();
-        var pause = options.FirstPause;
-        while (true)
+        for (var attempts = 1; ; attempts++)
         {
             var reply = await attempt();
-            if (!mayRetry(reply) || time.GetElapsedTime(start) + pause > options.Deadline)
+            if (!mayRetry(reply) || _policy.Retries.After(attempts, time.GetElapsedTime(start)) is not { } pause)
             {
                 return reply;
             }
 
             await Task.Delay(pause, time, cancellation);
-            pause = TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, options.LongestPause.Ticks));
             await RefreshAsync(cancellation);
         }
     }

@@ -11,6 +11,8 @@ namespace Trefoil.Client;
 public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, ClusterClientOptions options, TimeProvider time) : IAsyncDisposable
 {
     private readonly ConnectionPool _pool = new(options with { IsLocal = true }, time);
+    private readonly RedirectPolicy _policy =
+        new(new RetrySchedule(options.FirstPause, options.LongestPause) { Deadline = options.Deadline });
     private readonly Lock _lock = new();
     private Task<bool> _refreshing = Task.FromResult(false); // under _lock
     private volatile SlotMap _map = SlotMap.Empty;

@@ -1,26 +1,62 @@
 using System.Globalization;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
+using Trefoil.Wire.Resp;
 
 namespace Trefoil.Client;
 
 /// <summary>Reads a reply to CLUSTER NODES, which has addresses under every endpoint type.</summary>
 internal static class NodeList
 {
+    // id, address, flags, primary, ping, pong, epoch, link, then slots
+    private const int FieldsBeforeSlots = 8;
+
+    /// <summary>Skips malformed lines. An empty host stands for that of <paramref name="asked"/>.</summary>
+    public static IReadOnlyList<NodeLine> Read(string text, HostPort asked) =>
+        [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(line => ReadLine(line, asked)).OfType<NodeLine>()];
+
+    /// <summary>The other nodes that a client may turn to: neither the asked one nor failed ones.</summary>
+    public static List<HostPort> Others(RespReply reply, HostPort asked) =>
+    [
+        .. from line in Read(reply.IsError ? "" : reply.Text ?? "", asked)
+           where !line.Flags.Any(flag => flag is "myself" or "fail" or "fail?" or "handshake" or "noaddr")
+           select line.Address,
+    ];
+
     /// <summary>The host that a redirect without one means; null if the list does not say.</summary>
     public static string? HostOf(string nodes, Redirect redirect)
     {
-        // id ip:port@bus flags primary ping pong epoch link slots...
-        var lines = nodes.Split('\n').Select(line => line.Split(' ')).Where(line => line.Length >= 8).ToList();
-        var words = lines.SelectMany(line => line[8..]).ToHashSet();
-        var target = (redirect.Ask ? lines.Find(line => words.Contains($"[{redirect.Slot}->-{line[0]}]")) : null)
-            ?? lines.Find(line => line[8..].Any(range => Covers(range, redirect.Slot)));
-        var address = target?[1].Split('@')[0];
-        var port = $":{redirect.Target.Port}";
-        return address?.EndsWith(port, StringComparison.Ordinal) == true ? address[..^port.Length] : null;
+        var lines = Read(nodes, new HostPort("", 0));
+        var marks = redirect.Ask ? lines.SelectMany(line => line.Marks).ToHashSet() : [];
+        var target = lines.FirstOrDefault(line => marks.Contains($"[{redirect.Slot}->-{line.Id}]"))
+            ?? lines.FirstOrDefault(line => line.Ranges.Contains(redirect.Slot));
+        return target?.Address.Port == redirect.Target.Port ? target.Address.Host : null;
     }
 
-    private static bool Covers(string range, int slot) =>
-        range.Split('-') is var ends && Number(ends[0]) <= slot && slot <= Number(ends[^1]);
+    private static NodeLine? ReadLine(string line, HostPort asked)
+    {
+        var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        if (fields.Length < FieldsBeforeSlots || ReadAddress(fields[1], asked) is not { } address)
+        {
+            return null;
+        }
 
-    private static int? Number(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+        var slots = fields[FieldsBeforeSlots..];
+        return new NodeLine(
+            fields[0], address, fields[2].Split(','), fields[3] == "-" ? "" : fields[3],
+            SlotRanges.Normal(slots.Select(SlotRanges.ReadOne).OfType<SlotRange>()),
+            [.. slots.Where(word => word.StartsWith('['))]);
+    }
+
+    /// <summary><c>host:port@bus,hostname</c>, an IPv6 host without brackets.</summary>
+    private static HostPort? ReadAddress(string text, HostPort asked)
+    {
+        var plain = text.Split('@', ',')[0];
+        var colon = plain.LastIndexOf(':');
+        return colon >= 0 && ushort.TryParse(plain.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+            ? new HostPort(colon == 0 ? asked.Host : plain[..colon], port)
+            : null;
+    }
 }

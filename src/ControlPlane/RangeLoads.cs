@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.ControlPlane;
@@ -68,15 +69,14 @@ internal sealed class RangeLoads
 
         NodeId[] both = [.. owners, comes];
         var goes = Surplus(both);
-        var zones = Zones(both.Where(node => node != goes)) - Zones(owners);
+        var zones = CountZones(both.Where(node => node != goes)) - CountZones(owners);
         return goes != comes && (zones > 0 || (zones == 0 && _loads[goes] >= _loads[comes] + 2)) ? (comes, goes) : null;
     }
 
-    /// <summary>How many others of these are in the member's zone.</summary>
-    private int Neighbours(RangeCandidate member, IEnumerable<NodeId> nodes) => member.Zone.Length == 0 ? 0 : nodes.Count(node =>
-        node != member.Node && _members.TryGetValue(node, out var other) && other.Zone == member.Zone);
+    private int Neighbours(RangeCandidate member, IEnumerable<NodeId> nodes) => Zones.Overlap(member.Node, nodes, ZoneOf);
 
-    /// <summary>Nodes without a zone have each one of their own.</summary>
-    private int Zones(IEnumerable<NodeId> nodes) => nodes
-        .Select(node => _members.TryGetValue(node, out var member) && member.Zone.Length > 0 ? member.Zone : node.ToString()).Distinct().Count();
+    private int CountZones(IEnumerable<NodeId> nodes) => nodes.DistinctBy(ZoneOf).Count();
+
+    /// <summary>A node without a zone is a zone of its own.</summary>
+    private string ZoneOf(NodeId node) => Zones.Of(_members.GetValueOrDefault(node)?.Zone ?? "", node.ToString());
 }

@@ -126,20 +126,13 @@ public sealed class TopologyFollower : IAsyncDisposable
     private async Task<IReadOnlyCollection<NodeId>?> DeadAsync(HostPort node, TimeProvider time) =>
         await SendAsync(node, new RespCommand("CLUSTER", "NODES"), time) is { IsError: false, Text: { } text } ? DeadOf(text) : null;
 
-    /// <summary>Lines are <c>id address flags ...</c>; an id begins with that of the topology, and <c>fail?</c> is a suspicion only.</summary>
-    private static List<NodeId> DeadOf(string nodes)
-    {
-        var dead = new List<NodeId>();
-        foreach (var line in nodes.Split('\n'))
-        {
-            if (line.Split(' ', 4) is [{ Length: > 2 * NodeId.Size } id, _, var flags, ..] && flags.Split(',').Contains("fail") && NodeId.TryParse(id.AsSpan(0, 2 * NodeId.Size), out var node))
-            {
-                dead.Add(node);
-            }
-        }
-
-        return dead;
-    }
+    /// <summary>An id in CLUSTER NODES begins with the node's id in the topology.</summary>
+    private static List<NodeId> DeadOf(string nodes) =>
+    [
+        .. NodeList.Read(nodes, default).Where(line => line is { IsDead: true, Id.Length: > 2 * NodeId.Size })
+            .Select(line => NodeId.TryParse(line.Id.AsSpan(0, 2 * NodeId.Size), out var node) ? node : NodeId.None)
+            .Where(node => !node.IsNone),
+    ];
 
     /// <summary>The reply; null if there is none in time.</summary>
     private async Task<RespReply?> SendAsync(HostPort node, RespCommand command, TimeProvider time)

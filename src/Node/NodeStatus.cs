@@ -1,8 +1,8 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 

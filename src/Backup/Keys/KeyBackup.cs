@@ -11,7 +11,8 @@ namespace Trefoil.Backup.Keys;
 internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBackup
 {
     private const int PartsAtOnce = 4;
-    private const int MaxAttempts = 10;
+
+    private static readonly RetrySchedule Resends = RetrySchedule.Times(10);
 
     private readonly KeyChanges _changes = new(link, time);
 
@@ -164,7 +165,7 @@ internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBa
                 await sender.FlushAsync();
                 return sender.TakeDigest();
             }
-            catch (BackupFailure) when (sender.IsBroken && attempt < MaxAttempts)
+            catch (BackupFailure) when (sender.IsBroken && Resends.MayRetry(attempt))
             {
                 // The next attempt begins with a whole slot, and so waits for the failover.
             }

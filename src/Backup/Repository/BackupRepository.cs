@@ -1,4 +1,5 @@
 using Trefoil.Backup.Stores;
+using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Repository;
 
@@ -13,6 +14,8 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
 
     /// <summary>A store that has never answered is more likely a wrong address than an outage.</summary>
     private static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(2);
+
+    private static readonly RetrySchedule Pauses = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
 
     private readonly Lock _gate = new();
     private volatile bool _hasAnswered;
@@ -145,7 +148,7 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
     private async Task<T> RetryAsync<T>(Func<Task<T>> step, CancellationToken cancellation)
     {
         var began = time.GetTimestamp();
-        for (var pauseMs = 100; ; pauseMs = Math.Min(2 * pauseMs, 2000))
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
@@ -172,7 +175,7 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
                 }
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), time, cancellation);
+            await Task.Delay(Pauses.After(attempt)!.Value, time, cancellation);
         }
     }
 }

@@ -1,16 +1,16 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Assert;
 
 /// <summary>Asks a node's HTTP API. What it refuses, and that it cannot be reached, are failures with a text for people.</summary>
 internal sealed class AssertClient : IDisposable
 {
-    /// <summary>How often a request is sent to a node whose queue is full before that is the answer.</summary>
-    private const int MostAttempts = 10;
+    private static readonly RetrySchedule WhenBusy =
+        RetrySchedule.Every(TimeSpan.FromSeconds(1)) with { MaxAttempts = 10 };
 
-    private static readonly TimeSpan BusyPause = TimeSpan.FromSeconds(1);
     private readonly HttpClient _http;
 
     public AssertClient(Uri node, TimeProvider time, ServerAccess? access = null)
@@ -61,7 +61,7 @@ internal sealed class AssertClient : IDisposable
                     return (answer, null);
                 }
 
-                if (Problem.Read(answer)?.Code != "busy" || attempt == MostAttempts)
+                if (Problem.Read(answer)?.Code != "busy" || !WhenBusy.MayRetry(attempt))
                 {
                     return ([], Refusal(response, answer));
                 }
@@ -75,7 +75,7 @@ internal sealed class AssertClient : IDisposable
                 return ([], CliFailure.Unreachable($"the node at {Shown} did not respond within {Patience.TotalSeconds:0} s. Check its log and its disk."));
             }
 
-            await Task.Delay(BusyPause, Time, cancellation);
+            await Task.Delay(WhenBusy.After(attempt)!.Value, Time, cancellation);
         }
     }
 

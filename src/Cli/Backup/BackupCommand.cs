@@ -31,7 +31,7 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
     {
         BackupId = session.Parsed.GetValue(id),
         UntilMs = session.Parsed.GetValue(until) ?? (session.Parsed.GetValue(id) is null ? RestoreOptions.Latest : null),
-        Progress = session.Display.Show,
+        Progress = session.Progress.Show,
     };
 
     private Command Create()
@@ -41,7 +41,7 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
             new("create", "Back up all models, users and settings, online. Unchanged data is not uploaded again.") { rate },
             To, async (session, cluster, cancellation) => RunOutcomes.Of(await CreateRun.RunAsync(
                 session.Repository, cluster,
-                new() { BytesPerSecond = session.Parsed.GetValue(rate) ?? 0, Progress = session.Display.Show }, cancellation)));
+                new() { BytesPerSecond = session.Parsed.GetValue(rate) ?? 0, Progress = session.Progress.Show }, cancellation)));
     }
 
     private Command Archive() => WithCluster(
@@ -59,7 +59,7 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         return WithRepository(
             new("verify", "Read every object and compare its checksum. Exits 1 if one is damaged or missing.") { id },
             async (session, cancellation) => RepositoryOutcomes.Of(
-                await Verifier.VerifyAsync(session.Repository, session.Parsed.GetValue(id), session.Display.Show, cancellation)));
+                await Verifier.VerifyAsync(session.Repository, session.Parsed.GetValue(id), session.Progress.Show, cancellation)));
     }
 
     private Command Check()

@@ -6,12 +6,15 @@ using Trefoil.Backup.Stores;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Progress;
 
 namespace Trefoil.Cli.Backup;
 
 /// <summary>One run of a backup verb: its open repository and its progress display.</summary>
 internal sealed record BackupSession(ParseResult Parsed, BackupRepository Repository, ProgressDisplay Display)
 {
+    public BackupProgress Progress { get; } = new(Display);
+
     /// <summary>Opens the repository, runs <paramref name="work"/> and prints its outcome.</summary>
     public static async Task<CliFailure?> RunAsync(
         ParseResult parsed, string location, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work)
@@ -21,7 +24,10 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
         try
         {
             store = ObjectStores.Open(location);
-            var display = new ProgressDisplay(error, terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null, time);
+            var display = new ProgressDisplay(error, terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null, time)
+            {
+                Clears = true,
+            };
             var outcome = await display.RunAsync(() => work(new(parsed, new(store, time, display.Say), display)));
             await output.WriteAsync(
                 parsed.WantsJson() && outcome.Fields is { } fields ? JsonText.Object(fields) + "\n" : outcome.Text);

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Backup;
 using Trefoil.Backup.Runs;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Demo;
 using Trefoil.Cli.Local;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Runs;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Backup;
 

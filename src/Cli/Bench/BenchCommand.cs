@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster;
-using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Bench;
 

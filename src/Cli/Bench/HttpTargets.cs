@@ -1,4 +1,5 @@
 using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Client;
 
 namespace Trefoil.Cli.Bench;
 
@@ -26,7 +27,7 @@ internal sealed class HttpTargets(ServerAccess access, Uri? given, TimeProvider 
         }
 
         await using var calls = new NodeCalls(time, access);
-        var others = KnownNodes.Of(await calls.LookAsync(access.Node, cancellation, "CLUSTER", "NODES"), access.Node);
+        var others = NodeList.Others(await calls.LookAsync(access.Node, cancellation, "CLUSTER", "NODES"), access.Node);
         using var deadline = new CancellationTokenSource(OtherNodes, time);
         clients.AddRange((await Task.WhenAll(others.Select(async node =>
         {

@@ -1,8 +1,7 @@
-using System.Globalization;
 using System.Text;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Client;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -111,10 +110,8 @@ internal sealed class KeyWorkload(BenchPlan plan, ServerAccess access, TimeProvi
         var needed = (long)plan.Keyspace * (_value.Length + BytesPerKey);
         foreach (var node in _clients[0].Map.Nodes)
         {
-            var lines = ((await _clients[0].SendToAsync(node, new("INFO", "memory"), cancellation)).Text ?? "").Split('\n');
-            long Field(string name) => lines.Select(line => line.TrimEnd().Split(':')).Where(field => field[0] == name)
-                .Sum(field => long.Parse(field[1], CultureInfo.InvariantCulture));
-            if (Field("maxmemory") is > 0 and var limit && Field("used_memory") + needed > limit)
+            var info = InfoFields.Read((await _clients[0].SendToAsync(node, new("INFO", "memory"), cancellation)).Text);
+            if (info.Number("maxmemory") is > 0 and var limit && info.Number("used_memory") + needed > limit)
             {
                 return CliFailure.Failed($"{node} has no room below its maxmemory for {Say.Bytes(needed)}, so other keys "
                     + "could be evicted. Lower --keyspace or --size.");

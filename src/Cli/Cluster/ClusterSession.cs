@@ -1,6 +1,6 @@
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster;

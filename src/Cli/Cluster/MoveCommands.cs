@@ -3,8 +3,8 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using Trefoil.Cli.Cluster.Moving;
 using Trefoil.Cli.Cluster.Verbs;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster;
 

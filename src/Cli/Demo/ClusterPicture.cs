@@ -1,4 +1,5 @@
 using Trefoil.Cli.Local;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Demo;
 
@@ -27,10 +28,8 @@ internal sealed record ClusterPicture(
                 : before with { Answering = answering, StateOk = false };
         }
 
-        var members = best.Nodes.Where(n => n.Length >= 8).ToDictionary(
-            n => n[0],
-            n => new MemberPicture(n[1].Split('@')[0], Health(n[2]), n.Skip(8).Sum(NodeView.SlotCount)),
-            StringComparer.Ordinal);
+        var members = best.Nodes.ToDictionary(line => line.Id, line => new MemberPicture(
+            $"{line.Address}", line.IsDead ? "dead" : line.IsSuspect ? "suspected" : "alive", SlotRanges.Count(line.Ranges)));
         return new ClusterPicture(
             answering, ids, members, best.Raft.GetValueOrDefault("raft_leader", ""), best.Raft.GetValueOrDefault("raft_term", ""),
             [.. best.Voters.Order(StringComparer.Ordinal)], best.StateOk);
@@ -42,9 +41,6 @@ internal sealed record ClusterPicture(
         var index = Ids.ToList().IndexOf(id);
         return index >= 0 ? $"node {index + 1}" : Members.TryGetValue(id, out var member) ? member.Address : id;
     }
-
-    private static string Health(string flags) =>
-        flags.Split(',') is var all && all.Contains("fail") ? "dead" : all.Contains("fail?") ? "suspected" : "alive";
 }
 
 /// <summary>One member as CLUSTER NODES shows it; health is alive, suspected or dead.</summary>

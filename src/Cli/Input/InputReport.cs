@@ -1,6 +1,7 @@
 using Spectre.Console;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Assert;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Cli.Progress;
 
 namespace Trefoil.Cli.Input;
 
@@ -14,14 +15,13 @@ internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider
     public const int MostWarnings = 20;
 
     private const int ShownChars = 100;
-    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(5);
 
     private readonly HashSet<string> _warned = [];
     private readonly List<string> _held = [];
     private long _unshown;
     private long _unwarned;
-    private long _shownAt = time.GetTimestamp();
-    private ProgressTask? _bar;
+    private ProgressDisplay? _display;
+    private ProgressStep? _step;
 
     public long Refused { get; private set; }
 
@@ -60,31 +60,21 @@ internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider
 
     public void Note(string text) => Show($"{file.Name}: {text}");
 
-    public void Progress(long bytes)
-    {
-        if (_bar is not null)
-        {
-            _bar.Value = file.Position;
-        }
-        else if (time.GetElapsedTime(_shownAt) >= Quiet)
-        {
-            _shownAt = time.GetTimestamp();
-            error.WriteLine($"{Say.Bytes(bytes)} written");
-        }
-    }
+    public void Progress(long bytes) => _display?.Show(
+        _step!, _display.HasBars ? file.Position : 0, file.Length,
+        _step!.Bar is { } bar ? $"{bar.Percentage:0} % {bar.RemainingTime:hh\\:mm\\:ss}" : "", $"{Say.Bytes(bytes)} written");
 
     /// <summary>Runs the work, under a progress bar if one can be drawn, and turns a read error into a failure.</summary>
     public async Task<CliFailure?> RunAsync(string label, bool mayDraw, Func<Task<CliFailure?>> work)
     {
         try
         {
-            return !mayDraw || file.Length == 0 ? await work() : await AnsiConsole.Console.Progress()
-                .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new RemainingTimeColumn())
-                .StartAsync(context =>
-                {
-                    _bar = context.AddTask(label, maxValue: file.Length);
-                    return work();
-                });
+            var display = _display = new(error, mayDraw && file.Length > 0 ? AnsiConsole.Console : null, time);
+            return await display.RunAsync(() =>
+            {
+                _step = display.Begin(label);
+                return work();
+            });
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -92,7 +82,7 @@ internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider
         }
         finally
         {
-            _bar = null;
+            _display = null;
             _held.ForEach(Show);
             if (_unshown > 0)
             {
@@ -108,7 +98,7 @@ internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider
 
     private void Show(string message)
     {
-        if (_bar is null)
+        if (_display is not { HasBars: true })
         {
             error.WriteLine(Screen.Safe(message));
         }

@@ -147,7 +147,7 @@ internal sealed class ClusterLink(HostPort seed, ClusterClientOptions options, T
 
     private async Task LearnAsync(CancellationToken cancellation)
     {
-        var others = LearnsNodes ? KnownNodes.Of(await ListNodesAsync(cancellation), Node) : [];
+        var others = LearnsNodes ? NodeList.Others(await ListNodesAsync(cancellation), Node) : [];
         _known = [.. others.Concat(_known).Append(Node).Distinct()];
     }
 

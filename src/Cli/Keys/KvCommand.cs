@@ -2,11 +2,11 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Keys.Export;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Client;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Security;
 

@@ -1,4 +1,5 @@
 using Trefoil.Client;
+using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys;
@@ -7,9 +8,12 @@ namespace Trefoil.Cli.Keys;
 /// <remarks>A command is sent again only after a reply that says that it did not run.</remarks>
 internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProvider time)
 {
-    private const int MostRedirectsAtOnce = 4;
+    private static readonly RedirectPolicy Policy =
+        new(RetrySchedule.Every(TimeSpan.FromMilliseconds(200)) with { Immediate = 3, Deadline = Timeouts.Reply })
+        {
+            WaitsOut = RedirectPolicy.NodeNotReady,
+        };
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly RespCommand Asking = new("ASKING");
 
     private readonly Transaction _transaction = new();
@@ -63,10 +67,6 @@ internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProv
     private static bool IsAboutSubscriptions(RespCommand command) =>
         command.Word(0).EndsWith("subscribe", StringComparison.Ordinal);
 
-    private static bool MayPass(RespReply reply) => reply.IsError
-        && reply.Text!.Split(' ')[0] is "CLUSTERDOWN" or "TRYAGAIN" or "LOADING"
-        && !reply.Text.Contains("not served", StringComparison.Ordinal);
-
     private async Task<(RespReply?, CliFailure?)> AnswerAsync(RespCommand command, CancellationToken cancellation)
     {
         if (command.Word(0) is "sync" or "psync" || (command.Word(0), command.Word(1)) is ("client", "reply"))
@@ -75,9 +75,8 @@ internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProv
         }
 
         var (start, last, isRouted) = (time.GetTimestamp(), (CliFailure?)null, false);
-        for (var attempt = 1; time.GetElapsedTime(start) < Timeouts.Reply; attempt++)
+        for (var attempt = 1; ; attempt++)
         {
-            await Task.Delay(attempt > MostRedirectsAtOnce ? Pause : TimeSpan.Zero, time, cancellation);
             var isOpen = link.IsOpen; // Read once: reconnecting unnoticed would run a queued command outside MULTI.
             if (!isOpen)
             {
@@ -99,7 +98,8 @@ internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProv
                 return (null, await LostAsync(command));
             }
 
-            if (Redirect.Parse(reply, link.Node) is { } redirect)
+            var next = Policy.After(reply, link.Node, out var redirect);
+            if (next == NextStep.Follow)
             {
                 // After a failure the next attempt asks another node, which names the new owner after a failover.
                 (last, isRouted) = (await FollowAsync(redirect, cancellation), true);
@@ -108,13 +108,20 @@ internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProv
                     return (null, last);
                 }
             }
-            else if (!MayPass(reply) || _transaction.IsOpen || time.GetElapsedTime(start) + (2 * Pause) > Timeouts.Reply)
+            else if (next != NextStep.Retry || _transaction.IsOpen
+                || reply.Text!.Contains("not served", StringComparison.Ordinal))
             {
                 return (reply, null);
             }
-        }
 
-        return (null, CliFailure.Unreachable($"{last?.Message ?? "no node serves the key."} The command did not run."));
+            if (Policy.Retries.After(attempt, time.GetElapsedTime(start)) is not { } pause)
+            {
+                return next == NextStep.Retry ? (reply, null)
+                    : (null, CliFailure.Unreachable($"{last?.Message ?? "no node serves the key."} The command did not run."));
+            }
+
+            await Task.Delay(pause, time, cancellation);
+        }
     }
 
     private async Task<RespReply?> ExchangeAsync(RespCommand command, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Trefoil.Node.Configuration;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Local;
 
@@ -9,7 +10,7 @@ internal static class Formation
     /// <summary>Each primary claims its share of the slots, then all but the first node are told at once to meet the first.</summary>
     public static async Task<CliFailure?> FormAsync(LocalCluster cluster, CancellationToken cancellation)
     {
-        var shares = SlotShares.Even(cluster.Plan.Primaries);
+        var shares = Shares.Even(cluster.Plan.Primaries);
         var (views, failure) = await cluster.AskAllAsync(cancellation);
         if (views is null)
         {

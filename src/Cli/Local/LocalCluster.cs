@@ -64,26 +64,16 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         }
     }
 
-    /// <summary>Waits until <paramref name="missing"/> has nothing to name any more.</summary>
+    /// <summary>Waits until <paramref name="missing"/> returns null.</summary>
     public async Task<CliFailure?> ReadyAsync(Func<IReadOnlyList<NodeView>, string?> missing, CancellationToken cancellation)
     {
-        var start = time.GetTimestamp();
-        while (true)
-        {
-            var (views, failure) = await AskAllAsync(cancellation);
-            var lack = views is null ? failure : missing(views);
-            if (lack is null)
-            {
-                return null;
-            }
+        return await Timeouts.RetryAsync(LookAsync, time, cancellation) is { } lack
+            ? CliFailure.Failed($"the nodes run, but after {Timeouts.Progress.TotalSeconds:0} s {lack}. "
+                + $"Their logs are in {directory.Path}/node-*/log.")
+            : null;
 
-            if (time.GetElapsedTime(start) > Timeouts.Progress)
-            {
-                return CliFailure.Failed($"the nodes run, but after {Timeouts.Progress.TotalSeconds:0} s {lack}. Their logs are in {directory.Path}/node-*/log.");
-            }
-
-            await Task.Delay(Poll, time, cancellation);
-        }
+        async Task<string?> LookAsync() =>
+            await AskAllAsync(cancellation) is var all && all.Views is { } views ? missing(views) : all.Failure;
     }
 
     /// <summary>Asks every node; the text names the first that does not answer.</summary>

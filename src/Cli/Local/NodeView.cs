@@ -1,6 +1,6 @@
-using System.Globalization;
 using Trefoil.Client;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Local;
@@ -11,14 +11,14 @@ namespace Trefoil.Cli.Local;
 /// <param name="ClusterInfo">Fields of CLUSTER INFO.</param>
 /// <param name="Raft">Fields of the Raft section of INFO.</param>
 /// <param name="Replication">Fields of the replication section of INFO.</param>
-/// <param name="Nodes">Lines of CLUSTER NODES, split at blanks.</param>
+/// <param name="Nodes">Its CLUSTER NODES.</param>
 internal sealed record NodeView(
     string Id, long Keys, IReadOnlyDictionary<string, string> ClusterInfo, IReadOnlyDictionary<string, string> Raft,
-    IReadOnlyDictionary<string, string> Replication, IReadOnlyList<string[]> Nodes)
+    IReadOnlyDictionary<string, string> Replication, IReadOnlyList<NodeLine> Nodes)
 {
-    public int KnownNodes => Number(ClusterInfo, "cluster_known_nodes");
+    public int KnownNodes => (int)ClusterInfo.Number("cluster_known_nodes");
 
-    public int SlotsAssigned => Number(ClusterInfo, "cluster_slots_assigned");
+    public int SlotsAssigned => (int)ClusterInfo.Number("cluster_slots_assigned");
 
     public bool StateOk => ClusterInfo.GetValueOrDefault("cluster_state") == "ok";
 
@@ -36,21 +36,10 @@ internal sealed record NodeView(
         && Replication.GetValueOrDefault("master_sync_in_progress", "0") == "0";
 
     /// <summary>Members of its shard that count and can be promoted, itself included; null if it does not say.</summary>
-    public int? ReplicaSetSize => Replication.ContainsKey("replica_set_size") ? Number(Replication, "replica_set_size") : null;
-
-    /// <summary>Slot ranges this node says it owns itself, as CLUSTER NODES prints them.</summary>
-    public IReadOnlyList<string> OwnRanges =>
-        Nodes.FirstOrDefault(n => n is [_, _, var flags, ..] && flags.Contains("myself", StringComparison.Ordinal)) is { Length: > 8 } line ? line[8..] : [];
+    public int? ReplicaSetSize => Replication.ContainsKey("replica_set_size") ? (int)Replication.Number("replica_set_size") : null;
 
     /// <summary>Number of slots this node says it owns itself.</summary>
-    public int OwnSlots => OwnRanges.Sum(SlotCount);
-
-    /// <summary>Number of slots in a range as CLUSTER NODES prints it: <c>0-5460</c> or <c>7</c>; 0 for a migration mark.</summary>
-    public static int SlotCount(string range) =>
-        range.StartsWith('[') ? 0
-        : range.Split('-') is [var first, var last]
-            ? int.Parse(last, CultureInfo.InvariantCulture) - int.Parse(first, CultureInfo.InvariantCulture) + 1
-            : 1;
+    public int OwnSlots => Nodes.Where(line => line.IsMyself).Sum(line => SlotRanges.Count(line.Ranges));
 
     /// <summary>Asks the node; the text says why there is no answer.</summary>
     public static async Task<(NodeView? View, string? Failure)> AskAsync(
@@ -71,7 +60,7 @@ internal sealed record NodeView(
                 var replies = await Task.WhenAll(
                     new[] { ["CLUSTER", "MYID"], ["DBSIZE"], ["CLUSTER", "INFO"], ["INFO", "raft"], ["INFO", "replication"], (string[])["CLUSTER", "NODES"] }
                         .Select(c => connection.SendAsync(new RespCommand(c), either.Token)));
-                return replies.FirstOrDefault(r => r.IsError) is { } error ? (null, error.Text) : (Read(replies), null);
+                return replies.FirstOrDefault(r => r.IsError) is { } error ? (null, error.Text) : (Read(replies, node), null);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
@@ -80,24 +69,7 @@ internal sealed record NodeView(
         }
     }
 
-    private static NodeView Read(RespReply[] replies) => new(
-        replies[0].Text ?? "", replies[1].Integer, Fields(replies[2].Text), Fields(replies[3].Text), Fields(replies[4].Text),
-        [.. (replies[5].Text ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' '))]);
-
-    private static Dictionary<string, string> Fields(string? text)
-    {
-        var fields = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var line in (text ?? "").Split('\n', StringSplitOptions.TrimEntries))
-        {
-            if (line.IndexOf(':', StringComparison.Ordinal) is var colon and > 0)
-            {
-                fields[line[..colon]] = line[(colon + 1)..];
-            }
-        }
-
-        return fields;
-    }
-
-    private static int Number(IReadOnlyDictionary<string, string> fields, string key) =>
-        int.TryParse(fields.GetValueOrDefault(key), NumberStyles.None, CultureInfo.InvariantCulture, out var n) ? n : 0;
+    private static NodeView Read(RespReply[] replies, HostPort node) => new(
+        replies[0].Text ?? "", replies[1].Integer, InfoFields.Read(replies[2].Text), InfoFields.Read(replies[3].Text),
+        InfoFields.Read(replies[4].Text), NodeList.Read(replies[5].Text ?? "", node));
 }

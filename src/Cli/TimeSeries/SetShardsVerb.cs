@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Cluster.Verbs;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 

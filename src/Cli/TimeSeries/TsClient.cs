@@ -1,17 +1,17 @@
 using System.Net;
 using System.Text.Json;
 using Trefoil.Cli.Assert;
+using Trefoil.Primitives;
 
 namespace Trefoil.Cli.TimeSeries;
 
 /// <summary>Speaks to a node as clients of InfluxDB do. What it refuses, and that it cannot be reached, are failures with a text for people.</summary>
 internal sealed class TsClient : IDisposable
 {
-    /// <summary>How often a write is sent to a node that has too much to do before that is the answer.</summary>
-    private const int MostAttempts = 30;
+    private static readonly RetrySchedule WhenBusy =
+        RetrySchedule.Every(TimeSpan.FromSeconds(1)) with { MaxAttempts = 30 };
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6); // a query may take five
-    private static readonly TimeSpan BusyPause = TimeSpan.FromSeconds(1);
     private readonly HttpClient _http;
 
     public TsClient(Uri node, TimeProvider time, ServerAccess? access = null) =>
@@ -48,13 +48,13 @@ internal sealed class TsClient : IDisposable
             }
 
             // Points that are written twice are the same points.
-            if (status < HttpStatusCode.InternalServerError || attempt == MostAttempts)
+            if (status < HttpStatusCode.InternalServerError || !WhenBusy.MayRetry(attempt))
             {
                 var error = ErrorOf(answer, status);
                 return status == HttpStatusCode.BadRequest ? (error, null) : (null, CliFailure.Failed(error));
             }
 
-            await Task.Delay(BusyPause, Time, cancellation);
+            await Task.Delay(WhenBusy.After(attempt)!.Value, Time, cancellation);
         }
     }
 

@@ -1,6 +1,6 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Assert;
 using Trefoil.Node.Overview;
-using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Top;
 

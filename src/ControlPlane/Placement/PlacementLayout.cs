@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.ControlPlane.Placement;
 
@@ -54,11 +55,10 @@ internal sealed class PlacementLayout
     public List<ShardRecord> Targets { get; }
 
     /// <summary>The failure domain: the zone, or the host where no zone is set.</summary>
-    public static string DomainOf(NodeRecord node) => node.Zone.Length > 0 ? node.Zone : node.Endpoints.Host;
+    public static string DomainOf(NodeRecord node) => Zones.Of(node.Zone, node.Endpoints.Host);
 
-    /// <summary>How many other nodes of a group would fail together with this one.</summary>
     public static int Overlap(NodeRecord node, IEnumerable<NodeRecord> group) =>
-        group.Count(other => other.Id != node.Id && DomainOf(other) == DomainOf(node));
+        Zones.Overlap(node, group.Where(other => other.Id != node.Id), DomainOf);
 
     public bool IsUp(NodeId node) => _condition(node) == NodeCondition.Up;
 

@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.ControlPlane.Placement;
 
@@ -23,21 +24,20 @@ internal static class SlotPlacement
     {
         var topology = layout.Topology;
         var largestFirst = layout.Targets.OrderByDescending(shard => topology.SlotCountOf(shard.Primary)).ToList();
+        var shares = Shares.Proportional(
+            HashSlot.Count, largestFirst.ConvertAll(_ => 1.0), largestFirst.ConvertAll(_ => 0));
         return
             from source in layout.Active.Where(shard => Surplus(shard) > 0 && IsIdle(shard))
             from target in layout.Targets.Where(shard => Surplus(shard) < 0 && IsIdle(shard) && IsReady(shard))
             let count = Math.Min(Batch, Math.Min(Surplus(source), -Surplus(target)))
-            let part = new MigrationPart(target.Primary, [.. First(topology.RangesOf(source.Primary), count)])
+            let part = new MigrationPart(
+                target.Primary, SlotRanges.TakeFirst([.. topology.RangesOf(source.Primary)], count).Taken)
             select new PlacementStep(
                 $"move {count} slots from {layout.NameOf(source.Primary)} to {layout.NameOf(target.Primary)}",
                 new TopologyCommand.BeginMigrations(default, source.Primary, [part], nowMs));
 
-        int Surplus(ShardRecord shard)
-        {
-            var (rank, shards) = (largestFirst.IndexOf(shard), largestFirst.Count);
-            var share = rank < 0 ? 0 : (HashSlot.Count + shards - 1 - rank) / shards;
-            return topology.SlotCountOf(shard.Primary) - share;
-        }
+        int Surplus(ShardRecord shard) =>
+            topology.SlotCountOf(shard.Primary) - shares.ElementAtOrDefault(largestFirst.IndexOf(shard));
 
         bool IsIdle(ShardRecord shard) => layout.HasPrimary(shard) && !topology.Migrations.Any(move =>
             move.Cleaner == shard.Id
@@ -46,14 +46,5 @@ internal static class SlotPlacement
         bool IsReady(ShardRecord shard) => layout.Active.Contains(shard)
             ? shard.ReplicaSet.Count(layout.IsUp) >= topology.MinCopies(shard)
             : layout.IsComplete(shard);
-    }
-
-    private static IEnumerable<SlotRange> First(IEnumerable<SlotRange> ranges, int count)
-    {
-        foreach (var range in ranges.TakeWhile(_ => count > 0))
-        {
-            yield return range with { End = Math.Min(range.End, range.Start + count - 1) };
-            count -= range.Count;
-        }
     }
 }

@@ -21,6 +21,8 @@ internal readonly record struct ProbeResult(HostPort Node, int? Status, string T
 /// <param name="tls">Null for plaintext.</param>
 internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, TlsDialer? tls) : IDisposable
 {
+    private static readonly RetrySchedule Pauses = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(500));
+
     /// <summary>A node that is there answers something easy in this time.</summary>
     public static readonly TimeSpan ForProbe = TimeSpan.FromSeconds(1);
 
@@ -104,7 +106,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
             }
 
             _retried++;
-            return BackOff.After(failures, random);
+            return Pauses.Jittered(failures, random);
         }
     }
 

@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.KeyValue.Blocking;
 

@@ -3,6 +3,7 @@ using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.KeyValue.Blocking;
 

@@ -2,6 +2,7 @@ using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Cluster;

@@ -13,7 +13,7 @@ namespace Trefoil.KeyValue.Dispatch;
 /// <summary>Runs the commands in a connection's bytes, in order, whatever transport brought them.</summary>
 internal sealed class CommandLoop(
     Connection client, ShardMember member, Guard guard, ServerStatistics statistics, MemoryLimit memory,
-    Monitors monitors, BusyScripts busy, Dispatcher dispatcher, PrimaryRoute route)
+    Monitors monitors, BusyScripts busy, Dispatcher dispatcher, RelayRoute route)
 {
     /// <summary>Replies pending at which the loop pauses to send, if no larger output limit is configured: what one slow reader can hold.</summary>
     public const int PauseBytes = 1 << 20;
@@ -30,7 +30,7 @@ internal sealed class CommandLoop(
 
     public Connection Client => client;
 
-    public PrimaryRoute Route => route;
+    public RelayRoute Route => route;
 
     /// <summary>The work that <see cref="LoopState.Deferred"/> waits for.</summary>
     public ValueTask Work => client.Work;

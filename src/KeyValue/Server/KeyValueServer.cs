@@ -237,7 +237,7 @@ public sealed class KeyValueServer : IDisposable
     internal CommandLoop Open(string address, string localAddress, Action abort)
     {
         var client = Connect(address, localAddress, abort);
-        var route = new PrimaryRoute(client, Member, Guard, Primary);
+        var route = new RelayRoute(client, Member, Guard, Primary);
         client.Route = route;
         return new(client, Member, Guard, Statistics, Memory, Monitors, Busy, Dispatcher, route);
     }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Persistence;
@@ -8,6 +7,7 @@ using Trefoil.KeyValue.Store;
 using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.KeyValue.SlotMigration;
 

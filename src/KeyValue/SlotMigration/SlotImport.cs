@@ -6,6 +6,7 @@ using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.KeyValue.SlotMigration;
 

@@ -1,5 +1,6 @@
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
+using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Google.Protobuf;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
 using Trefoil.KeyValue.Acl;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Observability;
 using Trefoil.Node.Overview.Messages;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;

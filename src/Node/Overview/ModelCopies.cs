@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;

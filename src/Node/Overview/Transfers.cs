@@ -1,5 +1,5 @@
 using System.Globalization;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 

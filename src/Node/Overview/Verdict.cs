@@ -1,5 +1,5 @@
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -138,9 +138,9 @@ public sealed class BrowsingRouteTests : IAsyncLifetime
     private async Task RunsInfluxQlAsync()
     {
         var create = Api + "/query?q=CREATE+DATABASE+d";
-        Assert.Equal(403, (await _cluster.SendAsync(create, Admin, HttpMethod.Post, "https://other.example")).Status);
+        Assert.Equal(403, (await _cluster.SendAsync(create, AdminLogin, HttpMethod.Post, "https://other.example")).Status);
         Assert.Equal(403, (await _cluster.SendAsync(create, _cluster.Token, HttpMethod.Post)).Status);
-        Assert.Equal(200, (await _cluster.SendAsync(create, Admin, HttpMethod.Post, Api)).Status);
+        Assert.Equal(200, (await _cluster.SendAsync(create, AdminLogin, HttpMethod.Post, Api)).Status);
         await ExpectAsync(200, "\"values\":[[\"d\"]]", Api + "/query?q=SHOW+DATABASES", _cluster.Token);
         await ExpectAsync(400, "{\"error\":\"error parsing query", Api + "/query?q=SELEC");
         await ExpectAsync(503, "time series are off", _cluster[1].Api + "/query?q=SHOW+DATABASES");
@@ -166,13 +166,13 @@ public sealed class BrowsingRouteTests : IAsyncLifetime
         await ExpectAsync(503, "keys_unavailable", $"{Api}/v1/keys/value?key={lost[0]}");
     }
 
-    private async Task ExpectAsync(int status, string text, string url, string login = Admin)
+    private async Task ExpectAsync(int status, string text, string url, string login = AdminLogin)
     {
         var reply = await _cluster.SendAsync(url, login);
         Assert.True(reply.Status == status && reply.Body.Contains(text, StringComparison.Ordinal), $"{url}: {reply}");
     }
 
-    private async Task<List<JsonElement>> PagesAsync(string url, string login = Admin)
+    private async Task<List<JsonElement>> PagesAsync(string url, string login = AdminLogin)
     {
         List<JsonElement> pages = [];
         for (var cursor = "0"; cursor is not null;)

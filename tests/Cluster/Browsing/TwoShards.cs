@@ -12,7 +12,7 @@ namespace Trefoil.Cluster.Browsing;
 /// <summary>Two static shards with TLS and users, without assertions. The first has a gateway and the time series.</summary>
 internal sealed class TwoShards : IAsyncDisposable
 {
-    public const string Admin = "Bearer open-sesame";
+    public const string AdminLogin = "Bearer open-sesame";
 
     private readonly SeededNodes _nodes = new(
         "serve", 2, seeds: 0, "--requirepass", "open-sesame", "--assertions", "false");

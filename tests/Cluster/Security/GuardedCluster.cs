@@ -20,7 +20,7 @@ internal sealed record HttpReply(int Status, string Body, Dictionary<string, str
 public sealed class GuardedCluster : IAsyncLifetime
 {
     internal const string Password = "open-sesame";
-    internal const string Admin = "Bearer " + Password;
+    internal const string AdminLogin = "Bearer " + Password;
     internal const string Origin = "https://app.example";
 
     private static readonly string[] Shared = ["--secret", "a secret of the test cluster"];
@@ -49,7 +49,7 @@ public sealed class GuardedCluster : IAsyncLifetime
         foreach (var node in Nodes)
         {
             await Eventually.See(
-                "claims", "ranges with one owner each, on all nodes", () => SendAsync(node.Api + "/v1/cluster/ranges", Admin),
+                "claims", "ranges with one owner each, on all nodes", () => SendAsync(node.Api + "/v1/cluster/ranges", AdminLogin),
                 IsSpread, SeededNodes.Deadline);
             await AwaitAsync(200, node.Api + "/readyz", null);
             await AwaitAsync(204, node.Influx + "/ping", null);
@@ -88,7 +88,7 @@ public sealed class GuardedCluster : IAsyncLifetime
 
     /// <summary>Waits until SHOW GRANTS on every node has this text.</summary>
     internal Task AwaitUserAsync(string name, string text = "privilege") => Task.WhenAll(Nodes.Select(node => Eventually.See(
-        $"user {name}", text, () => QueryAsync(node.Influx, Admin, $"SHOW GRANTS FOR {name}"),
+        $"user {name}", text, () => QueryAsync(node.Influx, AdminLogin, $"SHOW GRANTS FOR {name}"),
         reply => reply.Body.Contains(text, StringComparison.Ordinal), SeededNodes.Deadline)));
 
     internal Task<HttpReply> QueryAsync(string root, string? login, string text, params (string, string)[] headers) =>

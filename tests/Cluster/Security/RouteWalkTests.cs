@@ -95,9 +95,9 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
     public async Task A_user_neither_sees_nor_changes_claims_outside_its_prefix_through_any_node()
     {
         var ann = await cluster.UserAsync("ann", "claims:read,write,review,admin:lab/a");
-        var hidden = await PostAsync(Node.Api, Admin, Claim("lab/ab"));
+        var hidden = await PostAsync(Node.Api, AdminLogin, Claim("lab/ab"));
         var own = await PostAsync(Node.Api, ann, Claim("lab/a/x", hidden));
-        var child = await PostAsync(Node.Api, Admin, Claim("lab/ab", own));
+        var child = await PostAsync(Node.Api, AdminLogin, Claim("lab/ab", own));
         foreach (var root in cluster.Nodes.Select(node => node.Api).Append(cluster.Gateway))
         {
             async Task<HttpReply> ExpectAsync(int status, string path, string? body = null)
@@ -136,7 +136,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
             Assert.Contains("private", (await ExpectAsync(200, $"/v1/assertions/{own}")).Headers["Cache-Control"], StringComparison.Ordinal);
         }
 
-        var state = (await cluster.SendAsync($"{Node.Api}/v1/assertions/{hidden}?state=true", Admin)).Json;
+        var state = (await cluster.SendAsync($"{Node.Api}/v1/assertions/{hidden}?state=true", AdminLogin)).Json;
         Assert.Equal((false, 0), (state.GetProperty("retracted").GetBoolean(), state.GetProperty("votes").GetProperty("count").GetInt32()));
         var passed = await cluster.SendAsync(
             Node.Api + "/v1/query?prefix=lab/a", ann, null, ("X-Trefoil-Passed", "0;" + new string('1', 32)));
@@ -148,7 +148,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
     {
         string[] others = [StoredHash(2_000_000, new byte[32]), StoredHash(1_999_999, new byte[32])];
         var slow = await cluster.UserAsync("slow", ["claims:read:", .. others]);
-        var id = await PostAsync(Node.Api, Admin, Claim("slow/x"));
+        var id = await PostAsync(Node.Api, AdminLogin, Claim("slow/x"));
 
         var reply = await cluster.SendAsync(Node.Api + "/v1/query?prefix=slow", slow);
 
@@ -162,8 +162,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         var owner = await cluster.UserAsync("owner", "claims:read,write:crowd");
         var blind = await cluster.UserAsync("blind", "claims:write:crowd");
         var narrow = await cluster.UserAsync("narrow", "claims:read,write:crowd/a");
-        await PostAsync(Node.Api, Admin, Claim("crowd/a"));
-        await PostAsync(Node.Api, Admin, Claim("crowd/b"));
+        await PostAsync(Node.Api, AdminLogin, Claim("crowd/a"));
+        await PostAsync(Node.Api, AdminLogin, Claim("crowd/b"));
 
         var learned = await cluster.SendAsync(cluster.Gateway + "/v1/models/learn?prefix=crowd", owner, "");
 
@@ -198,8 +198,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
     public async Task A_feed_shows_only_the_users_prefix_and_ends_when_the_user_is_disabled()
     {
         var (reader, ended) = (await cluster.UserAsync("reader", "claims:read:news/a"), TestContext.Current.CancellationToken);
-        await PostAsync(Node.Api, Admin, Claim("news/ab"));
-        await PostAsync(Node.Api, Admin, Claim("news/a"));
+        await PostAsync(Node.Api, AdminLogin, Claim("news/ab"));
+        await PostAsync(Node.Api, AdminLogin, Claim("news/a"));
         var feeds = await Task.WhenAll(cluster.Nodes.Select(async node =>
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, node.Api + "/v1/feed?since=0");
@@ -219,7 +219,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
     [Fact]
     public async Task InfluxQL_manages_users_and_checks_every_database_of_every_statement()
     {
-        var created = await cluster.QueryAsync(cluster.Gateway, Admin, "CREATE DATABASE d; CREATE DATABASE e; "
+        var created = await cluster.QueryAsync(cluster.Gateway, AdminLogin, "CREATE DATABASE d; CREATE DATABASE e; "
             + "CREATE USER eve WITH PASSWORD 'hunter2'; GRANT ALL ON d TO eve; REVOKE WRITE ON d FROM eve; SHOW QUERIES");
         Assert.DoesNotMatch("error|hunter2", created.Body);
         await cluster.AwaitUserAsync("eve", "[\"d\",\"READ\"]");
@@ -250,8 +250,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
                 (await cluster.SendAsync(root + "/write?db=d&u=eve&p=hunter2", null, "m v=1")).Json.GetProperty("error").GetString());
         }
 
-        Assert.DoesNotContain("hunter", (await cluster.QueryAsync(Node.Influx, Admin, "SET PASSWORD FOR eve 'hunter3'")).Body, StringComparison.Ordinal);
-        await cluster.QueryAsync(Node.Influx, Admin, "SET PASSWORD FOR eve = 'hunter3'; GRANT ALL PRIVILEGES TO eve");
+        Assert.DoesNotContain("hunter", (await cluster.QueryAsync(Node.Influx, AdminLogin, "SET PASSWORD FOR eve 'hunter3'")).Body, StringComparison.Ordinal);
+        await cluster.QueryAsync(Node.Influx, AdminLogin, "SET PASSWORD FOR eve = 'hunter3'; GRANT ALL PRIVILEGES TO eve");
         Assert.Equal(401, (await cluster.QueryAsync(Node.Influx, "Token eve:hunter2", "SHOW DATABASES")).Status);
         var shown = await Tool.RunAsync(
             "influx", "-host", "127.0.0.1", "-port", $"{new Uri(Node.Influx).Port}", "-username", "eve", "-password", "hunter3",
@@ -269,19 +269,19 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         var foreign = ("Origin", "https://other.example");
         foreach (var (claims, points) in new[] { (Node.Api, Node.Influx), (cluster.Gateway, cluster.Gateway) })
         {
-            Assert.Equal(403, (await cluster.SendAsync(claims + "/v1/assertions", Admin, Claim("web"), foreign)).Status);
-            Assert.Equal(403, (await cluster.SendAsync(points + "/write?db=web", Admin, "m v=1", foreign)).Status);
+            Assert.Equal(403, (await cluster.SendAsync(claims + "/v1/assertions", AdminLogin, Claim("web"), foreign)).Status);
+            Assert.Equal(403, (await cluster.SendAsync(points + "/write?db=web", AdminLogin, "m v=1", foreign)).Status);
             foreach (var header in new[] { foreign, ("Sec-Fetch-Site", "cross-site"), ("Referer", "http://other.example/page") })
             {
-                Assert.Equal(403, (await cluster.QueryAsync(points, Admin, Create, header)).Status);
-                Assert.Equal(200, (await cluster.QueryAsync(points, Admin, "SHOW DATABASES", header)).Status);
+                Assert.Equal(403, (await cluster.QueryAsync(points, AdminLogin, Create, header)).Status);
+                Assert.Equal(200, (await cluster.QueryAsync(points, AdminLogin, "SHOW DATABASES", header)).Status);
             }
 
-            Assert.Equal(200, (await cluster.QueryAsync(points, Admin, Create, ("Origin", points))).Status);
+            Assert.Equal(200, (await cluster.QueryAsync(points, AdminLogin, Create, ("Origin", points))).Status);
         }
 
-        Assert.Equal(403, (await cluster.QueryAsync(Node.Influx, Admin, Create, ("Origin", Origin))).Status);
-        Assert.Equal(201, (await cluster.SendAsync(cluster.Gateway + "/v1/assertions", Admin, Claim("web"), ("Origin", Origin))).Status);
+        Assert.Equal(403, (await cluster.QueryAsync(Node.Influx, AdminLogin, Create, ("Origin", Origin))).Status);
+        Assert.Equal(201, (await cluster.SendAsync(cluster.Gateway + "/v1/assertions", AdminLogin, Claim("web"), ("Origin", Origin))).Status);
     }
 
     [Fact]
@@ -294,7 +294,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         await Eventually.See(
             "a burst of writes", "429", () => Task.WhenAll(Enumerable.Range(0, 100).Select(_ => cluster.SendAsync(Node.Api + "/v1/votes", greedy, ""))),
             replies => replies.Any(reply => reply.Status == 429), SeededNodes.Deadline);
-        await PostAsync(Node.Api, Admin, Claim("rate/other"));
+        await PostAsync(Node.Api, AdminLogin, Claim("rate/other"));
 
         await cluster.AwaitAsync(429, cluster.Gateway + "/v1/query", Basic("guesser", "x"));
         await cluster.AwaitAsync(503, cluster.Gateway + "/query", Basic("guesser", "x"));

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Trefoil.Cli.Local;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 using Xunit;
 
 namespace Trefoil.Unit.Cli;
@@ -14,7 +15,7 @@ public sealed class LocalTests
     [InlineData(5, "0-3276 3277-6553 6554-9829 9830-13106 13107-16383")]
     [InlineData(6, "0-2730 2731-5460 5461-8191 8192-10922 10923-13652 13653-16383")]
     public void Slots_are_shared_as_redis_cli_create_does(int nodes, string expected) =>
-        Assert.Equal(expected, string.Join(' ', SlotShares.Even(nodes).Select(s => $"{s.First}-{s.Last}")));
+        Assert.Equal(expected, string.Join(' ', Shares.Even(nodes).Select(s => $"{s.First}-{s.Last}")));
 
     [Fact]
     public void Every_number_of_nodes_covers_every_slot_once()
@@ -22,7 +23,7 @@ public sealed class LocalTests
         for (var nodes = 1; nodes <= NodePorts.MostNodes; nodes++)
         {
             var next = 0;
-            foreach (var (first, last) in SlotShares.Even(nodes))
+            foreach (var (first, last) in Shares.Even(nodes))
             {
                 Assert.Equal(next, first);
                 Assert.True(last >= first);

@@ -10,7 +10,7 @@ using Trefoil.ControlPlane.Seeds;
 using Trefoil.Gateway.Http;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Sharding.Planning;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.LineProtocol;
@@ -27,7 +27,7 @@ internal static class CliTargets
             var text = FuzzTargets.Text(input);
             _ = (SlotRanges.Read(text), SavePoint.Parse(text), FoundingVote.Parse(text), SeriesSelector.TryParse(text));
             _ = ShardStates.Parse(text)?.ToString();
-            _ = (NodeLine.ReadAll(text, default), NodeList.HostOf(text, new Redirect(true, 7, new("", 1))));
+            _ = (NodeList.Read(text, default), NodeList.HostOf(text, new Redirect(true, 7, new("", 1))));
             TomlLines.Apply(text, TomlLines.ParseSetting(text, out _) is { } setting ? [setting] : []);
 
             // No command line is longer.

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Http;
@@ -16,7 +17,6 @@ using Trefoil.KeyValue.Values;
 using Trefoil.Membership;
 using Trefoil.Migration;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Security;

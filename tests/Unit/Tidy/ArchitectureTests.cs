@@ -25,16 +25,17 @@ public sealed class ArchitectureTests
         ["Storage"] = ["Primitives"],
         ["ControlPlane"] = ["Consensus", "Primitives", "Sharding", "Storage"],
         ["Drivers"] = ["ControlPlane", "Membership", "Migration", "Primitives", "Replication", "Security", "Sharding", "Wire"],
-        ["Client"] = ["Primitives", "Security", "Wire"],
+        ["Client"] = ["Primitives", "Security", "Sharding", "Wire"],
+        ["Admin"] = ["Client", "ControlPlane", "Primitives", "Sharding", "Wire"],
         ["KeyValue.Engine"] = ["Primitives", "Replication", "Sharding", "Storage", "Wire"],
         ["KeyValue"] = ["Client", "Http", "KeyValue.Engine", "Migration", "Primitives", "Replication", "Security", "Sharding", "Storage", "Wire"],
         ["Assertions"] = ["Http", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "Wire"],
         ["TimeSeries"] = ["Http", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "Wire"],
-        ["Node"] = ["Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "TimeSeries", "Wire"],
+        ["Node"] = ["Admin", "Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Gateway"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries", "Wire"],
         ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Backup"] = ["Assertions", "KeyValue.Engine", "Primitives", "Sharding", "Storage", "TimeSeries"],
-        ["Cli"] = ["Assertions", "Backup", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
+        ["Cli"] = ["Admin", "Assertions", "Backup", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 
     private static readonly string[] Cores =

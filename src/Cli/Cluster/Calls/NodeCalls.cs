@@ -13,13 +13,14 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
     /// <summary>A change waits for a majority, perhaps through an election, before it is answered.</summary>
     private static readonly TimeSpan ToChange = 2 * Timeouts.Reply;
 
+    private static readonly RetrySchedule Insists = RetrySchedule.Times(3);
+
     /// <summary>In a hurry, all questions together get the first, and a late one still gets the second.</summary>
     private static readonly TimeSpan HurriedTotal = TimeSpan.FromSeconds(3), HurriedLeast = TimeSpan.FromSeconds(1);
 
     /// <summary>Begins the error reply of a node that was never asked.</summary>
     public const string UnreachableCode = "UNREACHABLE";
 
-    private const int MaxAttempts = 3;
     private const string LostCode = "CONNECTIONLOST";
     private readonly ConnectionPool _connections =
         new(access.Options with { ConnectTimeout = Timeouts.Reply, IsLocal = true }, time);
@@ -44,7 +45,7 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
     public async Task<RespReply> InsistAsync(HostPort node, string[] command, CancellationToken cancellation)
     {
         var reply = await ChangeAsync(node, cancellation, command);
-        for (var attempt = 1; attempt < MaxAttempts && reply.IsError && TimedOut(reply.Text!); attempt++)
+        for (var attempt = 1; Insists.MayRetry(attempt) && reply.IsError && TimedOut(reply.Text!); attempt++)
         {
             reply = await ChangeAsync(node, cancellation, command);
             if (command is [_, "ADDSLOTSRANGE", var first, _] && reply.Text == $"ERR Slot {first} is already busy")

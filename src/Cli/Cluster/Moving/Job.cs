@@ -1,4 +1,4 @@
-using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Moving;
 

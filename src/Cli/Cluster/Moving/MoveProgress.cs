@@ -1,5 +1,6 @@
-using Trefoil.Cli.Cluster.Planning;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Snapshots;
+using Trefoil.Cli.Progress;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Moving;
 
@@ -9,11 +10,23 @@ namespace Trefoil.Cli.Cluster.Moving;
 /// <param name="SlotsMoved">Slots of it that have changed their owner.</param>
 /// <param name="Bytes">Bytes sent for it so far.</param>
 /// <param name="Phase">What its source is doing.</param>
-internal sealed record MoveProgress(int Index, int SlotsDone, int SlotsMoved, long Bytes, string Phase);
-
-/// <summary>Shows moves while they run: bars on a terminal, lines in a pipe.</summary>
-internal interface IMoveDisplay
+internal sealed record MoveProgress(int Index, int SlotsDone, int SlotsMoved, long Bytes, string Phase)
 {
-    /// <summary>Runs <paramref name="work"/>, which tells of every change.</summary>
-    Task RunAsync(ClusterView view, IReadOnlyList<Move> moves, Func<Action<MoveProgress>, Task> work);
+    /// <summary>Adds a step per move to a running display, and returns what updates them.</summary>
+    public static Action<MoveProgress> ShowOn(ProgressDisplay display, ClusterView view, IReadOnlyList<Move> moves)
+    {
+        var names = moves.Select(move => $"{view.NameOf(move.Source)} to {view.NameOf(move.Target)}").ToList();
+        var (steps, shown) = (names.ConvertAll(display.Begin), new int[moves.Count]);
+        return progress =>
+        {
+            var (index, done, moved, bytes, phase) = progress;
+            var (total, hasMoved) = (moves[index].Count, moved != shown[index]);
+            var line = $"{names[index]}: {moved} of {Say.Slots(total)} moved"
+                + (done > moved ? $", {done - moved} copied ({phase})" : "") + (bytes > 0 ? $", {Say.Bytes(bytes)}" : "");
+            shown[index] = moved;
+            display.Show(
+                steps[index], done, total, $"{moved}/{total} {(done > moved ? phase : "moved")}",
+                hasMoved || done > moved ? line : null, hasMoved);
+        };
+    }
 }

@@ -1,8 +1,8 @@
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Cli.Cluster.Planning;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Moving;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Trefoil.Cli.Cluster.Planning;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Cli.Cluster.Printing;

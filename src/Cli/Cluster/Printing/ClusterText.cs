@@ -1,10 +1,10 @@
 using System.Text;
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Assert;
-using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Cli.TimeSeries;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Printing;
 
@@ -131,7 +131,7 @@ internal static class ClusterText
     public static string Plan(ClusterView view, IReadOnlyList<Move> moves) =>
         TextTable.Format(
             ["FROM", "TO", "SLOTS", "RANGES"],
-            [.. moves.Select(move => new[] { view.NameOf(move.Source), view.NameOf(move.Target), Say.Number(move.Count), SlotRanges.Show(move.Ranges, Node.Overview.Checking.Check.MostRanges) })])
+            [.. moves.Select(move => new[] { view.NameOf(move.Source), view.NameOf(move.Target), Say.Number(move.Count), SlotRanges.Show(move.Ranges, Admin.Checks.Check.MostRanges) })])
         + AfterPlan(view, moves);
 
     private static string AfterPlan(ClusterView view, IReadOnlyList<Move> moves)

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Trefoil.Admin.Snapshots;
 using Trefoil.ControlPlane.Placement;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,4 +1,4 @@
-using Trefoil.Node.Overview.Checking;
+using Trefoil.Admin.Checks;
 
 namespace Trefoil.Cli.Cluster.Printing;
 

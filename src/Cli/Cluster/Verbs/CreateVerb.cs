@@ -1,9 +1,8 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Cli.Local;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
@@ -48,7 +47,7 @@ internal static class CreateVerb
 
     private static async Task<CliFailure?> FormAsync(ClusterSession session, List<List<NodeReport>> shards, int count, CancellationToken cancellation)
     {
-        var shares = SlotShares.Even(shards.Count);
+        var shares = Shares.Even(shards.Count);
         for (var i = 0; i < shards.Count; i++)
         {
             var (first, last) = shares[i];
@@ -117,7 +116,7 @@ internal static class CreateVerb
     private static string Table(List<List<NodeReport>> shards) => TextTable.Format(
         ["PRIMARY", "SLOTS", "ZONE", "REPLICAS"],
         [
-            .. shards.Zip(SlotShares.Even(shards.Count), (shard, share) => new[]
+            .. shards.Zip(Shares.Even(shards.Count), (shard, share) => new[]
             {
                 shard[0].Asked.ToString(), $"{share.First}-{share.Last}", shard[0].Zone.Length > 0 ? shard[0].Zone : "-",
                 shard.Count == 1 ? "-" : string.Join(' ', shard.Skip(1).Select(replica => replica.Zone.Length > 0 ? $"{replica.Asked}({replica.Zone})" : replica.Asked.ToString())),
@@ -125,7 +124,7 @@ internal static class CreateVerb
         ]);
 
     private static string Json(ClusterSession session, List<List<NodeReport>> shards) => VerbJson.Of(session, "create", json =>
-        json.Objects("shards", shards.Zip(SlotShares.Even(shards.Count)), entry =>
+        json.Objects("shards", shards.Zip(Shares.Even(shards.Count)), entry =>
         {
             json.WriteString("primary", entry.First[0].Id);
             json.WriteString("address", entry.First[0].Asked.ToString());

@@ -1,6 +1,6 @@
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

@@ -1,5 +1,5 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster.Verbs;

@@ -1,7 +1,7 @@
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

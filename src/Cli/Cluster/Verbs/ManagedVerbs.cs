@@ -1,6 +1,6 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.ControlPlane.Placement;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

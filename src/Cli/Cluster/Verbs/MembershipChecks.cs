@@ -1,4 +1,4 @@
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Snapshots;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
@@ -40,5 +40,5 @@ internal static class MembershipChecks
     }
 
     private static string? Check(ClusterView view) =>
-        Node.Overview.Checking.Check.IsUnsettled(view) ? "the nodes show different topologies" : null;
+        Admin.Checks.Check.IsUnsettled(view) ? "the nodes show different topologies" : null;
 }

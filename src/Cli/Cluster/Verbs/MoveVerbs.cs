@@ -1,8 +1,9 @@
 using Spectre.Console;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Cli.Progress;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
@@ -73,8 +74,9 @@ internal static class MoveVerbs
     private static async Task<CliFailure?> CarryOutAsync(
         ClusterSession session, string verb, MoveLimits limits, ClusterView view, IReadOnlyList<Move> moves, CancellationToken cancellation)
     {
-        IMoveDisplay display = session.IsJson ? new LineDisplay(TextWriter.Null, session.Calls.Time)
-            : session.Terminal.CanDraw ? new BarDisplay(AnsiConsole.Console) : new LineDisplay(session.Output, session.Calls.Time);
+        var display = new ProgressDisplay(
+            session.IsJson ? TextWriter.Null : session.Output,
+            !session.IsJson && session.Terminal.CanDraw ? AnsiConsole.Console : null, session.Calls.Time);
         var start = session.Calls.Time.GetTimestamp();
         MoveRun? run = null;
         CliFailure? failure = null;
@@ -82,10 +84,10 @@ internal static class MoveVerbs
         {
             if (moves.Count > 0)
             {
-                await display.RunAsync(view, moves, async progressed =>
+                failure = await display.RunAsync(() =>
                 {
-                    run = new MoveRun(session, view, moves, limits, progressed);
-                    failure = await run.RunAsync(cancellation);
+                    run = new MoveRun(session, view, moves, limits, MoveProgress.ShowOn(display, view, moves));
+                    return run.RunAsync(cancellation);
                 });
             }
         }

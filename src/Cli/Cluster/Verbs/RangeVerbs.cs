@@ -1,4 +1,4 @@
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 

@@ -1,6 +1,6 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Planning;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

@@ -1,8 +1,8 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Planning;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

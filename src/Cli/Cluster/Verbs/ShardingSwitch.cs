@@ -1,5 +1,5 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Calls;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Cluster.Verbs;

@@ -1,6 +1,6 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Cluster.Verbs;

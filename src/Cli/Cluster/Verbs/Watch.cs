@@ -1,4 +1,4 @@
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Snapshots;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Keys.Import;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Security;
 using Trefoil.Wire.Rdb;
 

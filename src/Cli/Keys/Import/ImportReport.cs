@@ -1,8 +1,8 @@
 using System.Globalization;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.KeyValue.Persistence;
-using Trefoil.Node.Overview.Picture;
 
 namespace Trefoil.Cli.Keys.Import;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Security;
 

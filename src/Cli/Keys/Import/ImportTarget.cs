@@ -16,10 +16,12 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
 {
     private const string Aborted = "EXECABORT Transaction discarded because of: ";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Silence = 2 * Timeouts.Reply;
-    private static readonly string[] NotRun =
-        ["UNREACHABLE", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "BUSY", "NOREPLICAS", "READONLY", "MASTERDOWN"];
+    private static readonly RedirectPolicy Policy = new(
+        new(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(500)) { Immediate = 1, Deadline = Timeouts.Progress })
+    {
+        WaitsOut = [.. RedirectPolicy.NotRun, "BUSY", "NOREPLICAS", "READONLY", "MASTERDOWN"],
+    };
 
     private readonly Dictionary<(HostPort Node, int Database), RespConnection> _connections = [];
     private readonly ConcurrentDictionary<HostPort, string> _replicas = [];
@@ -50,7 +52,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
         await using var local = new ClusterLink(access.Node, options, time);
         if (!isGateway && await local.ConnectAsync(access.Node, cancellation) is null)
         {
-            _known.AddRange(KnownNodes.Of(await local.AskAsync(new("CLUSTER", "NODES"), cancellation), access.Node));
+            _known.AddRange(NodeList.Others(await local.AskAsync(new("CLUSTER", "NODES"), cancellation), access.Node));
         }
     }
 
@@ -93,7 +95,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
     public async Task RunAsync(IReadOnlyList<WriteUnit> units, CancellationToken cancellation)
     {
         var (pending, start) = (units.ToList(), time.GetTimestamp());
-        for (var round = 0; ; round++)
+        for (var round = 1; ; round++)
         {
             var exchanges = new List<Task>();
             foreach (var group in pending.GroupBy(unit => (Node: unit.Asked ?? NodeOf(unit.Slot), unit.Database)))
@@ -108,13 +110,13 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
                 return;
             }
 
-            if (time.GetElapsedTime(start) > Timeouts.Progress)
+            if (Policy.Retries.After(round, time.GetElapsedTime(start)) is not { } pause)
             {
                 throw new ImportStopped(CliFailure.Unreachable(
                     $"the target took no writes for {Timeouts.Progress.TotalSeconds:0} s: {Screen.Safe(_problem)}"));
             }
 
-            await Task.Delay(Pause * Math.Min(round, 10), time, cancellation);
+            await Task.Delay(pause, time, cancellation);
             await RefreshAsync(cancellation);
         }
     }
@@ -225,8 +227,8 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
 
         if (!_replicas.TryGetValue(connection.Address, out var count))
         {
-            count = _replicas[connection.Address] = SourceCalls.Field(
-                await CallAsync(SourceCalls.Replication), "connected_slaves");
+            count = _replicas[connection.Address] =
+                (await CallAsync(SourceCalls.Replication)).Field("connected_slaves");
         }
 
         if (count is "" or "0")
@@ -264,13 +266,14 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
         var text = RespReply.Parse(Array.Find(all, reply => reply[0] == '-')).Text!;
         var error = RespReply.Error(
             _problem = text.StartsWith(Aborted, StringComparison.Ordinal) ? text[Aborted.Length..] : text);
-        if (Redirect.Parse(error, node) is { } redirect)
+        var next = Policy.After(error, node, out var redirect);
+        if (next == NextStep.Follow)
         {
             // The node that answers MOVED knows the new map.
             unit.Asked = redirect.Ask ? redirect.Target : null;
             _known = redirect.Ask ? _known : [node, .. _known.Except([node])];
         }
-        else if (!NotRun.Contains(error.Text!.Split(' ')[0]))
+        else if (next != NextStep.Retry)
         {
             unit.Replies = [.. unit.Commands.Select(_ => error)];
         }

@@ -1,6 +1,7 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
 using Trefoil.KeyValue.Persistence;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;
 
@@ -28,8 +29,8 @@ internal sealed class KeyLoader(
 {
     private const int BatchKeys = 2000;
     private const int BatchBytes = 2 << 20;
-    private const int MostAttempts = 10;
 
+    private static readonly RetrySchedule Resends = RetrySchedule.Times(10);
     private static readonly ReadOnlyMemory<byte> Restore = "RESTORE"u8.ToArray(), Absolute = "ABSTTL"u8.ToArray();
     private static readonly ReadOnlyMemory<byte> Overwrite = "REPLACE"u8.ToArray();
 
@@ -192,12 +193,12 @@ internal sealed class KeyLoader(
         Flush();
         var pieces = new ScratchKey(target!, database, key, cancellation);
         var outcome = !Replaces && pieces.KeyExists() ? Tally.Existing : (Tally?)null;
-        for (var attempt = 0; outcome is null && attempt < MostAttempts; attempt++)
+        for (var attempt = 0; outcome is null && Resends.MayRetry(attempt); attempt++)
         {
             outcome = pieces.Write(value, expireAtMs, Replaces, time.GetUtcNow().ToUnixTimeMilliseconds());
         }
 
         Count(outcome ?? throw new ImportStopped($"{RefusedKeys.Quote(key)} ({Say.Bytes(value.Length)}) was sent "
-            + $"{MostAttempts} times, and the target lost or evicted it each time. The key was not written."));
+            + $"{Resends.MaxAttempts} times, and the target lost or evicted it each time. The key was not written."));
     }
 }

@@ -1,6 +1,6 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
 using Trefoil.KeyValue.Persistence;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys.Import;

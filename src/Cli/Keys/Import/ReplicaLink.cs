@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -46,9 +46,9 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
     /// <summary>The offset in the node's INFO, if that is of the history that this link follows.</summary>
     public long OffsetOf(RespReply info) =>
         info.IsError ? throw new ImportStopped(SourceCalls.Explain(node, info.Text!))
-        : new[] { SourceCalls.Field(info, "master_replid"), SourceCalls.Field(info, "master_replid2") }
+        : new[] { info.Field("master_replid"), info.Field("master_replid2") }
             .Any(id => id == _id || id == _firstId) && RespNumber.TryParse(
-                Encoding.ASCII.GetBytes(SourceCalls.Field(info, "master_repl_offset")), out var offset)
+                Encoding.ASCII.GetBytes(info.Field("master_repl_offset")), out var offset)
             ? offset
             : throw Discontinued();
 

@@ -18,15 +18,9 @@ internal sealed class SourceCalls(HostPort node, ClusterClientOptions login, Tim
     /// <summary>Why the last call failed.</summary>
     public string Failure { get; private set; } = "";
 
-    /// <summary>A field of a reply to INFO; empty if it is missing.</summary>
-    public static string Field(RespReply info, string name) =>
-        Array.Find((info.Text ?? "").Split("\r\n"), line => line.StartsWith(name + ":", StringComparison.Ordinal))
-            ?[(name.Length + 1)..] ?? "";
-
     /// <summary>The slots that a reply to CLUSTER NODES gives the node itself, and any that are moving.</summary>
-    public static string OwnSlots(RespReply nodes) => string.Join(' ', (nodes.Text ?? "").Split('\n')
-        .Select(line => line.TrimEnd().Split(' '))
-        .FirstOrDefault(words => words is [_, _, var flags, ..] && flags.Split(',').Contains("myself"))?.Skip(8) ?? []);
+    public static string OwnSlots(RespReply nodes) => string.Join(' ', NodeList.Read(nodes.Text ?? "", default)
+        .Where(line => line.IsMyself).SelectMany(line => line.Ranges.Select(range => $"{range}").Concat(line.Marks)));
 
     /// <summary>The failure for an error that a node of the source answered, or for a connection that failed.</summary>
     public static CliFailure Explain(HostPort node, string error)
@@ -77,7 +71,7 @@ internal sealed class SourceCalls(HostPort node, ClusterClientOptions login, Tim
     public async Task<List<(HostPort Node, bool[]? Slots)>> FindPrimariesAsync(CancellationToken cancellation)
     {
         var info = await CallAsync(new("INFO", "cluster"), cancellation);
-        var reply = Field(info, "cluster_enabled") == "1" ? await CallAsync(new("CLUSTER", "SLOTS"), cancellation)
+        var reply = info.Field("cluster_enabled") == "1" ? await CallAsync(new("CLUSTER", "SLOTS"), cancellation)
             : info;
         return reply.IsError ? throw new ImportStopped(Explain(node, reply.Text!))
             : ReferenceEquals(reply, info) ? [(node, null)]

@@ -1,8 +1,8 @@
 using System.Text;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;

@@ -5,6 +5,7 @@ using Trefoil.Cli.Local;
 using Trefoil.Cluster.Failover.Clusters;
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 using Xunit;
 
 namespace Trefoil.Cluster.Failover.Network;
@@ -108,7 +109,7 @@ internal sealed class NetworkCluster : IFailoverCluster
 
     private async Task FormAsync(string? mode)
     {
-        var shares = SlotShares.Even(_plan.Primaries);
+        var shares = Shares.Even(_plan.Primaries);
         for (var node = 1; node <= _plan.Primaries; node++)
         {
             Ok(this.Say(node, "CLUSTER", "ADDSLOTSRANGE", Text(shares[node - 1].First), Text(shares[node - 1].Last)));

@@ -1,8 +1,8 @@
 using Spectre.Console;
 using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Planning;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Cli.Progress;
+using Trefoil.Sharding.Planning;
 using Trefoil.Unit.Client;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -47,11 +47,13 @@ public sealed class CallsTests
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.Yes, Interactive = InteractionSupport.Yes, Out = new AnsiConsoleOutput(written) });
         console.Profile.Width = 80;
 
-        await new BarDisplay(console).RunAsync(Whole(), [new Move(Id(1), Id(2), SlotRanges.Read("0-99").Ranges!)], progressed =>
+        var display = new ProgressDisplay(TextWriter.Null, console, TimeProvider.System);
+        await display.RunAsync(() =>
         {
+            var progressed = MoveProgress.ShowOn(display, Whole(), [new Move(Id(1), Id(2), SlotRanges.Read("0-99").Ranges!)]);
             progressed(new MoveProgress(0, 50, 0, 1024, "copying"));
             progressed(new MoveProgress(0, 100, 100, 2048, "success"));
-            return Task.CompletedTask;
+            return Task.FromResult(true);
         });
 
         var last = written.ToString().Split('\n').Last(line => line.Contains("10.0.0.1:6379 to 10.0.0.2:6379", StringComparison.Ordinal));

@@ -1,7 +1,7 @@
 using System.Text;
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Resp;
 using Xunit;

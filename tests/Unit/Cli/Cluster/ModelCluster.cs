@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using Trefoil.Cli.Cluster;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 using Trefoil.Unit.Client;
 using Xunit;
 

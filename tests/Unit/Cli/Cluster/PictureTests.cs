@@ -1,5 +1,7 @@
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Snapshots;
+using Trefoil.Client;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 using Trefoil.Wire.Resp;
 using Xunit;
 using static Trefoil.Unit.Cli.Cluster.Pictures;
@@ -15,14 +17,14 @@ public sealed class PictureTests
     [InlineData("id ::1:7000@17000 master - 0 0 1 connected 1 [2->-def] [3-<-def]", "::1", 7000, "1")]
     public void A_line_of_cluster_nodes_is_read(string line, string host, int port, string slots)
     {
-        var read = Assert.Single(NodeLine.ReadAll(line + "\r\n", new HostPort("asked", 1)));
+        var read = Assert.Single(NodeList.Read(line + "\r\n", new HostPort("asked", 1)));
 
         Assert.Equal((new HostPort(host, port), slots), (read.Address, SlotRanges.Show(read.Ranges)));
         Assert.Equal(line.Split(' ').Count(word => word.StartsWith('[')), read.Marks.Count);
     }
 
     [Fact]
-    public void What_is_no_line_is_left_out() => Assert.Empty(NodeLine.ReadAll("vars currentEpoch 6\nid noaddress master - 0 0 1 connected\n", Address(1)));
+    public void What_is_no_line_is_left_out() => Assert.Empty(NodeList.Read("vars currentEpoch 6\nid noaddress master - 0 0 1 connected\n", Address(1)));
 
     [Fact]
     public void The_node_with_the_newest_topology_tells_the_story()

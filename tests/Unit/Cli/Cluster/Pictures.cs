@@ -1,5 +1,7 @@
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Admin.Snapshots;
+using Trefoil.Client;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Unit.Cli.Cluster;
 
@@ -55,7 +57,7 @@ internal static class Pictures
     private static NodeReport Report(int node, string[] lines)
     {
         var mine = string.Join('\n', lines.Select((line, i) => i + 1 == node ? line.Replace(" master", " myself,master").Replace(" slave", " myself,slave") : line));
-        var nodes = NodeLine.ReadAll(mine, Address(node));
+        var nodes = NodeList.Read(mine, Address(node));
         var set = nodes.Where(line => line.Id == Id(node) || line.PrimaryId == Id(node)).Select(line => line.Id);
         return new NodeReport(
             Address(node), 1000 * node, nodes,

@@ -1,10 +1,9 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Cli.Cluster.Moving;
-using Trefoil.Cli.Cluster.Planning;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 using Xunit;
 
 namespace Trefoil.Unit.Cli.Cluster;

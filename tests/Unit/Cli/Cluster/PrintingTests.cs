@@ -1,7 +1,7 @@
-using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
+using Trefoil.Sharding.Planning;
 using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Cli.Cluster.Pictures;

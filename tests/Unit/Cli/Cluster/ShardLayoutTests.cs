@@ -1,6 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.Cli.Cluster.Planning;
+using Trefoil.Sharding.Planning;
 using Xunit;
 
 namespace Trefoil.Unit.Cli.Cluster;

@@ -1,8 +1,8 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 using Xunit;
 
 namespace Trefoil.Unit.Cli.Cluster;

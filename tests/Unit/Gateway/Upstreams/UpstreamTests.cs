@@ -36,18 +36,6 @@ public sealed class UpstreamTests
     }
 
     [Fact]
-    public void Pauses_are_anywhere_below_a_limit_that_doubles()
-    {
-        var random = new Prng(1);
-        foreach (var (failures, limit) in new[] { (1, 20), (2, 40), (3, 80), (10, 500), (1000, 500) })
-        {
-            var pauses = Enumerable.Range(0, 1000).Select(_ => BackOff.After(failures, random).TotalMilliseconds).ToList();
-            Assert.All(pauses, pause => Assert.InRange(pause, 0, limit));
-            Assert.True(pauses.Min() < limit * 0.1 && pauses.Max() > limit * 0.9, $"{pauses.Min()}..{pauses.Max()} of {limit}");
-        }
-    }
-
-    [Fact]
     public void The_95th_percentile_is_that_of_the_last_seconds()
     {
         var times = new AnswerTimes();

@@ -1,4 +1,4 @@
-using Trefoil.Node.Overview.Checking;
+using Trefoil.Admin.Checks;
 using Trefoil.Sharding;
 using Xunit;
 using static Trefoil.Unit.Sharding.Cluster;

@@ -1,6 +1,7 @@
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
+using Trefoil.Client;
 using Trefoil.Node.Overview;
-using Trefoil.Node.Overview.Checking;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;

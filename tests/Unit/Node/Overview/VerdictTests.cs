@@ -1,6 +1,6 @@
+using Trefoil.Admin.Snapshots;
 using Trefoil.Node.Observability;
 using Trefoil.Node.Overview;
-using Trefoil.Node.Overview.Picture;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Xunit;

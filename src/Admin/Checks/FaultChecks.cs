@@ -1,0 +1,36 @@
+using Trefoil.Admin.Snapshots;
+
+namespace Trefoil.Admin.Checks;
+
+/// <summary>Faults of nodes that are running: hung disks and broken links. Pure.</summary>
+internal static class FaultChecks
+{
+    public const string LinkDown = "link-down";
+
+    public static IEnumerable<Finding> Of(ClusterView view)
+    {
+        foreach (var member in view.Members.Where(member => member.Stall is not null))
+        {
+            yield return new Finding(
+                Severity.Error, "disk-stalled", $"{member.Address}: {member.Stall}.",
+                "Check that machine's disk and its kernel log. The node rejoins by itself when the disk answers.");
+        }
+
+        // A machine that is off cannot be reached either, and has a finding of its own.
+        var running = view.Members.Where(member => member.Report is not null || member.Health == "silent").ToList();
+        foreach (var (index, one) in running.Index())
+        {
+            foreach (var other in running.Skip(index + 1).Where(other => Misses(one, other) || Misses(other, one)))
+            {
+                var (from, to) = Misses(one, other) ? (one, other) : (other, one);
+                yield return new Finding(
+                    Severity.Error, LinkDown,
+                    Misses(to, from) ? $"{from.Address} and {to.Address} cannot reach each other."
+                        : $"{from.Address} cannot reach {to.Address}.",
+                    "Check the network and the firewalls between these two machines, in both directions.");
+            }
+        }
+    }
+
+    private static bool Misses(MemberView from, MemberView to) => from.CutOffFrom.Contains(to.Id);
+}

@@ -1,0 +1,45 @@
+using Trefoil.Admin.Snapshots;
+using Trefoil.Sharding;
+
+namespace Trefoil.Admin.Checks;
+
+/// <summary>Findings about claims, points, damaged stores and restores. Pure.</summary>
+internal static class ModelChecks
+{
+    public static IEnumerable<Finding> Of(ClusterView view)
+    {
+        foreach (var member in view.Members.Where(member => member.Damage is not null))
+        {
+            yield return new Finding(Severity.Error, "store-damaged", $"{member.Address}: {member.Damage}");
+        }
+
+        if (view.Topology?.SettingOf(PortableSettings.RestoreKey) is not null)
+        {
+            yield return new Finding(
+                Severity.Warning, "restore-unfinished", "A restore was begun and has not ended, so data may be missing.",
+                "If it is no longer running, repeat the same `trefoil backup restore` command.");
+        }
+
+        var isAllUp = view.Members.All(member => member.Report is not null);
+        foreach (var model in view.Models)
+        {
+            if (model.Unavailable > 0)
+            {
+                yield return new Finding(
+                    Severity.Error, $"{model.Name}-unavailable",
+                    $"{model.Unavailable} of {model.Copies.Count} ranges of {model.Name} have no copy on a running node.",
+                    "Start the nodes that are down. Forgetting them loses data that has no other copy.");
+            }
+
+            if (model.UnderReplicated > 0)
+            {
+                // While new owners catch up, two copies already survive the loss of a node.
+                yield return new Finding(
+                    isAllUp && model.Copies.Min() > 1 ? Severity.Note : Severity.Warning, $"{model.Name}-under-replicated",
+                    $"{model.UnderReplicated} of {model.Copies.Count} ranges of {model.Name} have fewer than "
+                    + $"{model.Wanted} complete copies on running nodes.",
+                    isAllUp ? "The cluster is copying them." : "Start the nodes that are down, or forget them.");
+            }
+        }
+    }
+}

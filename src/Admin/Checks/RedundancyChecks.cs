@@ -1,0 +1,107 @@
+using Trefoil.Admin.Snapshots;
+using Trefoil.ControlPlane;
+
+namespace Trefoil.Admin.Checks;
+
+/// <summary>What the next death would take with it. Pure.</summary>
+internal static class RedundancyChecks
+{
+    /// <summary>Percent from its even share at which a primary is called uneven.</summary>
+    private const double Uneven = 10;
+
+    private const string StartAnother = "Add a node with `trefoil start --seeds`.";
+
+    public static IEnumerable<Finding> Of(ClusterView view) =>
+        Replicas(view).Concat(Zones(view)).Concat(Voters(view)).Concat(view.IsManaged ? Managed(view) : Balance(view))
+            .Concat(Draining(view));
+
+    private static IEnumerable<Finding> Managed(ClusterView view)
+    {
+        if (view.Members.Count == 2)
+        {
+            yield return new Finding(
+                Severity.Warning, "two-nodes", "Two nodes have one Raft voter: without it, neither serves keys.", StartAnother);
+        }
+    }
+
+    private static IEnumerable<Finding> Draining(ClusterView view)
+    {
+        foreach (var member in view.Members.Where(view.IsDraining))
+        {
+            yield return new Finding(
+                Severity.Note, "draining", $"{member.Address} is being drained.",
+                $"`trefoil cluster drain {member.Address}` waits for the drain; --cancel stops it.");
+        }
+    }
+
+    private static IEnumerable<Finding> Replicas(ClusterView view)
+    {
+        var alone = view.Primaries.Where(primary => primary.SlotCount > 0 && !view.ReplicasOf(primary).Any()).ToList();
+        if (alone.Count > 0)
+        {
+            yield return new Finding(
+                Severity.Warning, "no-replica", $"{Say.Some(alone.Count, "primary has", "primaries have")} no replica: {string.Join(", ", alone.Select(primary => primary.Address))}.",
+                "If it dies, its slots are down until it returns. "
+                + (view.IsManaged ? StartAnother
+                    : view.Best.Voters.Count == 0 ? "A static cluster does not replicate keys."
+                    : "`trefoil cluster add host:port --replica-of NODE` adds one."));
+        }
+
+        foreach (var replica in view.Members.Where(member => !member.IsPrimary && !member.Line.IsDead && !view.Counts(member) && !view.IsSpare(member)))
+        {
+            yield return new Finding(
+                Severity.Warning, "replica-behind", $"{replica.Address} has not caught up with {view.NameOf(replica.PrimaryId)}: it cannot take over yet.");
+        }
+    }
+
+    private static IEnumerable<Finding> Zones(ClusterView view)
+    {
+        foreach (var primary in view.Primaries)
+        {
+            var zones = view.ReplicasOf(primary).Prepend(primary).Where(member => member.Zone.Length > 0 && !view.IsSpare(member))
+                .GroupBy(member => member.Zone, StringComparer.Ordinal).Where(group => group.Count() > 1);
+            foreach (var zone in zones)
+            {
+                yield return new Finding(
+                    Severity.Warning, "same-zone", $"{string.Join(" and ", zone.Select(member => member.Address))} share a shard and are in the same zone, {zone.Key}.",
+                    "Losing that zone would lose several copies: "
+                    + (view.IsManaged ? "add a node in another zone." : "let one of them replicate another primary (CLUSTER REPLICATE)."));
+            }
+        }
+    }
+
+    private static IEnumerable<Finding> Voters(ClusterView view)
+    {
+        var voters = view.Best.Voters;
+        if (voters.Count == 0)
+        {
+            yield break;
+        }
+
+        var away = voters.Where(id => view.Find(id) is not { Health: "ok" }).ToList();
+        if (away.Count > 0)
+        {
+            yield return new Finding(
+                Severity.Warning, "voters-away", $"{away.Count} of {voters.Count} voters are unreachable: {string.Join(", ", away.Select(view.NameOf))}.",
+                "Topology changes and failovers need a majority of them.");
+        }
+        else if (voters.Count < VoterController.TargetCount(view.Members.Count))
+        {
+            yield return new Finding(
+                Severity.Warning, "few-voters", $"{voters.Count} of {VoterController.TargetCount(view.Members.Count)} voters are in place.", "The cluster adds the rest automatically.");
+        }
+    }
+
+    private static IEnumerable<Finding> Balance(ClusterView view)
+    {
+        var primaries = view.Primaries.ToList();
+        var ideal = (double)view.AssignedSlots / Math.Max(1, primaries.Count);
+        var uneven = primaries.Where(primary => Math.Abs(primary.SlotCount - ideal) > Math.Max(1, ideal * Uneven / 100)).ToList();
+        if (primaries.Count > 1 && uneven.Count > 0 && !view.IsStandalone)
+        {
+            yield return new Finding(
+                Severity.Note, "uneven", $"The primaries own between {primaries.Min(primary => primary.SlotCount)} and {Say.Slots(primaries.Max(primary => primary.SlotCount))}.",
+                "Run `trefoil cluster rebalance`.");
+        }
+    }
+}

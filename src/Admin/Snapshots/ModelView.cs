@@ -1,0 +1,30 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+
+namespace Trefoil.Admin.Snapshots;
+
+/// <summary>How well claims or points are replicated at one moment. Pure.</summary>
+/// <param name="Name">claims or points.</param>
+/// <param name="Wanted">The copies that each range should have.</param>
+/// <param name="Copies">For each range, its complete copies on nodes that are up.</param>
+internal sealed record ModelView(string Name, int Wanted, IReadOnlyList<int> Copies)
+{
+    public int Unavailable => Copies.Count(copies => copies == 0);
+
+    public int UnderReplicated => Copies.Count(copies => copies > 0 && copies < Wanted);
+
+    /// <summary>The models that have ranges in this cluster.</summary>
+    public static IReadOnlyList<ModelView> Of(Topology topology, Func<NodeId, bool> isUp) =>
+    [
+        .. from kind in Enum.GetValues<RangeKind>()
+           where topology.MapOf(kind).ShardCount > 0
+           let staying = topology.Nodes.Count(node => node.Keeps(kind) && !topology.IsDraining(node.Id))
+           select new ModelView(
+               NameOf(kind),
+               Math.Min(staying, RangeSettings.Of(topology, kind).Replicas ?? RangeSettings.UsualReplicas),
+               [.. topology.MapOf(kind).Ranges.Select(range => range.Owners.Count(own => own.IsServing && isUp(own.Node)))]),
+    ];
+
+    public static string NameOf(RangeKind kind) => kind == RangeKind.Assertions ? "claims" : "points";
+}

@@ -1,0 +1,110 @@
+using System.Globalization;
+using Trefoil.Client;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
+using Trefoil.Sharding.Routing;
+using Trefoil.Wire.Resp;
+
+namespace Trefoil.Admin.Snapshots;
+
+/// <summary>Everything one node said, asked in one round trip.</summary>
+/// <param name="Asked">Where it was asked.</param>
+/// <param name="Keys">In all databases, by INFO: a primary without a lease would hold back its reply to DBSIZE.</param>
+/// <param name="Nodes">Its CLUSTER NODES.</param>
+/// <param name="Cluster">Fields of CLUSTER INFO.</param>
+/// <param name="Info">Fields of the sections of INFO that were asked for; their names differ between sections.</param>
+/// <param name="Migrations">Null if it knows no such command.</param>
+internal sealed record NodeReport(
+    HostPort Asked, long Keys, IReadOnlyList<NodeLine> Nodes, IReadOnlyDictionary<string, string> Cluster,
+    IReadOnlyDictionary<string, string> Info, IReadOnlyList<MigrationRow>? Migrations)
+{
+    /// <summary>What is sent, in the order in which <see cref="Read"/> wants the replies.</summary>
+    public static IReadOnlyList<string[]> Questions { get; } =
+    [
+        ["CLUSTER", "NODES"], ["CLUSTER", "INFO"],
+        ["INFO", "server", "memory", "replication", "cluster", "raft", "keyspace"], ["CLUSTER", "GETSLOTMIGRATIONS"],
+    ];
+
+    /// <summary>Its own line.</summary>
+    public NodeLine Self => Nodes.First(line => line.IsMyself);
+
+    public string Id => Self.Id;
+
+    /// <summary>Grows with every agreed change of the topology; 0 if it does not say.</summary>
+    public long TopologyVersion => Info.Number("topology_version");
+
+    public string Zone => Info.GetValueOrDefault("cluster_zone", "");
+
+    public ShardStates ShardStates { get; } =
+        ShardStates.Parse(Info.GetValueOrDefault(ShardStates.Key, "")) ?? ShardStates.None;
+
+    public string Version => Info.GetValueOrDefault("trefoil_version") ?? Info.GetValueOrDefault("redis_version", "");
+
+    /// <summary>Null for releases before 0.3.0, as is <see cref="MaxLevel"/>.</summary>
+    public string? Commit => Info.GetValueOrDefault(Build.CommitField);
+
+    public int? MaxLevel =>
+        int.TryParse(Info.GetValueOrDefault(Build.LevelField), CultureInfo.InvariantCulture, out var level) ? level : null;
+
+    public bool IsClusterOk => Cluster.GetValueOrDefault("cluster_state") == "ok";
+
+    public bool IsManaged => Info.GetValueOrDefault("cluster_placement") == "auto";
+
+    /// <summary>The databases other than 0 that hold keys.</summary>
+    public IReadOnlyList<int> OtherDatabases => [.. OtherDatabasesIn(Info).Select(database => database.Index)];
+
+    /// <summary>Replicas that a managed cluster keeps out of their replica set.</summary>
+    public IReadOnlyList<string> Standbys => List("cluster_standbys");
+
+    public IReadOnlyList<string> Draining => List("cluster_draining");
+
+    public int KnownNodes => (int)Cluster.Number("cluster_known_nodes");
+
+    /// <summary>Ids of the members of its shard that count and can be promoted, itself included; empty if it does not say.</summary>
+    public IReadOnlyList<string> ReplicaSet => List("replica_set");
+
+    public IReadOnlyList<string> Voters => List("raft_voters");
+
+    public string RaftLeader => Info.GetValueOrDefault("raft_leader", "");
+
+    public long Offset => Info.Number("master_repl_offset");
+
+    public long UptimeSeconds => Info.Number("uptime_in_seconds");
+
+    public long MemoryBytes => Info.Number("used_memory");
+
+    /// <summary>A replica that follows its primary, and no copy of the data is on its way to it.</summary>
+    public bool IsSynced => Info.GetValueOrDefault("master_link_status") == "up" && Info.GetValueOrDefault("master_sync_in_progress", "0") == "0";
+
+    /// <summary>Who owns what, in a form that two nodes can be compared by.</summary>
+    public string Signature => string.Join('|', Nodes.Where(line => line.Ranges.Count > 0).OrderBy(line => line.Id, StringComparer.Ordinal)
+        .Select(line => $"{line.Id}:{SlotRanges.Show(line.Ranges)}"));
+
+    /// <summary>Composes the replies to <see cref="Questions"/>; the text says what is wrong with them.</summary>
+    public static (NodeReport? Report, string? Problem) Read(HostPort asked, IReadOnlyList<RespReply> replies)
+    {
+        if (replies.Take(replies.Count - 1).FirstOrDefault(reply => reply.IsError) is { } error)
+        {
+            return (null, error.Text);
+        }
+
+        var nodes = NodeList.Read(replies[0].Text ?? "", asked);
+        var info = InfoFields.Read(replies[2].Text);
+        var keys = KeysIn(info.GetValueOrDefault("db0", "")) + OtherDatabasesIn(info).Sum(database => database.Keys);
+        return nodes.Count(line => line.IsMyself) != 1
+            ? (null, "its CLUSTER NODES has no line about itself")
+            : (new NodeReport(
+                asked, keys, nodes, InfoFields.Read(replies[1].Text), info, MigrationRow.ReadAll(replies[3])), null);
+    }
+
+    private static IEnumerable<(int Index, long Keys)> OtherDatabasesIn(IReadOnlyDictionary<string, string> info) =>
+        Enumerable.Range(1, StandaloneRules.Databases - 1)
+            .Select(index => (Index: index, Keys: KeysIn(info.GetValueOrDefault($"db{index}", ""))))
+            .Where(database => database.Keys > 0);
+
+    private static long KeysIn(string database) => database.Split('=', ',') is ["keys", var count, ..]
+        && long.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var keys) ? keys : 0;
+
+    private string[] List(string name) => Info.GetValueOrDefault(name, "").Split(',', StringSplitOptions.RemoveEmptyEntries);
+}
