@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Trefoil.Assertions.Learning;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;

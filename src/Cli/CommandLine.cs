@@ -11,6 +11,7 @@ using Trefoil.Cli.Gateway;
 using Trefoil.Cli.Keys;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Local;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Serve;
 using Trefoil.Cli.Simulate;
 using Trefoil.Cli.TimeSeries;
@@ -106,33 +107,6 @@ internal static class CommandLine
         root.Options.OfType<HelpOption>().Single().Action = new HelpAction { MaxWidth = HelpWidth };
         return root;
     }
-
-    /// <summary>Lets a command's work end in a failure or null, and turns that into text on stderr and an exit code.</summary>
-    public static void Does(this Command command, Func<ParseResult, CancellationToken, Task<CliFailure?>> work) =>
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            CliFailure? failure;
-            try
-            {
-                failure = await work(parsed, cancellation);
-            }
-            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-            {
-                failure = CliFailure.Failed("interrupted.");
-            }
-
-            if (failure is null or { IsReported: true })
-            {
-                return failure?.ExitCode ?? ExitCodes.Ok;
-            }
-
-            if (failure.Message.Length > 0)
-            {
-                await parsed.InvocationConfiguration.Error.WriteLineAsync("trefoil: " + failure.Message);
-            }
-
-            return failure.ExitCode;
-        });
 
     private sealed record Verb(string Name, Func<Command> Build);
 

@@ -8,5 +8,5 @@ if (OperatingSystem.IsWindows() && args is not [ChildNode.Flag, ..])
 }
 
 return args is [ChildNode.Flag, var pidFile, var log, .. var command]
-    ? await ChildNode.RunAsync(pidFile, log, command)
+    ? await ChildNode.RunAsync(pidFile, log, stop => CommandLine.RunUntilAsync(command, Console.Out, Console.Error, stop))
     : await CommandLine.RunAsync(args, Console.Out, Console.Error);

@@ -1,6 +1,7 @@
 using Trefoil.Gateway;
 using Trefoil.Gateway.Http;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Context;
 
 namespace Trefoil.Node;
 

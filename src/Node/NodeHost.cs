@@ -4,9 +4,11 @@ using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Assertions;
-using Trefoil.Node.Clocks;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Context;
+using Trefoil.Node.Keys;
+using Trefoil.Node.Lifetime;
 using Trefoil.Node.Overview;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Security;
@@ -239,7 +241,7 @@ public sealed class NodeHost : IAsyncDisposable
     {
         node.Status.Disk.Changed += _ => node.Status.FollowDisk();
         node.Status.Disk.Start((FileDisk)node.Disk, node.Config.DataDir, Timing.DiskStall(node.Config), node.Log);
-        node.Stops.Push(Stop(node.Status.Disk.Dispose));
+        node.Stops.Push(Shutdown.Step(node.Status.Disk.Dispose));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
         if ((failure ??= await StartCoreAsync(node, cancellation)) is not null)
         {
@@ -310,25 +312,6 @@ public sealed class NodeHost : IAsyncDisposable
         : !IPAddress.TryParse(config.Bind, out _) ? BindIs(config.Bind)
         : NameRules.ClusterName(config.ClusterName) ?? NameRules.Host("announce_host", config.Announced)
             ?? NameRules.Hostname("announce_hostname", config.AnnounceHostname) ?? NameRules.Zone(config.Zone);
-
-    /// <summary>After a failed write or sync nobody knows what the disk holds: nothing more may be acknowledged.</summary>
-    internal static void StopAtOnce(ILogger log, Exception error)
-    {
-        if (error is UnknownFormat)
-        {
-            NodeLog.Unsupported(log, error.Message);
-            Environment.FailFast($"trefoil: {error.Message}");
-        }
-
-        NodeLog.DiskFailed(log, error.Message);
-        Environment.FailFast($"trefoil: disk failure: {error.Message}");
-    }
-
-    internal static Func<ValueTask> Stop(Action action) => () =>
-    {
-        action();
-        return ValueTask.CompletedTask;
-    };
 
     private static string At(NodeConfig config, int port) => new HostPort(config.Bind, port).ToString();
 }

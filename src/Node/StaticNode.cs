@@ -6,6 +6,8 @@ using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Security;
@@ -48,7 +50,7 @@ internal static class StaticNode
             return (null, failure);
         }
 
-        stops.Push(NodeHost.Stop(directory.Dispose));
+        stops.Push(Shutdown.Step(directory.Dispose));
         NodeLog.Starting(log, Build.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         var source = new StaticClusterSource(map.Self.Record.Id, map.Topology) { File = map };
@@ -80,7 +82,7 @@ internal static class StaticNode
             return (null, StartFailure.Failed(problem!));
         }
 
-        node.Stops.Push(NodeHost.Stop(transport.Dispose));
+        node.Stops.Push(Shutdown.Step(transport.Dispose));
         transport.DescriptorCeiling = Descriptors.PeerCeiling;
         return (transport, null);
     }

@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 

@@ -5,6 +5,7 @@ using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 

@@ -2,6 +2,7 @@ using Trefoil.Consensus;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 

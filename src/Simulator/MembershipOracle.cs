@@ -1,5 +1,6 @@
 using Trefoil.Membership;
 using Trefoil.Primitives;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 

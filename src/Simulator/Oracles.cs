@@ -2,8 +2,7 @@ using Trefoil.Consensus;
 using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Simulator.Ranges;
-using Trefoil.Simulator.Shards;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 

@@ -1,15 +1,8 @@
 using Trefoil.KeyValue.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Simulator.Claims;
 using Trefoil.Simulator.Clients;
-using Trefoil.Simulator.Lifecycles;
-using Trefoil.Simulator.Planting;
-using Trefoil.Simulator.Points;
-using Trefoil.Simulator.Ranges;
-using Trefoil.Simulator.Shards;
-using Trefoil.Simulator.Slots;
-using Trefoil.Simulator.Standalone;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 

@@ -1,7 +1,3 @@
-using Trefoil.Simulator.Planting;
-using Trefoil.Simulator.Scenarios;
-using Trefoil.Simulator.Slots;
-
 namespace Trefoil.Simulator;
 
 /// <summary>What to simulate. Immutable; everything that is not given is drawn from the seed.</summary>

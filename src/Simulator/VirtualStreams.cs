@@ -1,4 +1,5 @@
 using Trefoil.Membership;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Http;

@@ -1,4 +1,3 @@
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;

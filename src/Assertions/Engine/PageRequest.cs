@@ -1,4 +1,3 @@
-using Trefoil.Assertions.Learning;
 using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Engine;

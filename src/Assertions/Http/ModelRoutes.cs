@@ -3,6 +3,7 @@ using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Learning;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Reliability;
+using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Http;
 

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc.Messages;

@@ -1,5 +1,4 @@
 using Trefoil.Assertions.Engine;
-using Trefoil.Assertions.Http;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Rpc;

@@ -1,5 +1,4 @@
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc.Messages;

@@ -1,5 +1,4 @@
 using Trefoil.Assertions.Records;
-using Trefoil.Assertions.Rpc;
 using Trefoil.Replication.Merkle;
 using Trefoil.Storage.Ordered;
 

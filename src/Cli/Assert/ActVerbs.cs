@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Trefoil.Assertions.Model;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 

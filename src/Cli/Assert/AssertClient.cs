@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Assert;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Trefoil.Assertions.Model;
-using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 

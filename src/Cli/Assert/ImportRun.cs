@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Trefoil.Assertions.Model;
 using Trefoil.Cli.Input;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 

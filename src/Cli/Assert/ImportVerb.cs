@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using Trefoil.Assertions.Model;
-using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Input;
+using Trefoil.Cli.Output;
 using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.Assert;

@@ -1,3 +1,4 @@
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 
 namespace Trefoil.Cli.Assert;

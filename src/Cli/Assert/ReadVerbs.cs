@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using System.Text;
 using Trefoil.Assertions.Model;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 
 namespace Trefoil.Cli.Assert;

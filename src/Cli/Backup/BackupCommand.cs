@@ -1,8 +1,9 @@
 using System.CommandLine;
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Runs;
-using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Local;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Backup;
 

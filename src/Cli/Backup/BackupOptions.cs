@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Trefoil.Backup.Runs;
+using Trefoil.Cli.Output;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.TimeSeries.InfluxQl;
 

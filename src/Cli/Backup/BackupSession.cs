@@ -3,9 +3,8 @@ using Spectre.Console;
 using Trefoil.Backup;
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Stores;
-using Trefoil.Cli.Assert;
-using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Progress;
 
 namespace Trefoil.Cli.Backup;

@@ -5,6 +5,8 @@ using Trefoil.Backup.Points;
 using Trefoil.Backup.Runs;
 using Trefoil.Backup.Settings;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Backup;
 

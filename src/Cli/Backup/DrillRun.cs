@@ -3,8 +3,10 @@ using Trefoil.Admin.Snapshots;
 using Trefoil.Backup;
 using Trefoil.Backup.Runs;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Demo;
 using Trefoil.Cli.Local;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

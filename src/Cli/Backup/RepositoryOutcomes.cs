@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Backup.Repository;
-using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Backup;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Runs;
-using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Backup;
 

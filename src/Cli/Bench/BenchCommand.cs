@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Assert;
-using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Bench;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Bench;
 

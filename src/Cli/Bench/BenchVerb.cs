@@ -1,4 +1,5 @@
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Bench;
 

@@ -1,5 +1,7 @@
 using System.Text;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Bench;
 

@@ -1,4 +1,5 @@
-using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 
 namespace Trefoil.Cli.Bench;

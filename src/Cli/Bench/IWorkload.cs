@@ -1,3 +1,5 @@
+using Trefoil.Cli.Output;
+
 namespace Trefoil.Cli.Bench;
 
 /// <summary>The requests of one data model, all on data that belongs to this run.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;

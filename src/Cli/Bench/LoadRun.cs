@@ -1,3 +1,5 @@
+using Trefoil.Cli.Connections;
+
 namespace Trefoil.Cli.Bench;
 
 /// <summary>Drives one workload with the plan's clients and measures it.</summary>

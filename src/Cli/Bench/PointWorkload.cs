@@ -1,5 +1,6 @@
 using System.Text;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.TimeSeries;
 
 namespace Trefoil.Cli.Bench;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Security;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Trefoil.Cli.Cluster.Verbs;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Recover;
 
 namespace Trefoil.Cli.Cluster;

@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster;

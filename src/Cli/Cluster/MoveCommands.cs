@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Trefoil.Cli.Cluster.Moving;
+using Trefoil.Cli.Cluster.Sessions;
 using Trefoil.Cli.Cluster.Verbs;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Planning;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Local;
 
 namespace Trefoil.Cli.Demo;

@@ -1,4 +1,5 @@
 using Trefoil.Cli.Local;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Demo;
 

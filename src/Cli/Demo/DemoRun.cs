@@ -1,5 +1,7 @@
 using System.Globalization;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Local;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 
 namespace Trefoil.Cli.Demo;

@@ -1,3 +1,4 @@
+using Trefoil.Cli.Connections;
 using Trefoil.Client;
 using Trefoil.Primitives;
 

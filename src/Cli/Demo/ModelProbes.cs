@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Local;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.TimeSeries;
 using Trefoil.Client;
 using Trefoil.Primitives;

@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Demo;
 

@@ -1,3 +1,4 @@
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Primitives;
 

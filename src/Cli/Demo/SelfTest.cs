@@ -1,4 +1,6 @@
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Local;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Sharding;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Serve;
 using Trefoil.Gateway;
 using Trefoil.Node;

@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.Cli.Keys.Import;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 
 namespace Trefoil.Cli.Input;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.RegularExpressions;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 using Trefoil.Wire.LineProtocol;
 

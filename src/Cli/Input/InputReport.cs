@@ -1,6 +1,6 @@
 using Spectre.Console;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Progress;
 
 namespace Trefoil.Cli.Input;

@@ -3,9 +3,10 @@ using System.CommandLine.Parsing;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Keys.Export;
 using Trefoil.Cli.Keys.Import;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Security;
@@ -57,7 +58,7 @@ internal static class KvCommand
             await using var output = OpenOutput(terminal);
             var printer = new ReplyPrinter(format, output, parsed.InvocationConfiguration.Error);
             var given = parsed.GetValue(words) ?? [];
-            await using var link = new ClusterLink(access.Node, options, time) { LearnsNodes = given.Length == 0 };
+            await using var link = new RoamingConnection(access.Node, options, time) { LearnsNodes = given.Length == 0 };
             if (parsed.GetValue(database) is not 0 and var chosen)
             {
                 await link.RememberAsync(new("SELECT", Say.Number(chosen)), cancellation);
@@ -126,7 +127,7 @@ internal static class KvCommand
     }
 
     private static async Task<CliFailure?> OneAsync(
-        KvSession session, ClusterLink link, RespCommand command, CancellationToken cancellation)
+        KvSession session, RoamingConnection link, RespCommand command, CancellationToken cancellation)
     {
         var (error, failure) = await session.RunAsync(command, cancellation);
         return failure ?? (error is null ? null

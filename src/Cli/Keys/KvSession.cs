@@ -1,3 +1,5 @@
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
@@ -6,7 +8,7 @@ namespace Trefoil.Cli.Keys;
 
 /// <summary>Runs a user's commands on whichever node serves them, and prints the replies.</summary>
 /// <remarks>A command is sent again only after a reply that says that it did not run.</remarks>
-internal sealed class KvSession(ClusterLink link, ReplyPrinter printer, TimeProvider time)
+internal sealed class KvSession(RoamingConnection link, ReplyPrinter printer, TimeProvider time)
 {
     private static readonly RedirectPolicy Policy =
         new(RetrySchedule.Every(TimeSpan.FromMilliseconds(200)) with { Immediate = 3, Deadline = Timeouts.Reply })

@@ -1,12 +1,13 @@
 using System.Text;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Keys.Editing;
+using Trefoil.Cli.Output;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys;
 
 /// <summary>The interactive loop of <c>trefoil kv</c>.</summary>
-internal sealed class Repl(KvSession session, ClusterLink link, ReplyPrinter printer)
+internal sealed class Repl(KvSession session, RoamingConnection link, ReplyPrinter printer)
 {
     private const string ClearScreen = "\e[H\e[2J";
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Wire.Resp;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Wire.Resp;
 

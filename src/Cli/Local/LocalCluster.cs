@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Processes;
 using Trefoil.Client;
 using Trefoil.Primitives;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Local;

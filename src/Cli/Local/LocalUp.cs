@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Cli.Output;
 using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Local;

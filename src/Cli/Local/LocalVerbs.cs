@@ -1,5 +1,7 @@
 using System.Globalization;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Local;
 

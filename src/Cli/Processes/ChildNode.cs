@@ -7,7 +7,7 @@ internal static class ChildNode
     public const string Flag = "--child-node";
 
     /// <summary>Detaches from the parent, writes the pid file and runs <paramref name="command"/>.</summary>
-    public static async Task<int> RunAsync(string pidFile, string log, string[] command)
+    public static async Task<int> RunAsync(string pidFile, string log, Func<CancellationToken, Task<int>> command)
     {
         var stop = new CancellationTokenSource(); // Not disposed: a stop request can arrive until the process ends.
         if (OperatingSystem.IsWindows())
@@ -24,6 +24,6 @@ internal static class ChildNode
         PidLock.Acquire(pidFile);
 
         // Console caches its handles, so it must not be used before the redirection.
-        return await CommandLine.RunUntilAsync(command, Console.Out, Console.Error, stop.Token);
+        return await command(stop.Token);
     }
 }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Spectre.Console;
 using Spectre.Console.Rendering;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Progress;
 

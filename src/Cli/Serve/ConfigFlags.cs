@@ -1,5 +1,6 @@
 using System.Collections;
 using System.CommandLine;
+using Trefoil.Cli.Output;
 using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Serve;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Serve;

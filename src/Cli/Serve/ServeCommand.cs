@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Trefoil.Cli.Output;
 using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Serve;

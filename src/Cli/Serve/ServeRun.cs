@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
+using Trefoil.Cli.Output;
 using Trefoil.Node;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Lifetime;
 
 namespace Trefoil.Cli.Serve;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 using Trefoil.Simulator.Linearizability;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 using Trefoil.Simulator.Scenarios;
 

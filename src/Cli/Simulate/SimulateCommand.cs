@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Reflection;
+using Trefoil.Cli.Output;
 using Trefoil.Simulator;
 using Trefoil.Simulator.Planting;
 using Trefoil.Simulator.Scenarios;

@@ -1,4 +1,5 @@
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;

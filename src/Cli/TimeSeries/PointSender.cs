@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Input;
+using Trefoil.Cli.Output;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.Wire.LineProtocol;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.TimeSeries;
 

@@ -2,7 +2,9 @@ using System.CommandLine;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
 using Trefoil.Cli.Cluster.Verbs;
+using Trefoil.Cli.Output;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 

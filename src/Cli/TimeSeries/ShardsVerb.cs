@@ -1,6 +1,7 @@
-using Trefoil.Cli.Cluster;
-using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;

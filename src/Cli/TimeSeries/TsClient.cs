@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.TimeSeries;

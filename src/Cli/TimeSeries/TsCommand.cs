@@ -1,7 +1,8 @@
 using System.CommandLine;
-using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.TimeSeries;
 

@@ -1,8 +1,7 @@
 using System.CommandLine;
-using Trefoil.Cli.Assert;
-using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Input;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.TimeSeries.Csv;
 using Trefoil.Wire.LineProtocol;
 

@@ -1,5 +1,5 @@
 using Spectre.Console;
-using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Output;
 using Trefoil.Node.Overview;
 
 namespace Trefoil.Cli.Top;

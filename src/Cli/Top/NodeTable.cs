@@ -1,5 +1,5 @@
-using Trefoil.Cli.Assert;
-using Trefoil.Node.Observability;
+using Trefoil.Cli.Output;
+using Trefoil.Node.Context;
 using Trefoil.Node.Overview;
 
 namespace Trefoil.Cli.Top;

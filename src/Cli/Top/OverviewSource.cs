@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Node.Overview;
 
 namespace Trefoil.Cli.Top;

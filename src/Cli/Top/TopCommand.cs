@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
-using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Top;
 

@@ -1,5 +1,5 @@
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 using Trefoil.Node.Overview;
 
 namespace Trefoil.Cli.Top;

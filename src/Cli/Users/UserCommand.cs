@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 
 namespace Trefoil.Cli.Users;

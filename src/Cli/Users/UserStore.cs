@@ -1,5 +1,6 @@
-using Trefoil.Cli.Cluster;
-using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 
 namespace Trefoil.Cli.Users;

@@ -1,4 +1,5 @@
 using Trefoil.Http;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Backup;

@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Export;
 using Trefoil.Assertions.Http;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Storage.Ordered;
 

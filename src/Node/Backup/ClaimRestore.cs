@@ -4,6 +4,7 @@ using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Store;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Backup;

@@ -4,6 +4,7 @@ using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

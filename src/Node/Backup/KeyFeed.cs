@@ -2,6 +2,7 @@ using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
+using Trefoil.Node.Context;
 using Trefoil.Storage;
 
 namespace Trefoil.Node.Backup;

@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Trefoil.Assertions.Http;
+using Trefoil.Node.Context;
 
 namespace Trefoil.Node.Backup;
 

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Server;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 

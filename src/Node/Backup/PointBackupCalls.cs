@@ -1,4 +1,5 @@
-using Trefoil.Node.Recovery;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;

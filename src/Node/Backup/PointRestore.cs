@@ -1,3 +1,4 @@
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Export;

@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.Assertions.Http;
 using Trefoil.KeyValue.Server.Admin;
+using Trefoil.Node.Context;
 using Trefoil.Security;
 using Trefoil.Sharding;
 

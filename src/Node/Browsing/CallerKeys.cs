@@ -5,6 +5,7 @@ using Trefoil.Client;
 using Trefoil.Http;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;

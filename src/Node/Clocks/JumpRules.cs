@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Cluster;
+using Trefoil.Node.Lifetime;
 
 namespace Trefoil.Node.Clocks;
 

@@ -1,6 +1,8 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Node.Cluster;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
 

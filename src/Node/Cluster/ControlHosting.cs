@@ -13,7 +13,7 @@ using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Store;
 using Trefoil.Membership;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Replicas;
+using Trefoil.Node.Lifetime;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -77,7 +77,7 @@ internal sealed class ControlHosting(
             return (null, failure);
         }
 
-        stops.Push(NodeHost.Stop(directory.Dispose));
+        stops.Push(Shutdown.Step(directory.Dispose));
         var opened = ControlStore.Open(directory.Disk, config.ClusterName, random);
         if (opened is not ControlOpenResult.Opened { Store: var store, Restore: var restore })
         {
@@ -149,7 +149,7 @@ internal sealed class ControlHosting(
             return StartFailure.Failed(problem!);
         }
 
-        stops.Push(NodeHost.Stop(transport.Dispose));
+        stops.Push(Shutdown.Step(transport.Dispose));
         transport.DescriptorCeiling = Descriptors.PeerCeiling;
         transport.Unreadable = (what, peer) => NodeLog.PeerUnreadable(log, what, peer?.ToString());
         var binding = SwimSockets.Bind(bind, config.SwimPort);
@@ -167,7 +167,7 @@ internal sealed class ControlHosting(
         swim = SwimDriver.Start(
             swimCore, sockets, new SwimDriverConfig { Security = Security.Peers, Unreadable = transport.Unreadable },
             health.Notice, time);
-        stops.Push(NodeHost.Stop(() => swim.Stop(TimeSpan.FromSeconds(1))));
+        stops.Push(Shutdown.Step(() => swim.Stop(TimeSpan.FromSeconds(1))));
         health.Watch(swim);
         HasLeft = id => swim.Snapshot.Members.Any(member => member.Id == id && member.State == MemberState.Left);
         var gossip = new SwimCommands(swim, Source);
@@ -177,7 +177,7 @@ internal sealed class ControlHosting(
         gossip.Join([.. core.Topology.Nodes.Where(node => node.Id != identity.Node).Select(node => SwimAddress(node.Endpoints))]);
         gossip.Expect(core.Topology);
         control.Start();
-        stops.Push(NodeHost.Stop(control.Dispose));
+        stops.Push(Shutdown.Step(control.Dispose));
         (Control, Transport, Departure) = (control, transport, new(Source, control, time));
         Links = new(Source, swim, swimCore.Config.ProbeTimeout, log, time);
         Links.Start();
@@ -232,6 +232,6 @@ internal sealed class ControlHosting(
         },
         Note = (what, detail) => NodeLog.Control(log, what.ToString(), detail),
         Late = late => NodeLog.Late(log, late.TotalMilliseconds),
-        Fatal = error => NodeHost.StopAtOnce(log, error),
+        Fatal = error => Shutdown.AtOnce(log, error),
     };
 }

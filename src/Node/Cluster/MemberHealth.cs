@@ -3,6 +3,7 @@ using Trefoil.ControlPlane;
 using Trefoil.Drivers;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Membership;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Cluster;

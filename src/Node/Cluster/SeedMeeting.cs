@@ -3,6 +3,7 @@ using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
 using Trefoil.Drivers.Control;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage;
@@ -103,7 +104,7 @@ internal sealed class SeedMeeting(
             }
             catch (IOException error)
             {
-                NodeHost.StopAtOnce(log, error);
+                Shutdown.AtOnce(log, error);
             }
 
             source.FoundingVote = decision.Vote;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Lifetime;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 

@@ -3,7 +3,6 @@ using Trefoil.Assertions.Lenses;
 using Trefoil.Http;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
-using Trefoil.Node.Security;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;

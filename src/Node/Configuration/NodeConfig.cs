@@ -6,7 +6,6 @@ using Trefoil.ControlPlane;
 using Trefoil.Gateway.Http;
 using Trefoil.Http;
 using Trefoil.KeyValue.Server.Admin;
-using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding;

@@ -1,5 +1,6 @@
 using Trefoil.Http;
 using Trefoil.KeyValue.Server.Admin;
+using Trefoil.Node.Lifetime;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Configuration;

@@ -1,6 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Context;
 using Trefoil.Node.Overview;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

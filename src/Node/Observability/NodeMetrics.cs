@@ -1,6 +1,7 @@
 using Trefoil.Http;
 using Trefoil.Node.Backup;
-using Trefoil.Node.Recovery;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Sharding;
 
 namespace Trefoil.Node.Observability;

@@ -1,4 +1,6 @@
 using Trefoil.Http;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 
 namespace Trefoil.Node.Observability;
 

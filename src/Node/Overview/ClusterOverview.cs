@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Trefoil.Node.Observability;
+using Trefoil.Node.Context;
 
 namespace Trefoil.Node.Overview;
 

@@ -1,4 +1,6 @@
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Overview;

@@ -1,6 +1,7 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Trefoil.Admin.Snapshots;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;

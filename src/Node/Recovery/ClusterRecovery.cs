@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Trefoil.ControlPlane;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

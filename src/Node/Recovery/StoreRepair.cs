@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.ControlPlane;
 using Trefoil.Node.Cluster;
+using Trefoil.Node.Lifetime;
 using Trefoil.Sharding;
 
 namespace Trefoil.Node.Recovery;

@@ -1,10 +1,12 @@
-using Trefoil.Node.Recovery;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Http;
+using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.Node.TimeSeries;
 

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Context;
 using Trefoil.Node.Hints;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Rpc;

@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Cluster;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding.Routing;
@@ -47,7 +49,7 @@ internal sealed class ShardSyncing(
         var placement = map().Placement;
         var answers = new ShardAnswers(service, placement, clock.Observe);
         var calls = PeerCalls.NewClient(node);
-        stops.Push(NodeHost.Stop(calls.Dispose));
+        stops.Push(Shutdown.Step(calls.Dispose));
         var client = new ShardClient(calls, node.Cluster.Self, placement);
         _askPoints = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request, ended) : AskAsync(peer.Rpc, step.Request, ended);
@@ -87,7 +89,7 @@ internal sealed class ShardSyncing(
     private void WakeOnNewMap(Action wake)
     {
         node.Cluster.TopologyChanged += wake;
-        stops.Push(NodeHost.Stop(() => node.Cluster.TopologyChanged -= wake));
+        stops.Push(Shutdown.Step(() => node.Cluster.TopologyChanged -= wake));
         wake();
     }
 

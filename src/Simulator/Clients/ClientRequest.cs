@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Simulator.Nodes;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Clients;

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Simulator.Standalone;
 
 namespace Trefoil.Simulator.Clients;
 

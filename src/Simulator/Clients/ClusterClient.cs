@@ -1,5 +1,6 @@
 using System.Globalization;
 using Trefoil.Primitives;
+using Trefoil.Simulator.Nodes;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Clients;

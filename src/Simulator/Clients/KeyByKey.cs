@@ -1,6 +1,7 @@
 using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 

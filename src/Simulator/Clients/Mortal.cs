@@ -1,3 +1,4 @@
+using Trefoil.Simulator.Nodes;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Clients;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.Simulator.Nodes;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Clients;

@@ -1,5 +1,5 @@
 using Trefoil.Replication;
-using Trefoil.Simulator.Shards;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 

@@ -1,5 +1,6 @@
 using Trefoil.Consensus;
 using Trefoil.ControlPlane;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 

@@ -1,4 +1,5 @@
 using Trefoil.ControlPlane;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 

@@ -1,3 +1,4 @@
+using Trefoil.Simulator.Nodes;
 using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Planting;

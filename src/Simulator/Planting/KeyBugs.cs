@@ -3,6 +3,7 @@ using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
 using Trefoil.Replication;
 using Trefoil.Sharding;
+using Trefoil.Simulator.Nodes;
 using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Planting;

@@ -1,6 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.Membership;
 using Trefoil.Primitives;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 

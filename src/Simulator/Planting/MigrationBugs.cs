@@ -1,5 +1,5 @@
 using Trefoil.Migration;
-using Trefoil.Simulator.Slots;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 

@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
+using Trefoil.Simulator.Nodes;
 using Trefoil.Storage;
 using Trefoil.TimeSeries.Sync;
 

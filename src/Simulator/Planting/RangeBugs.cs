@@ -1,5 +1,6 @@
 using Trefoil.ControlPlane;
 using Trefoil.Sharding;
+using Trefoil.Simulator.Nodes;
 using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Planting;

@@ -2,6 +2,7 @@ using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
+using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 

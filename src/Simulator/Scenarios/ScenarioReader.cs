@@ -1,5 +1,5 @@
 using Trefoil.Primitives;
-using Trefoil.Simulator.Lifecycles;
+using Trefoil.Simulator.Clients;
 
 namespace Trefoil.Simulator.Scenarios;
 

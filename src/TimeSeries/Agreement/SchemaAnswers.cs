@@ -1,7 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.TimeSeries.Cluster;
-using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
 

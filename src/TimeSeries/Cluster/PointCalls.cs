@@ -3,7 +3,6 @@ using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster.Messages;
-using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.Grpc;

@@ -1,7 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
-using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.TimeSeries.Cluster;
 

@@ -2,7 +2,6 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Quorums;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
-using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 

@@ -1,6 +1,6 @@
 using Trefoil.Http;
 using Trefoil.TimeSeries.Cluster;
-using Trefoil.TimeSeries.Downsampling;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;

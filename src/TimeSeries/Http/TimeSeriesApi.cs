@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
 using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.TimeSeries.Http;
 
@@ -67,7 +68,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     internal WriteCoordinator? Coordinator => _metrics.Coordinator;
 
     /// <summary>For its metrics.</summary>
-    internal Downsampling.ContinuousRunner? Continuous
+    internal ContinuousRunner? Continuous
     {
         get => _metrics.Continuous;
         set => _metrics.Continuous = value;

@@ -2,7 +2,6 @@ using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Cluster;
-using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Sync;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Trefoil.Cli;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Top;
 using Trefoil.Cluster.Gateway;
 using Trefoil.Cluster.Harness;

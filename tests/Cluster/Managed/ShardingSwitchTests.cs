@@ -1,6 +1,7 @@
 using System.Text.Json;
 using StackExchange.Redis;
 using Trefoil.Cli;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;

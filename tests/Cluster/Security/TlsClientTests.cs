@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using StackExchange.Redis;
 using Trefoil.Cli;
+using Trefoil.Cli.Output;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 using Trefoil.Security;

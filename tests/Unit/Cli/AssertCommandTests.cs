@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Trefoil.Cli;
 using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 using Xunit;
 
 namespace Trefoil.Unit.Cli;

@@ -1,5 +1,6 @@
-using Trefoil.Cli;
 using Trefoil.Cli.Bench;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Unit.Client;
 using Trefoil.Unit.Testing;
 using Xunit;

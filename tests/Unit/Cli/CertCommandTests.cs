@@ -1,4 +1,5 @@
 using Trefoil.Cli;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 using Xunit;
 

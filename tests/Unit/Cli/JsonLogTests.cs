@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Trefoil.Cli;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Serve;
 using Xunit;
 

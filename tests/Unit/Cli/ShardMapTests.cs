@@ -1,5 +1,5 @@
 using Trefoil.Cli;
-using Trefoil.Cli.TimeSeries;
+using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;

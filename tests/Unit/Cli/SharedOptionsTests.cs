@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Trefoil.Cli;
 using Trefoil.Cli.Completion;
+using Trefoil.Cli.Output;
 using Trefoil.Unit.Client;
 using Xunit;
 

@@ -2,7 +2,7 @@ using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Placement;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Simulator.Lifecycles;
+using Trefoil.Simulator;
 using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Sharding.Cluster;

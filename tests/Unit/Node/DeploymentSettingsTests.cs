@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Trefoil.Node;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Lifetime;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Trefoil.ControlPlane;
-using Trefoil.Node;
+using Trefoil.Node.Lifetime;
 using Trefoil.Unit.Testing;
 using Xunit;
 

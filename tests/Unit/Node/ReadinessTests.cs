@@ -1,6 +1,6 @@
-using Trefoil.Node;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Recovery;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;

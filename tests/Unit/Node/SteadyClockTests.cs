@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Node.Clocks;
+using Trefoil.Node.Lifetime;
 using Trefoil.Unit.Testing;
 using Xunit;
 

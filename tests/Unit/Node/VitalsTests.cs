@@ -1,5 +1,5 @@
 using Trefoil.Http;
-using Trefoil.Node.Observability;
+using Trefoil.Node.Context;
 using Xunit;
 
 namespace Trefoil.Unit.Node;

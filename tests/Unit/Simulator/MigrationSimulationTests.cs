@@ -1,6 +1,5 @@
 using Trefoil.Cli.Simulate;
 using Trefoil.Simulator;
-using Trefoil.Simulator.Slots;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -1,6 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Simulator;
+using Trefoil.Simulator.Nodes;
 using Xunit;
 
 namespace Trefoil.Unit.Simulator;

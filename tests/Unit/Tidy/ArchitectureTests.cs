@@ -38,6 +38,33 @@ public sealed class ArchitectureTests
         ["Cli"] = ["Admin", "Assertions", "Backup", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 
+    /// <summary>Which projects see the internal types of each project.</summary>
+    private static readonly string[] Friends =
+    [
+        "Admin: Cli Node",
+        "Assertions: Backup Cli Node Simulator",
+        "Backup: Cli",
+        "Client: Admin Cli Gateway KeyValue Node",
+        "ControlPlane: Cli Drivers Node Simulator",
+        "Drivers: Node",
+        "Gateway: Cli Node",
+        "Http: Assertions Gateway KeyValue Node Rpc TimeSeries",
+        "KeyValue: Cli Gateway Node Simulator",
+        "KeyValue.Engine: Backup Cli KeyValue Node Simulator",
+        "Membership: Node Simulator",
+        "Migration: Simulator",
+        "Node: Cli",
+        "Primitives: Assertions Backup Cli Client ControlPlane Drivers Gateway KeyValue.Engine Node Sharding Storage",
+        "Replication: Assertions Drivers KeyValue KeyValue.Engine Node Simulator TimeSeries",
+        "Rpc: Assertions Node TimeSeries",
+        "Security: Assertions Cli Client Drivers Gateway Http KeyValue Node Rpc TimeSeries",
+        "Sharding: Admin Assertions Backup Cli Client ControlPlane Gateway KeyValue KeyValue.Engine Node "
+            + "Replication Simulator TimeSeries",
+        "Storage: Assertions Backup KeyValue.Engine Node TimeSeries",
+        "TimeSeries: Backup Cli Gateway Node Simulator",
+        "Wire: Cli Drivers Gateway KeyValue KeyValue.Engine",
+    ];
+
     private static readonly string[] Cores =
         ["Consensus", "ControlPlane", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Simulator", "Wire"];
 
@@ -58,6 +85,18 @@ public sealed class ArchitectureTests
             Allowed.OrderBy(pair => pair.Key).Select(pair => $"{pair.Key}: {string.Join(' ', pair.Value)}"),
             actual.OrderBy(pair => pair.Key).Select(pair => $"{pair.Key}: {string.Join(' ', pair.Value)}"));
     }
+
+    [Fact]
+    public void Internals_are_visible_only_as_listed() => Assert.Equal(
+        Friends.Order(),
+        from project in Projects()
+        let friends = XDocument.Load(project).Descendants("InternalsVisibleTo")
+            .Select(friend => friend.Attribute("Include")!.Value.Replace("Trefoil.", "").Replace("trefoil", "Cli"))
+            .Except(["Cluster"]).Order(StringComparer.Ordinal).ToList()
+        let line = $"{Path.GetFileNameWithoutExtension(project)}: {string.Join(' ', friends)}"
+        where friends.Count > 0
+        orderby line
+        select line);
 
     [Fact]
     public void Each_reference_is_used()

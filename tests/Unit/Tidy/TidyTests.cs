@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -30,9 +31,15 @@ public sealed class TidyTests
         AssertNone(Texts().SelectMany(file => TidyRules.RegistryName(file.Path, file.Text)));
 
     [Fact]
-    public void Namespaces_are_folders() => AssertNone(
-        Sources().Where(file => !file.Path.StartsWith("docs/", StringComparison.Ordinal))
-            .SelectMany(file => TidyRules.NamespaceIsFolder(file.Path, file.Text)));
+    public void Namespaces_are_folders()
+    {
+        var surface = Repository.PathOf("tests/Cluster/Compatibility/surface-0.2.0.txt.gz");
+        using var reader = new StreamReader(new GZipStream(File.OpenRead(surface), CompressionMode.Decompress));
+        var released = reader.ReadToEnd();
+
+        AssertNone(Sources().Where(file => !file.Path.StartsWith("docs/", StringComparison.Ordinal)).SelectMany(file =>
+            TidyRules.NamespaceIsFolder(file.Path, file.Text, type => released.Contains($"api {type} in "))));
+    }
 
     [Fact]
     public void Using_directives_are_in_order() => AssertNone(Sources().SelectMany(file => TidyRules.UsingsInOrder(file.Path, file.Text)));

@@ -1,8 +1,7 @@
 using System.Text;
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Assert;
-using Trefoil.Cli.TimeSeries;
+using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Planning;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Trefoil.Admin.Snapshots;
+using Trefoil.Cli.Output;
 using Trefoil.ControlPlane.Placement;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

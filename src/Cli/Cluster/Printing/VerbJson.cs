@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Trefoil.Cli.Cluster.Sessions;
 
 namespace Trefoil.Cli.Cluster.Printing;
 

@@ -1,6 +1,9 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
@@ -48,7 +51,7 @@ internal static class FailoverVerb
 
         string[] command = isForced ? ["CLUSTER", "FAILOVER", "FORCE"] : ["CLUSTER", "FAILOVER"];
         var reply = await session.Calls.ChangeAsync(replica.Address, cancellation, command);
-        if (Calls.NodeCalls.FailureOf(reply, replica.Address, command) is { } error)
+        if (NodeCalls.FailureOf(reply, replica.Address, command) is { } error)
         {
             return error;
         }

@@ -1,7 +1,9 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

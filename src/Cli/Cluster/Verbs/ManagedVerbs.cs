@@ -1,5 +1,7 @@
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Output;
 using Trefoil.ControlPlane.Placement;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

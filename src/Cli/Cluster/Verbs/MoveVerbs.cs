@@ -2,6 +2,8 @@ using Spectre.Console;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Moving;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.Progress;
 using Trefoil.Sharding.Planning;
 

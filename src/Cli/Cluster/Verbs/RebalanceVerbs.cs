@@ -1,5 +1,7 @@
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Moving;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Output;
 using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;

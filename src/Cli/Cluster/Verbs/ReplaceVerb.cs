@@ -1,5 +1,7 @@
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

@@ -1,6 +1,8 @@
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Moving;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Output;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;
 

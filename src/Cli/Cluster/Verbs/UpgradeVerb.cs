@@ -1,6 +1,8 @@
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Cluster.Verbs;

@@ -1,4 +1,6 @@
 using Trefoil.Admin.Snapshots;
+using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 

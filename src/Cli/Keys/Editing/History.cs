@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.Cli.Connections;
 using Trefoil.Security;
 
 namespace Trefoil.Cli.Keys.Editing;

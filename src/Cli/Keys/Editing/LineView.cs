@@ -1,4 +1,4 @@
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Keys.Editing;
 

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Input;
 using Trefoil.Cli.Keys.Import;
+using Trefoil.Cli.Output;
 using Trefoil.Security;
 using Trefoil.Wire.Rdb;
 
@@ -89,14 +92,14 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
     /// <summary>Valkey refuses a file that has a library twice.</summary>
     private static List<string> OnePerName(List<string> libraries) =>
         libraries.CountBy(Snapshot.NameOfLibrary).FirstOrDefault(name => name.Value > 1).Key is { } twice
-            ? throw new ImportStopped($"the shards have different libraries named {Assert.Screen.Safe(twice)}. "
+            ? throw new ImportStopped($"the shards have different libraries named {Screen.Safe(twice)}. "
                 + "Load one of them on every primary with FUNCTION LOAD REPLACE.")
             : libraries;
 
     private async Task ReceiveAsync(CancellationToken cancellation)
     {
         // This link explains a refused login in the terms of this verb's options.
-        await using (var link = new ClusterLink(access.Node, access.Options with { ConnectTimeout = Timeouts.Reply }, time))
+        await using (var link = new RoamingConnection(access.Node, access.Options with { ConnectTimeout = Timeouts.Reply }, time))
         {
             if ((await link.ConnectAsync(access.Node, cancellation)
                 ?? ServerAccess.Explain(access.Node, (await link.AskAsync(new("INFO", "cluster"), cancellation)).Text ?? ""))

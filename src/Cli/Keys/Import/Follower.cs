@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Trefoil.Cli.Assert;
+using Trefoil.Cli.Output;
 using Trefoil.KeyValue.Effects;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Cli.Assert;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Cli.Output;
 using Trefoil.KeyValue.Persistence;
 
 namespace Trefoil.Cli.Keys.Import;

@@ -1,5 +1,8 @@
 using System.Text;
 using Trefoil.Admin.Snapshots;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Input;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Security;
@@ -211,7 +214,7 @@ internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportRepo
             if (!_plan.IsDryRun && (await target.EverywhereAsync(0, load, Stop)).Find(reply => reply.IsError)
                 is { } error)
             {
-                throw target.Refusal(error, $"the library {Assert.Screen.Safe(name)}");
+                throw target.Refusal(error, $"the library {Screen.Safe(name)}");
             }
 
             report.Add(Tally.Libraries);

@@ -1,3 +1,5 @@
+using Trefoil.Cli.Output;
+
 namespace Trefoil.Cli.Keys.Import;
 
 /// <summary>Ends an import from any of its threads.</summary>

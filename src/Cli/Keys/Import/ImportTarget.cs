@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Trefoil.Cli.Assert;
-using Trefoil.Cli.Cluster.Calls;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
@@ -49,7 +49,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
         }
 
         var options = access.Options with { IsLocal = true, ConnectTimeout = Timeouts.Reply };
-        await using var local = new ClusterLink(access.Node, options, time);
+        await using var local = new RoamingConnection(access.Node, options, time);
         if (!isGateway && await local.ConnectAsync(access.Node, cancellation) is null)
         {
             _known.AddRange(NodeList.Others(await local.AskAsync(new("CLUSTER", "NODES"), cancellation), access.Node));

@@ -1,4 +1,5 @@
 using Trefoil.Admin.Snapshots;
+using Trefoil.Cli.Connections;
 using Trefoil.Client;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.Wire.Resp;

@@ -2,6 +2,9 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Trefoil.Admin.Snapshots;
+using Trefoil.Cli.Connections;
+using Trefoil.Cli.Input;
+using Trefoil.Cli.Output;
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
@@ -74,7 +77,7 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
             null => false,
             _ => throw new ImportStopped(answer.StartsWith("-NOPERM", StringComparison.Ordinal)
                 ? SourceCalls.Explain(node, answer[1..])
-                : CliFailure.Failed($"the source {node} does not take a replica: {Assert.Screen.Safe(answer[1..])}. "
+                : CliFailure.Failed($"the source {node} does not take a replica: {Screen.Safe(answer[1..])}. "
                     + "If it is a hosted service, import an RDB file from its backups.")),
         };
         if (!isWhole)

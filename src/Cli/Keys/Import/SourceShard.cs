@@ -1,3 +1,4 @@
+using Trefoil.Cli.Input;
 using Trefoil.Client;
 using Trefoil.Primitives;
 

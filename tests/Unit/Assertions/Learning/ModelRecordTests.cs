@@ -1,4 +1,3 @@
-using Trefoil.Assertions.Learning;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;

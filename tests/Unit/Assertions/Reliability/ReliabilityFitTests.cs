@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Learning;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;

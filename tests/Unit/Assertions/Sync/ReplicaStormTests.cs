@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Trefoil.Assertions.Learning;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Reliability;

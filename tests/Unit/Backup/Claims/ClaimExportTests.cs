@@ -1,7 +1,7 @@
 using Trefoil.Assertions.Export;
 using Trefoil.Assertions.Records;
 using Trefoil.Backup;
-using Trefoil.Node.Backup;
+using Trefoil.Node.Context;
 using Xunit;
 using static Trefoil.Unit.Backup.Claims.ClaimSamples;
 using static Trefoil.Unit.Sharding.Cluster;

@@ -6,6 +6,7 @@ using Trefoil.Backup;
 using Trefoil.Backup.Claims;
 using Trefoil.Backup.Models;
 using Trefoil.Node.Backup;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage;

@@ -3,6 +3,7 @@ using Trefoil.Backup;
 using Trefoil.Backup.Keys;
 using Trefoil.Backup.Models;
 using Trefoil.Node.Backup;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Replication;

@@ -1,6 +1,6 @@
 using Spectre.Console;
-using Trefoil.Cli.Cluster.Calls;
 using Trefoil.Cli.Cluster.Moving;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Progress;
 using Trefoil.Sharding.Planning;
 using Trefoil.Unit.Client;

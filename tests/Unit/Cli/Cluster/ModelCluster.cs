@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using Trefoil.Cli.Cluster;
+using Trefoil.Cli.Output;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;
 using Trefoil.Unit.Client;

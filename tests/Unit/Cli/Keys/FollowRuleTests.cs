@@ -1,3 +1,4 @@
+using Trefoil.Cli.Input;
 using Trefoil.Cli.Keys.Import;
 using Xunit;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Keys;
 using Trefoil.Client;
 using Trefoil.Unit.Client;
@@ -114,7 +115,7 @@ public sealed class KvSessionTests : IAsyncDisposable
         var cancellation = TestContext.Current.CancellationToken;
         using var output = new MemoryStream();
         var options = new ClusterClientOptions { ConnectTimeout = TimeSpan.FromMinutes(1) };
-        await using var link = new ClusterLink(_a.Address, options, TimeProvider.System) { LearnsNodes = true };
+        await using var link = new RoamingConnection(_a.Address, options, TimeProvider.System) { LearnsNodes = true };
         var printer = new ReplyPrinter(ReplyFormat.Table, output, TextWriter.Null);
         var session = new KvSession(link, printer, TimeProvider.System);
         Assert.Null(await link.ConnectAsync(_a.Address, cancellation));

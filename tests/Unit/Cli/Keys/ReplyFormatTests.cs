@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Keys;
 using Trefoil.Wire.Resp;
 using Xunit;

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
-using Trefoil.Node.Recovery;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;

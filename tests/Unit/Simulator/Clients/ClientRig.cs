@@ -6,7 +6,7 @@ using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Simulator;
 using Trefoil.Simulator.Clients;
-using Trefoil.Simulator.Keys;
+using Trefoil.Simulator.Nodes;
 using Trefoil.Storage;
 using Trefoil.Unit.KeyValue.Server;
 using Xunit;

@@ -1,6 +1,5 @@
 using Trefoil.Sharding.Ranges;
 using Trefoil.Simulator;
-using Trefoil.Simulator.Ranges;
 using Trefoil.Unit.Sharding.Ranges;
 using Xunit;
 

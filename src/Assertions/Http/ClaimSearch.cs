@@ -1,0 +1,114 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Model;
+using Trefoil.Http;
+using Trefoil.Security;
+
+namespace Trefoil.Assertions.Http;
+
+/// <summary>Finds claims by their ids, which do not tell the subject: here, else at one owner of each range at once.</summary>
+internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService service)
+{
+    private readonly OwnerCalls _owners = new(cluster);
+
+    /// <summary>Answers what is asked of one claim.</summary>
+    public async Task AnswerAsync(Exchange exchange, Route route)
+    {
+        if (exchange.Id(out var id) is not null || IsAnsweredHere(exchange.Map, id, out var subject)
+            || (subject is { } here && !ClaimRights.May(exchange, here.Span)))
+        {
+            await route.Handle(exchange);
+            return;
+        }
+
+        var (answer, problem) = subject is { } known ? await _owners.AskAsync(exchange, known) : await AskAllAsync(exchange, OwnerCalls.RequestOf(exchange, new Passage(exchange.Map.RangesVersion, [])));
+        await (answer is not null ? exchange.PassOnAsync(answer) : problem is not null ? exchange.RefuseAsync(problem) : route.Handle(exchange));
+    }
+
+    /// <summary>What a claim is about; null if nobody knows it, or its content is gone. A problem if not everybody could be asked.</summary>
+    public async Task<(ConceptPath? Subject, Invalid? Problem)> SubjectOfAsync(Exchange exchange, AssertionId id)
+    {
+        using (var reader = service.Read())
+        {
+            if (reader.Claim(id) is { } claim)
+            {
+                return (claim.Subject, null);
+            }
+        }
+
+        var request = new PeerRequest("GET", "/v1/assertions/" + id,
+        [
+            new(Passage.Header, new Passage(exchange.Map.RangesVersion, []).ToString()), OwnerCalls.Forwarding(exchange),
+            .. SearchCredentials(exchange).Select(value => KeyValuePair.Create("Authorization", value!)),
+        ]);
+        var (answer, problem) = default((PeerAnswer?, Invalid?));
+        if (exchange.Home is { } home)
+        {
+            // Made a moment ago, perhaps, and on its way to here.
+            answer = await cluster.Http.AskAsync(home.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted);
+        }
+
+        if (answer is not { Status: StatusCodes.Status200OK } && !exchange.Map.ServesAll && !exchange.IsPassedOn)
+        {
+            (answer, problem) = await AskAllAsync(exchange, request);
+        }
+
+        if (answer is not { Status: StatusCodes.Status200OK })
+        {
+            return (null, problem);
+        }
+
+        using var json = JsonDocument.Parse(answer.Body);
+        return ConceptPath.TryCreate(Utf8Text.Of(json.RootElement.GetProperty("subject").GetString()!), out var subject) is null ? (subject, null) : (null, null);
+    }
+
+    /// <summary>The client's, unless it may change claims that it cannot read. Only the subject is used.</summary>
+    private static StringValues SearchCredentials(Exchange exchange) =>
+        exchange.Identity is { User: var user, Access.NodePassword: { } password }
+        && user.Claims.Any(grant => !user.MayOnClaims(Rights.Read, grant.Bytes))
+            ? Credentials.Basic(User.NodeName, password)
+            : exchange.Context.Request.Headers.Authorization;
+
+    /// <summary>Whether this node's answer is the right one. If it is not, the subject is known only where the claim is here too.</summary>
+    private bool IsAnsweredHere(ClusterMap map, AssertionId id, out ConceptPath? subject)
+    {
+        subject = null;
+        using var reader = service.Read();
+        if (reader.Claim(id) is not { } claim)
+        {
+            return map.ServesAll || reader.Contains(id);
+        }
+
+        subject = claim.Subject;
+        return map.Answers(map.RangeOf(claim.Subject.Span));
+    }
+
+    /// <summary>The best answer of the owners of all ranges: removed, else found, else not found if every range was asked.</summary>
+    private async Task<(PeerAnswer? Answer, Invalid? Problem)> AskAllAsync(Exchange exchange, PeerRequest request)
+    {
+        var failed = new List<Primitives.NodeId>();
+        while (Speakers.Choose(exchange.Map, default, failed) is { } speakers)
+        {
+            var asked = speakers.Where(node => node != exchange.Map.Self).ToList();
+            var answers = await Task.WhenAll(asked.Select(node => cluster.Http.AskAsync(exchange.Map.Find(node)!.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)));
+            var best = answers.Where(answer => answer is { Status: < 500 }).MinBy(answer => answer!.Status switch
+            {
+                StatusCodes.Status410Gone => 0, // whoever still has the content has not heard yet that it was removed
+                < 400 => 1,
+                StatusCodes.Status404NotFound => 3,
+                _ => 2,
+            });
+            var silent = asked.Where((_, i) => answers[i] is null or { Status: >= 500 }).ToList();
+            if (silent.Count == 0 || best is not null and not { Status: StatusCodes.Status404NotFound })
+            {
+                return (best, null);
+            }
+
+            failed.AddRange(silent);
+        }
+
+        return (null, OwnerCalls.Unreachable("an owner of some of the ranges"));
+    }
+}

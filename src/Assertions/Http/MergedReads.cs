@@ -1,0 +1,113 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Engine;
+using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Store;
+using Trefoil.Primitives;
+
+namespace Trefoil.Assertions.Http;
+
+/// <summary>Answers questions about many subjects by asking a node for each range, and makes one page of what they say.</summary>
+internal sealed class MergedReads(AssertionCluster cluster)
+{
+    /// <summary>How often it begins again, because a node did not answer or the ranges have changed.</summary>
+    public const int MaxTurns = 3;
+
+    /// <summary>Which subjects this node speaks for in an answer of several.</summary>
+    public static SubjectRule RuleOf(ClusterMap map, Passage passage)
+    {
+        var ranges = passage.SpokenFor(map.Self, map.Ranges);
+        return subject => map.RangeOf(subject) is { } range && ranges.Contains(range.Id);
+    }
+
+    /// <summary>Answers a route whose answer is a page of subjects and predicates.</summary>
+    public async Task AnswerAsync(Exchange exchange, Route route, Utf8Text prefix)
+    {
+        var (map, failed) = (exchange.Map, new List<NodeId>());
+        for (var turn = 0; turn < MaxTurns && Speakers.Choose(map, prefix.Span, failed) is { } speakers; turn++)
+        {
+            var passage = new Passage(map.RangesVersion, speakers);
+            var others = speakers.Where(node => node != map.Self).ToList();
+            if (others.Count == 0)
+            {
+                await route.Handle(exchange);
+                return;
+            }
+
+            // Here first: what is wrong with the question is wrong everywhere.
+            var here = await exchange.AnswerHereAsync(route, RuleOf(map, passage));
+            if (here.Status != StatusCodes.Status200OK)
+            {
+                await exchange.PassOnAsync(here);
+                return;
+            }
+
+            var request = OwnerCalls.RequestOf(exchange, passage);
+            var answers = await Task.WhenAll(others.Select(node => cluster.Http.AskAsync(map.Find(node)!.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)));
+            if (answers.All(answer => answer is { Status: StatusCodes.Status200OK }))
+            {
+                await WriteAsync(exchange, [here, .. answers!]);
+                return;
+            }
+
+            if (answers.FirstOrDefault(answer => answer is { Status: >= 400 and < 500, IsStaleRoute: false }) is { } refusal)
+            {
+                await exchange.PassOnAsync(refusal);
+                return;
+            }
+
+            failed.AddRange(others.Where((_, i) => answers[i] is null or { Status: >= 500 }));
+            map = answers.Any(answer => answer is { IsStaleRoute: true }) ? await cluster.MapAfterAsync(map, answers, exchange.Aborted) : map;
+        }
+
+        await exchange.RefuseAsync(OwnerCalls.Unreachable("an owner of some of the ranges"));
+    }
+
+    private static Task WriteAsync(Exchange exchange, IReadOnlyList<PeerAnswer> answers)
+    {
+        var pages = answers.Select(answer => JsonDocument.Parse(answer.Body).RootElement).ToList();
+        var list = pages[0].TryGetProperty("changes", out _) ? "changes" : "answers";
+        var fingerprint = QueryRoutes.FingerprintOf(exchange);
+        Parameters.Number(exchange, "limit", 1, int.MaxValue, QueryRoutes.DefaultLimit, out var limit);
+        var (items, next) = PageMerge.Merge([.. pages.Select(page => new PagePart([.. page.GetProperty(list).EnumerateArray()], ThroughOf(page, fingerprint)))], (int)limit);
+        exchange.Context.Response.Headers.CacheControl = "no-cache";
+        return exchange.AnswerAsync(200, json =>
+        {
+            foreach (var member in pages[0].EnumerateObject().Where(member => member.Name != "next"))
+            {
+                json.WritePropertyName(member.Name);
+                if (member.Name == list)
+                {
+                    json.WriteStartArray();
+                    foreach (var item in items)
+                    {
+                        item.WriteTo(json);
+                    }
+
+                    json.WriteEndArray();
+                }
+                else if (member.Name == "stableThrough")
+                {
+                    json.WriteNumberValue(pages.Min(page => page.GetProperty(member.Name).GetInt64()));
+                }
+                else if (member.Name == "mayChange")
+                {
+                    json.WriteBooleanValue(pages.Any(page => page.GetProperty(member.Name).GetBoolean()));
+                }
+                else
+                {
+                    member.Value.WriteTo(json);
+                }
+            }
+
+            if (next is { } key)
+            {
+                json.WriteString("next", QueryCursor.Write(fingerprint, key));
+            }
+        });
+    }
+
+    private static ClaimKey? ThroughOf(JsonElement page, byte[] fingerprint) =>
+        page.TryGetProperty("next", out var next) && QueryCursor.TryRead(Utf8Text.Of(next.GetString()!), fingerprint, out var key) is null ? key : null;
+}

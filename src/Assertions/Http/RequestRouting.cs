@@ -1,0 +1,174 @@
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Engine;
+using Trefoil.Assertions.Model;
+using Trefoil.Primitives;
+
+namespace Trefoil.Assertions.Http;
+
+/// <summary>Decides where a request is answered: here, by an owner of what it is about, or by several nodes together.</summary>
+internal sealed class RequestRouting(AssertionCluster cluster, AssertionService service)
+{
+    private readonly OwnerCalls _owners = new(cluster);
+    private readonly MergedReads _merged = new(cluster);
+    private readonly MergedConcepts _concepts = new(cluster);
+    private readonly ClaimSearch _search = new(cluster, service);
+
+    /// <summary>What is elsewhere.</summary>
+    public AssertionCluster Cluster => cluster;
+
+    /// <summary>Answers one request.</summary>
+    public async Task RunAsync(Exchange exchange, Route route)
+    {
+        exchange.Map = cluster.Map;
+        if (route.About == About.Node)
+        {
+            await route.Handle(exchange);
+            return;
+        }
+
+        var stall = cluster.Disk.Enter(exchange.Context, out var entry);
+        using var entered = entry;
+        if ((stall ?? cluster.NotJoined()) is { } reason)
+        {
+            await exchange.RefuseAsync(new Invalid(ProblemCodes.Starting, "", reason));
+        }
+        else if (exchange.Context.Request.Headers[Passage.Header] is [{ } passed])
+        {
+            await AnswerPassedAsync(exchange, route, passed);
+        }
+        else if (Session(exchange, route, out var elsewhere) is { } refusal)
+        {
+            await exchange.RefuseAsync(refusal);
+        }
+        else if (elsewhere is not null)
+        {
+            await WhereWrittenAsync(exchange, route, elsewhere);
+        }
+        else
+        {
+            await AnswerAsync(exchange, route);
+        }
+    }
+
+    private Task AnswerAsync(Exchange exchange, Route route) => exchange.Map.IsAlone || (exchange.Map.ServesAll && route.About != About.Content) ? route.Handle(exchange) : route.About switch
+    {
+        About.Subjects => SubjectsAsync(exchange, route),
+        About.Concepts => _concepts.AnswerAsync(exchange, route),
+        About.Claim => _search.AnswerAsync(exchange, route),
+        _ => route.Handle(exchange), // What is written says in its body what it is about.
+    };
+
+    private async Task SubjectsAsync(Exchange exchange, Route route)
+    {
+        if (exchange.Parameter("subject") is not { } text)
+        {
+            await _merged.AnswerAsync(exchange, route, exchange.Parameter("prefix") ?? default);
+            return;
+        }
+
+        // What is no subject is refused as everywhere.
+        var isSubject = ConceptPath.TryCreate(text, out var subject) is null;
+        var (answer, problem) = isSubject ? await _owners.AskAsync(exchange, subject) : default;
+        await (answer is not null ? exchange.PassOnAsync(answer) : problem is not null ? exchange.RefuseAsync(problem) : route.Handle(exchange));
+    }
+
+    /// <summary>Another node passed it on: it is answered with what is here, by the ranges that the other one knows.</summary>
+    private async Task AnswerPassedAsync(Exchange exchange, Route route, string passed)
+    {
+        if (Passage.TryRead(passed) is not { } passage)
+        {
+            await exchange.RefuseAsync(new Invalid(RefusalCodes.BadParameter, Passage.Header, "this header is reserved for requests forwarded between nodes"));
+            return;
+        }
+
+        exchange.Passage = passage;
+        exchange.Map = await cluster.MapSinceAsync(passage.RangesVersion, exchange.Aborted);
+        if (route.Method == "GET" && !exchange.Map.AnswersAlone)
+        {
+            // Whoever asks goes to another owner: what was removed while this node was away must not be seen again.
+            await exchange.RefuseAsync(new Invalid(ProblemCodes.NotCaughtUp, "", $"this node ({service.Self}) was unreachable and is catching up by anti-entropy repair"));
+            return;
+        }
+
+        if (passage.Among.Count > 0)
+        {
+            if (exchange.Map.RangesVersion != passage.RangesVersion)
+            {
+                await exchange.RefuseStaleAsync();
+                return;
+            }
+
+            exchange.Only = MergedReads.RuleOf(exchange.Map, passage);
+        }
+        else if (route.About == About.Subjects && exchange.Parameter("subject") is { } subject && exchange.Map.RangeOf(subject.Span) is { } range && !range.IsOwnedBy(exchange.Map.Self))
+        {
+            await exchange.RefuseStaleAsync();
+            return;
+        }
+
+        await route.Handle(exchange);
+    }
+
+    /// <summary>A session sees what it has written: its token names a record, by when and where it was accepted.</summary>
+    private Invalid? Session(Exchange exchange, Route route, out ClusterPeer? elsewhere)
+    {
+        elsewhere = null;
+        if (exchange.Context.Request.Headers["X-Trefoil-Min-Hlc"] is not [{ } token])
+        {
+            return null;
+        }
+
+        if (!SessionToken.TryRead(token, out var min))
+        {
+            return new Invalid(ProblemCodes.BadSessionToken, "X-Trefoil-Min-Hlc", "use the X-Trefoil-Hlc of an earlier response: milliseconds-counter-node");
+        }
+
+        // What this node acknowledged is visible here.
+        if (min.Node == service.Self && min <= service.Visible)
+        {
+            return null;
+        }
+
+        var home = exchange.Map.Find(min.Node);
+        if (route.Method == "GET")
+        {
+            elsewhere = home;
+        }
+        else if (home is { IsAlive: true })
+        {
+            exchange.Home = home;
+        }
+        else
+        {
+            // Written here, and the next read compares with everybody, as the token of a node that is away makes it.
+            exchange.KeepToken();
+        }
+
+        return home is not null ? null : NotCaughtUp(min);
+    }
+
+    /// <summary>The node that accepted it surely has it. If that one is away, its records are where this node has looked for them since.</summary>
+    private async Task WhereWrittenAsync(Exchange exchange, Route route, ClusterPeer writer)
+    {
+        SessionToken.TryRead(exchange.Context.Request.Headers["X-Trefoil-Min-Hlc"].ToString(), out var min);
+        // Not as passed on: it looks for owners itself if it is none.
+        var answer = writer.IsAlive
+            ? await cluster.Http.AskAsync(writer.Api, OwnerCalls.RequestOf(exchange, passage: null), OwnerCalls.TurnOf(exchange), exchange.Aborted)
+            : null;
+        if (answer is not null)
+        {
+            await exchange.PassOnAsync(answer);
+        }
+        else if (await cluster.CatchUpAsync(exchange.TimeLeft, exchange.Aborted))
+        {
+            await AnswerAsync(exchange, route);
+        }
+        else
+        {
+            await exchange.RefuseAsync(NotCaughtUp(min));
+        }
+    }
+
+    private Invalid NotCaughtUp(HybridTime min) => new(
+        ProblemCodes.NotCaughtUp, "X-Trefoil-Min-Hlc", $"this node ({service.Self}) does not have the record accepted at {SessionToken.Write(min)}");
+}

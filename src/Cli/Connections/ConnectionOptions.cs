@@ -1,0 +1,109 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Trefoil.Cli.Output;
+using Trefoil.Primitives;
+using Trefoil.Security;
+
+namespace Trefoil.Cli.Connections;
+
+/// <summary>The node, output, TLS and login options of every verb that connects to a server.</summary>
+internal sealed class ConnectionOptions
+{
+    /// <summary>Not <c>TREFOIL_</c>, which is the prefix of a node's settings.</summary>
+    public const string Variable = "TREFOILCLI_AUTH";
+
+    private const string RedisVariable = "REDISCLI_AUTH";
+
+    private readonly Option<HostPort?> _node = new("--node")
+    {
+        Description = $"RESP address of any node of the cluster. Default: {ServerAccess.DefaultNode}.",
+        HelpName = "HOST:PORT",
+        CustomParser = result => ParseAddress(result, result.Tokens[0].Value),
+    };
+
+    private readonly Option<bool> _tls = new("--tls") { Description = "Use TLS, and trust the system's CAs." };
+    private readonly Option<string> _caFile = Text("--cacert", "FILE", "Use TLS, and trust this CA.");
+    private readonly Option<string> _directory = Text("--certs-dir", "DIR", $"Same as --cacert DIR/{Tls.CaFile}.");
+    private readonly Option<string> _user = Text("--user", "NAME", "User to log in as. A token needs none.");
+    private readonly Option<string> _passwordFile = Text(
+        "--password-file", "FILE", $"Your password or token. Default: ${Variable}, or ${RedisVariable}.");
+
+    /// <summary>Adds the options to <paramref name="command"/>, and runs <paramref name="work"/> if they are valid.</summary>
+    /// <param name="command">The verb.</param>
+    /// <param name="work">What it does.</param>
+    /// <param name="hasNode">False for a verb whose arguments name all its nodes.</param>
+    public static void Does(
+        Command command, Func<ParseResult, ServerAccess, CancellationToken, Task<CliFailure?>> work, bool hasNode = true)
+    {
+        var options = new ConnectionOptions();
+        Option[] all =
+        [
+            options._node, OutputOption.Create(), options._tls, options._caFile, options._directory, options._user,
+            options._passwordFile,
+        ];
+        Array.ForEach(hasNode ? all : all[1..], command.Options.Add);
+        command.Does(async (parsed, cancellation) => options.Read(parsed, out var problem) is { } access
+            ? await work(parsed, access with { NamedNode = parsed.GetValue(options._node) }, cancellation)
+            : CliFailure.Usage(problem));
+    }
+
+    public static HostPort ParseAddress(ArgumentResult result, string text)
+    {
+        if (!HostPort.TryParse(text, out var address) || address.Port == 0)
+        {
+            result.AddError($"invalid address '{text}': use host:port, such as 127.0.0.1:6379.");
+        }
+
+        return address;
+    }
+
+    public static string ReadPassword(string path) => TextFile.ReadAllLines(path)[0] is { Length: > 0 } line
+        ? line
+        : throw new IOException("Its first line is empty.");
+
+    public static X509Certificate2Collection ReadAuthorities(string path)
+    {
+        X509Certificate2Collection authorities = [];
+        authorities.ImportFromPemFile(path);
+        return authorities.Count > 0 ? authorities : throw new IOException("It has no PEM certificate.");
+    }
+
+    public static Option<string> Text(string name, string form, string description) =>
+        new(name) { Description = description, HelpName = form };
+
+    private ServerAccess? Read(ParseResult parsed, out string problem)
+    {
+        var (caFile, directory) = (parsed.GetValue(_caFile), parsed.GetValue(_directory));
+        if (caFile is not null && directory is not null)
+        {
+            problem = "use --cacert or --certs-dir, not both.";
+            return null;
+        }
+
+        var (user, path) = (parsed.GetValue(_user) ?? "", parsed.GetValue(_passwordFile));
+        try
+        {
+            var password = path is null
+                ? Environment.GetEnvironmentVariable(Variable) ?? Environment.GetEnvironmentVariable(RedisVariable) ?? ""
+                : ReadPassword(path);
+            path = directory is null ? caFile : Path.Combine(directory, Tls.CaFile);
+            var authorities = path is null ? null : ReadAuthorities(path);
+            problem = user.Length > 0 && password.Length == 0 ? $"--user needs a password. {ServerAccess.LogIn}" : "";
+            return problem.Length > 0 ? null : new(new()
+            {
+                User = user,
+                Password = () => password,
+                UseTls = parsed.GetValue(_tls),
+                TlsAuthorities = authorities,
+            });
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException
+            or CryptographicException)
+        {
+            problem = $"'{path}' cannot be used: {error.Message}";
+            return null;
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using Trefoil.Admin.Snapshots;
+using Trefoil.Cli.Output;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+
+namespace Trefoil.Cli.Connections;
+
+/// <summary>Asks for what CLUSTER NODES does not show: who owns claims and points, and the state of the stores.</summary>
+internal static class ModelLook
+{
+    /// <summary>Completes a picture. A static cluster has no ranges, so its picture stays as it is.</summary>
+    public static async Task<(ClusterView? View, CliFailure? Failure)> CompleteAsync(
+        NodeCalls calls, ClusterView view, CancellationToken cancellation)
+    {
+        if (!view.Best.Info.ContainsKey("raft_leader"))
+        {
+            return (view, null);
+        }
+
+        var reply = await calls.LookAsync(view.Best.Asked, cancellation, "TREFOIL.TOPOLOGY", "0");
+        if (reply is not { IsError: false, Bytes: { } bytes } || !Topology.TryDecode(bytes.Span, out var topology))
+        {
+            return (null, NodeCalls.FailureOf(reply, view.Best.Asked, "TREFOIL.TOPOLOGY")
+                ?? CliFailure.Failed($"{view.Best.Asked} sent no topology that this version of trefoil can read."));
+        }
+
+        var members = await Task.WhenAll(view.Members.Select(async member =>
+        {
+            var fields = member.Report is null ? null : await calls.LookAsync(member.Report.Asked, cancellation, "TREFOIL.PEER");
+            return fields is not null && NodeCalls.FailureOf(fields, member.Address, "TREFOIL.PEER") is { } failure
+                ? member with { Report = null, Failure = failure.Message }
+                : member.With(fields);
+        }));
+        return (view with { Topology = topology, Members = members }, null);
+    }
+
+    /// <summary>The cluster file in force on a node; null if it has none, is too old to say, or the user is no admin.</summary>
+    public static async Task<ClusterFile?> FileAsync(NodeCalls calls, HostPort node, CancellationToken cancellation) =>
+        await calls.LookAsync(node, cancellation, "TREFOIL.TOPOLOGY", "FILE")
+            is { IsError: false, Items: [{ Text: { } text }, { Text: { } self }, { Text: { } states }] }
+        && ClusterFile.Read(text, $"{node}", self) is ClusterFileResult.Loaded loaded
+            ? loaded.File with { States = ShardStates.Parse(states) ?? ShardStates.None }
+            : null;
+}

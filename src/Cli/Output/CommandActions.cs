@@ -1,0 +1,33 @@
+using System.CommandLine;
+
+namespace Trefoil.Cli.Output;
+
+internal static class CommandActions
+{
+    /// <summary>Lets a command's work end in a failure or null, and turns that into text on stderr and an exit code.</summary>
+    public static void Does(this Command command, Func<ParseResult, CancellationToken, Task<CliFailure?>> work) =>
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            CliFailure? failure;
+            try
+            {
+                failure = await work(parsed, cancellation);
+            }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                failure = CliFailure.Failed("interrupted.");
+            }
+
+            if (failure is null or { IsReported: true })
+            {
+                return failure?.ExitCode ?? ExitCodes.Ok;
+            }
+
+            if (failure.Message.Length > 0)
+            {
+                await parsed.InvocationConfiguration.Error.WriteLineAsync("trefoil: " + failure.Message);
+            }
+
+            return failure.ExitCode;
+        });
+}

@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Model;
+using Trefoil.Http;
+using Trefoil.Node.Backup;
+
+namespace Trefoil.Node.Context;
+
+/// <summary>Answers one call of <c>trefoil backup</c>. The request is valid until the task completes.</summary>
+/// <exception cref="BackupRefusal">The call is invalid, or cannot be answered here and now.</exception>
+internal delegate Task<ReadOnlyMemory<byte>> BackupCall(ReadOnlyMemory<byte> request, CancellationToken cancellation);
+
+/// <summary>Ends a <see cref="BackupCall"/> with one of the <see cref="ProblemCodes"/>.</summary>
+/// <remarks>The client repeats the call after 409, 421, 429 and 503.</remarks>
+internal sealed class BackupRefusal(string code, string detail) : Exception(detail)
+{
+    public string Code => code;
+
+    public static BackupRefusal Malformed(string detail) => new(ProblemCodes.MalformedRequest, detail);
+
+    public static BackupRefusal NotOwner(string detail) => new(ProblemCodes.StaleRoute, detail);
+
+    public static BackupRefusal Busy(string detail) => new(ProblemCodes.Busy, detail);
+}
+
+/// <summary><c>/v1/backup/{path}</c>, which reads the node's data, and <c>/v1/restore/{path}</c>, which writes it.</summary>
+internal sealed class BackupCalls
+{
+    public const int MaxRequestBytes = 32 << 20;
+
+    private const int MaxAudited = 1000;
+
+    private readonly ConcurrentDictionary<(long Minute, string? User, IPAddress? From, string Call), bool> _audited = [];
+
+    /// <summary>By path, such as <c>keys/export</c>. A model adds its calls once it has recovered.</summary>
+    public ConcurrentDictionary<string, BackupCall> Reads { get; } = [];
+
+    /// <inheritdoc cref="Reads"/>
+    public ConcurrentDictionary<string, BackupCall> Writes { get; } = [];
+
+    public BackupMetrics Metrics { get; } = new();
+
+    /// <summary>Serves the routes. The data models must have started.</summary>
+    public void Serve(NodeContext node)
+    {
+        new SettingsCalls(node).Register();
+        Reads["cluster/report"] = Metrics.ReportAsync;
+        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, exchange, Reads);
+        node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(node, exchange, Writes);
+    }
+
+    /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>
+    private static bool IsAdmitted(NodeContext node, Exchange exchange) =>
+        exchange.Identity.Caller is { IsProven: true } || node.Probes.Keys!.Guard.AdmitsByPortPassword(
+            Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret, exchange.Identity.Address);
+
+    private async Task AnswerAsync(NodeContext node, Exchange exchange, ConcurrentDictionary<string, BackupCall> calls)
+    {
+        if (!IsAdmitted(node, exchange))
+        {
+            await exchange.RefuseAsync(ProblemCodes.Unauthenticated, "send the node's requirepass");
+            return;
+        }
+
+        if (!calls.TryGetValue(exchange.Variable, out var call))
+        {
+            await exchange.RefuseAsync(
+                ProblemCodes.UnknownRoute, "the node has no such call: the model is off, or the node is older than the client");
+            return;
+        }
+
+        Audit(exchange, node.Time.GetUtcNow().ToUnixTimeSeconds() / 60);
+        if (await exchange.BodyAsync(MaxRequestBytes, InvalidCodes.BodyTooLarge) is not { } request)
+        {
+            return;
+        }
+
+        try
+        {
+            var answer = await call(request, exchange.Aborted);
+            exchange.Context.Response.Headers.CacheControl = "no-store";
+            await exchange.AnswerAsync(200, "application/octet-stream", answer);
+        }
+        catch (BackupRefusal refusal)
+        {
+            await exchange.RefuseAsync(refusal.Code, refusal.Message);
+        }
+    }
+
+    /// <summary>The archiver calls every second, so each client's calls of a kind are logged once a minute.</summary>
+    private void Audit(Exchange exchange, long minute)
+    {
+        var identity = exchange.Identity;
+        if (_audited.Count > MaxAudited)
+        {
+            _audited.Clear();
+        }
+
+        if (_audited.TryAdd((minute, identity.Caller?.Name, identity.Address, identity.Rule.Pattern + exchange.Variable), true))
+        {
+            identity.AuditAdmin(exchange.Variable);
+        }
+    }
+}

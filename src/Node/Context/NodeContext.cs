@@ -1,0 +1,112 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Trefoil.Assertions.Http;
+using Trefoil.Http;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Cluster;
+using Trefoil.Node.Configuration;
+using Trefoil.Node.Lifetime;
+using Trefoil.Node.Security;
+using Trefoil.Primitives;
+using Trefoil.Rpc;
+using Trefoil.Sharding;
+using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Node.Context;
+
+/// <summary>What a node gives its data models.</summary>
+/// <param name="Config">The node's settings.</param>
+/// <param name="Log">The node's log.</param>
+/// <param name="Time">The wall clock.</param>
+/// <param name="Stops">What to do at shutdown, last first.</param>
+/// <param name="Cluster">The cluster as this node sees it.</param>
+/// <param name="Disk">The data directory, locked.</param>
+/// <param name="Random">For the starting thread only; others get a fork.</param>
+internal sealed record NodeContext(
+    NodeConfig Config, ILogger Log, TimeProvider Time, Stack<Func<ValueTask>> Stops, IClusterSource Cluster,
+    IDisk Disk, Prng Random)
+{
+    public NodeStatus Status { get; } = new(Cluster, Config);
+
+    public Probes Probes { get; } = new();
+
+    public Vitals Vitals { get; } = new();
+
+    public BackupCalls Backup { get; } = new();
+
+    public required NodeSecurity Security { get; init; }
+
+    /// <summary>Shared by both HTTP ports, so that a client has one rate limit on the node.</summary>
+    /// <remarks>
+    /// Under <c>serve</c> with a gateway, the rates stay the gateway's alone if the node is configured as in release
+    /// 0.1.0, or has no secret: other nodes could then not tell the gateway's requests from those of one client.
+    /// </remarks>
+    public HttpGuard Guard => field ??= new(
+        Config.Gateway && !Config.Security.IsStrict
+        && Security is { Access.NodePassword: null } or { Tls: null, Access.Users.RequirePass: null }
+            ? Config.HttpGateway.Policy with { ReadsPerSecond = 0, WritesPerSecond = 0 }
+            : Config.HttpGateway.Policy,
+        Security.Access, NodeLogins.CheckAsync, Time);
+
+    /// <summary>For all HTTP ports, which drain together.</summary>
+    public HttpLimits HttpLimits { get; } = Config.Limits.Http with { Drain = new() };
+
+    /// <summary>The control plane; null in a static cluster.</summary>
+    public ControlHosting? Control { get; init; }
+
+    /// <summary>The file that describes a static cluster; null otherwise.</summary>
+    public ClusterFile? StaticCluster { get; init; }
+
+    /// <summary>Its time-series shards, with their current states.</summary>
+    public WatchedClusterFile? StaticShards { get; init; }
+
+    /// <summary>The API port. Add metrics to its <c>Metrics</c> and route handlers to its <c>NodeRoutes</c>.</summary>
+    public AssertionApi Api { get; set; } = null!;
+
+    /// <summary>The current <c>requirepass</c>, once keys are served.</summary>
+    public Func<string> Password { get; set; } = static () => "";
+
+    /// <summary><c>/query</c> on the API port.</summary>
+    public ApiPortQueries Queries { get; set; } = null!;
+
+    /// <summary>The gRPC server. A model adds its methods once it has recovered.</summary>
+    public RpcServer Calls { get; set; } = null!;
+
+    public IPEndPoint Endpoint(int port) => new(IPAddress.Parse(Config.Bind), port);
+
+    public StartFailure PortFailure(string setting, int port, IOException error, string? optional = null) =>
+        StartFailure.Failed($"port {port} ({setting}) on {Config.Bind} cannot be used: {error.Message}; choose another"
+            + (optional is null ? "" : $", or start with {optional} = false"));
+
+    /// <summary>Ends the process.</summary>
+    public void DiskFailed(IOException error) => Shutdown.AtOnce(Log, error);
+
+    /// <summary>Opens a model's RocksDB store. Neither a store nor a failure: the model is off.</summary>
+    /// <param name="model">The model.</param>
+    /// <param name="setting">The setting that turns it on.</param>
+    /// <param name="isOn">Its value; null means on if RocksDB can be loaded.</param>
+    /// <param name="logOff">Logs that RocksDB cannot be loaded.</param>
+    public (IOrderedStore? Store, StartFailure? Failure) OpenStore(
+        ModelStore model, string setting, bool? isOn, Action<ILogger, string> logOff)
+    {
+        var directory = Path.Combine(Config.DataDir, "db", model.Folder);
+        var rocks = ResourceLimits.Rocks;
+        rocks = rocks with { WriteBufferBytes = Math.Min(rocks.WriteBufferBytes, model.WriteBufferBytes) };
+        switch (isOn == false ? null : RocksStore.Open(directory, rocks))
+        {
+            case OrderedOpenResult.Opened { Store: var store }:
+                Status.Damage.Watch(model, store);
+                return (store, null);
+            case OrderedOpenResult.LibraryMissing missing when isOn is null:
+                logOff(Log, missing.Refusal);
+                return (null, null);
+            case OrderedOpenResult.LibraryMissing missing:
+                return (null, StartFailure.Configuration($"{setting} = true, but: {missing.Refusal}"));
+            case OrderedOpenResult.Refused refused:
+                return (null, model.Refused(refused.Refusal));
+            default:
+                return (null, null);
+        }
+    }
+}

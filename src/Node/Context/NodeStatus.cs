@@ -1,0 +1,118 @@
+using Trefoil.Admin.Snapshots;
+using Trefoil.Http;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Cluster;
+using Trefoil.Node.Configuration;
+using Trefoil.Node.Lifetime;
+using Trefoil.Node.Recovery;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+
+namespace Trefoil.Node.Context;
+
+/// <summary>Whether a node may serve claims and points, and whether it is ready. Any thread.</summary>
+internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
+{
+    private volatile bool _isStopping;
+    private volatile Checked? _checked;
+
+    /// <summary>The stores in which damage was found and not repaired.</summary>
+    public DamageReports Damage { get; } = new(config);
+
+    public DiskWatch Disk { get; } = new();
+
+    /// <summary>Admits the requests for claims and points.</summary>
+    public DiskGate Requests { get; } = new();
+
+    public HandOverWatch HandOver { get; } = new(cluster);
+
+    /// <summary>Null until all have started.</summary>
+    public IReadOnlyList<IDataModel>? Models { get; set; }
+
+    /// <summary>Why requests for claims and points are refused; null if they are served.</summary>
+    public string? Refusal
+    {
+        get
+        {
+            if (cluster is not ConsensusClusterSource member)
+            {
+                return null;
+            }
+
+            // Asked for every request, and the answer changes only with the topology.
+            var (topology, known) = (member.Topology, _checked);
+            if (known is null || !ReferenceEquals(known.Topology, topology))
+            {
+                _checked = known = new Checked(topology, Readiness.Refusal(topology, member.Self, member.Endpoints));
+            }
+
+            return member.NotJoined ?? known.Refusal;
+        }
+    }
+
+    /// <summary>The fields that TREFOIL.PEER adds for <c>trefoil cluster</c>.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Fields()
+    {
+        if (Damage.Reasons is [_, ..] reasons)
+        {
+            yield return new(Departures.DamageField, string.Join(' ', reasons));
+        }
+
+        if (Disk.Stall is { } stall)
+        {
+            yield return new(MemberView.StallField, stall);
+        }
+
+        if (cluster.Topology.Nodes.Where(node => cluster.HealthOf(node.Id).IsCutOff).ToList() is [_, ..] unreachable)
+        {
+            yield return new(MemberView.CutOffField, string.Join(',', unreachable.Select(node => node.RespId)));
+        }
+
+        if (HandOver.Unsent is { } unsent)
+        {
+            yield return new(Departures.UnsentField, unsent);
+        }
+    }
+
+    public bool IsStopping => _isStopping;
+
+    public void Stop() => _isStopping = true;
+
+    /// <summary>To be called when the disk begins to hang, and when it answers again.</summary>
+    public void FollowDisk()
+    {
+        if (Disk.Stall is { } stall)
+        {
+            Requests.Shut(stall);
+        }
+        else
+        {
+            Requests.Open();
+        }
+    }
+
+    /// <summary>Why a load balancer should send no requests for one data model, or for any; empty if it should.</summary>
+    public IReadOnlyList<string> Unready(IDataModel? only = null)
+    {
+        var models = only is null ? Models : [only];
+        if ((_isStopping ? "stopping" : Refusal ?? (models is null ? "starting" : null)) is { } refusal)
+        {
+            return [refusal];
+        }
+
+        string?[] reasons =
+        [
+            Disk.Stall,
+            .. Damage.Reasons,
+            .. models!.Select(model => model.Unready()),
+            cluster.Topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
+        ];
+        return [.. reasons.OfType<string>()];
+    }
+
+    /// <summary>Why too few nodes are up to write to any range of a kind; null if there are enough.</summary>
+    public string? Unwritable(RangeKind kind) => Readiness.Unwritable(
+        cluster.Topology, kind, node => cluster.HealthOf(node).State is NodeLiveness.Alive or NodeLiveness.Suspect);
+
+    private sealed record Checked(Topology Topology, string? Refusal);
+}

@@ -1,0 +1,62 @@
+using Trefoil.Http;
+using Trefoil.KeyValue.Server;
+using Trefoil.Node.Cluster;
+using Trefoil.Primitives;
+using Trefoil.Storage;
+
+namespace Trefoil.Node.Context;
+
+/// <summary>What a node's parts give its metrics to read. Each sets its own when it starts. No read may block.</summary>
+internal sealed class Probes
+{
+    private static readonly (string Folder, string Name)[] Logs =
+    [
+        ("wal/kv/", "keys"), ("wal/assertions/", "assertions"), ("wal/ts/", "timeseries"), ("wal/raft/", "raft"),
+        ("wal/hints", "hints"),
+    ];
+
+    public KeyValueServer? Keys { get; set; }
+
+    public ModelProbe Assertions { get; } = new("assertions");
+
+    public ModelProbe TimeSeries { get; } = new("timeseries");
+
+    public IReadOnlyList<ModelProbe> Leaderless => [Assertions, TimeSeries];
+
+    /// <summary>The only failure detector of a static cluster; null elsewhere, and without time series.</summary>
+    public StaticPeers? StaticPeers { get; set; }
+
+    public IReadOnlyList<TimingSeries> Fsyncs { get; } = [.. Logs.Select(log => new TimingSeries(new(), log.Name))];
+
+    /// <summary>Times the syncs of a disk's WAL segments.</summary>
+    public void Watch(FileDisk disk) => disk.Synced = (path, took) =>
+    {
+        if (path.EndsWith(".wal", StringComparison.Ordinal)
+            && Array.FindIndex(Logs, log => path.StartsWith(log.Folder, StringComparison.Ordinal)) is >= 0 and var index)
+        {
+            Fsyncs[index].Timings.Record(took);
+        }
+    };
+
+    /// <summary>The replication lag of a peer in each data model that is on.</summary>
+    public IEnumerable<(string Model, TimeSpan Lag)> LagsOf(NodeId peer) => Leaderless.Where(model => model.IsOn)
+        .Select(model => (model.Name, model.LagOf(peer)))
+        .Prepend(("keys", Keys?.Replication.LagOf(peer) ?? TimeSpan.Zero));
+}
+
+/// <summary>The probes of assertions or of time series.</summary>
+internal sealed class ModelProbe(string name)
+{
+    /// <summary>The value of the label <c>model</c>.</summary>
+    public string Name => name;
+
+    public bool IsOn { get; set; }
+
+    public Timings Queries { get; } = new();
+
+    public Timings Writes { get; } = new();
+
+    public Func<NodeId, TimeSpan> LagOf { get; set; } = static _ => TimeSpan.Zero;
+
+    public Func<long> HintBytes { get; set; } = static () => 0;
+}

@@ -1,0 +1,83 @@
+using Microsoft.Extensions.Logging;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Server.Admin;
+using Trefoil.KeyValue.Store;
+using Trefoil.Node.Configuration;
+using Trefoil.Node.Lifetime;
+using Trefoil.Primitives;
+using Trefoil.Replication;
+using Trefoil.Sharding;
+using Trefoil.Storage;
+
+namespace Trefoil.Node.Keys;
+
+/// <summary>Brings back at a start what was acknowledged before it, and says what that was.</summary>
+internal static class KeyRecovery
+{
+    /// <summary>Opens the storage of keys; null, and why, if it may not be used.</summary>
+    public static KeyStorage? Open(
+        NodeConfig config, ILogger log, IDisk disk, Keyspace keys, IClusterSource cluster, TimeProvider time,
+        Prng random,
+        Action<IOException> diskFailed, out StartFailure? failure)
+    {
+        var topology = cluster.Topology;
+        var policy = RewrittenSettings.ValueOf(disk, "maxmemory-policy") ?? config.MaxMemoryPolicy;
+        var options = new KeyStorageOptions
+        {
+            AppendOnly = config.AppendOnly,
+            Sync = SyncPolicies.Parse(config.AppendFsync)!.Value,
+            Follows = config.ClusterFile.Length == 0,
+            HasPeers = config.ClusterFile.Length == 0 && topology.ShardOf(cluster.Self) is { } shard
+                && topology.MembersOf(shard).Count() > 1,
+            PageCache = PageCache.NameOf(config.DataDir),
+            MemoryRoom = HeapLimit.KeyRoom,
+            MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
+                && !known.IsVolatile(),
+            Warn = warning => KeyNotices.Warning(log, warning),
+        };
+
+        // A node that has not founded or joined its cluster yet goes by its settings.
+        keys.IsStandalone = topology.AssignedSlots > 0 ? topology.IsStandalone() : config is { IsManaged: true, Sharded: false };
+        PackingSettings.ApplyAtStart(keys.Packing, name => RewrittenSettings.ValueOf(disk, name), name => config[name]);
+        var opened = Load(disk, options, keys, random.Fork(), time);
+        if (opened is not KeyStorageResult.Opened { Storage: var storage })
+        {
+            failure = StartFailure.Failed(((KeyStorageResult.Refused)opened).Refusal);
+            return null;
+        }
+
+        failure = null;
+        storage.Start(diskFailed);
+        var recovery = storage.Recovery;
+        NodeLog.KeysRecovered(
+            log, recovery.Keys, (long)recovery.Elapsed.TotalMilliseconds, recovery.SnapshotKeys, recovery.SnapshotBytes, recovery.SnapshotLsn,
+            recovery.Records, recovery.LogBytes, recovery.TornBytes);
+        if (recovery.TornBytes > 0)
+        {
+            NodeLog.KeyLogTorn(log, recovery.TornBytes, recovery.TornAt);
+        }
+
+        if (storage.Mark.Mark == AckMark.Incomplete)
+        {
+            NodeLog.KeysIncomplete(log);
+        }
+
+        return storage;
+    }
+
+    /// <summary>The limit counts keys, not the buffers of a very large record or slot.</summary>
+    private static KeyStorageResult Load(
+        IDisk disk, KeyStorageOptions options, Keyspace keys, Prng random, TimeProvider time)
+    {
+        try
+        {
+            return KeyStorage.Open(disk, options, keys, random, time);
+        }
+        catch (Exception error) when (error.GetBaseException() is OutOfMemoryException)
+        {
+            return new KeyStorageResult.Refused("memory ran out while the keys were loaded. Raise the memory limit");
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using Microsoft.Extensions.Logging;
+using Trefoil.KeyValue.Memory;
+
+namespace Trefoil.Node.Lifetime;
+
+/// <summary>Shares the process's memory limit between the managed heap and the keys, which are outside it.</summary>
+/// <remarks>
+/// The collector does not count native memory against its limit. Its garbage and the keys together could fill a
+/// container, so its limit is lowered as the keys grow.
+/// </remarks>
+internal sealed class HeapLimit(ILogger log)
+{
+    private readonly Lock _gate = new();
+    private long _applied = Given;
+
+    /// <summary>
+    /// The limit that the process started with: 75 % of a container's, or DOTNET_GCHeapHardLimit; 0: none.
+    /// </summary>
+    public static long Given { get; } =
+        GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long bytes ? bytes : 0;
+
+    /// <summary>What keys may take of <see cref="Given"/> at the very most; 0: no limit.</summary>
+    public static long KeyRoom => Math.Max(Given / 4, Given - Math.Clamp(Given / 4, 64L << 20, 256L << 20));
+
+    /// <summary>Follows the keys' size until the timer is disposed. Only if there is a limit.</summary>
+    public static ITimer Share(TimeProvider time, ILogger log)
+    {
+        SlabHeap.Limit = Given / 8 * 7;
+        var (limit, period) = (new HeapLimit(log), TimeSpan.FromMilliseconds(500));
+        return time.CreateTimer(_ => limit.Follow(), null, period, period);
+    }
+
+    /// <summary>A refresh suspends all threads, so the limit changes in steps.</summary>
+    private void Follow()
+    {
+        lock (_gate)
+        {
+            var step = Given / 16;
+            var wanted = Math.Max(Given - KeyRoom, Given - SlabHeap.ResidentBytes);
+            if (Math.Abs(wanted - _applied) < step)
+            {
+                return;
+            }
+
+            _applied = wanted;
+            if (!TryRefresh(wanted))
+            {
+                // More is committed than that. If collecting does not help, the old limit stays until the next step.
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                if (!TryRefresh(wanted))
+                {
+                    NodeLog.HeapLimitRefused(log, wanted >> 20, GC.GetGCMemoryInfo().TotalCommittedBytes >> 20);
+                    return;
+                }
+            }
+
+            NodeLog.HeapLimited(log, wanted >> 20);
+        }
+    }
+
+    private static bool TryRefresh(long bytes)
+    {
+        try
+        {
+            AppContext.SetData("GCHeapHardLimit", (ulong)bytes);
+            GC.RefreshMemoryLimit();
+            return true;
+        }
+        catch (InvalidOperationException)
+        {
+            return false;
+        }
+    }
+}

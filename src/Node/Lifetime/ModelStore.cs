@@ -1,0 +1,86 @@
+using System.Globalization;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Node.Lifetime;
+
+/// <summary>The files of one data model, and when the cluster can do without them.</summary>
+/// <param name="Name">The model, in messages.</param>
+/// <param name="Folder">Its folder below <c>db</c> and <c>wal</c>.</param>
+/// <param name="Kind">Its kind of ranges; null for keys.</param>
+internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
+{
+    /// <summary>The storage layer returns refusals as text, and every one about damage has these words.</summary>
+    private const string DamageWords = "this node from a replica";
+
+    public static ModelStore Keys { get; } = new("keys", "kv", null);
+
+    public static ModelStore Claims { get; } = new("claims", "assertions", RangeKind.Assertions);
+
+    /// <summary>Points come sorted and each seal flushes, so a larger write buffer would gain little.</summary>
+    public static ModelStore Points { get; } =
+        new("points", "ts", RangeKind.TimeSeries) { WriteBufferBytes = 16 << 20 };
+
+    public static IReadOnlyList<ModelStore> All { get; } = [Keys, Claims, Points];
+
+    /// <summary>The most for RocksDB's write buffer, if that is less than usual.</summary>
+    public long WriteBufferBytes { get; private init; } = long.MaxValue;
+
+    public string Directories => $"'db/{Folder}' and 'wal/{Folder}'";
+
+    /// <summary>A file that asks the next start to repair this store. It goes wherever the store's files go.</summary>
+    public string MarkerIn(string dataDir) => Path.Combine(dataDir, "db", Folder, "damaged");
+
+    public bool IsMarked(string dataDir) => File.Exists(MarkerIn(dataDir));
+
+    /// <summary>A failure to open this store. It names the store if the cause is damage.</summary>
+    public StartFailure? Blame(StartFailure? failure) =>
+        failure?.Message.Contains(DamageWords, StringComparison.Ordinal) == true ? failure with { Damaged = this } : failure;
+
+    public StartFailure Refused(string refusal) => Blame(StartFailure.Failed(refusal))!;
+
+    /// <summary>Runs a recovery that may meet a damaged block, and turns that into a failure to start.</summary>
+    public T? TryRead<T>(Func<T> recover, out StartFailure? failure)
+        where T : class
+    {
+        failure = null;
+        try
+        {
+            return recover();
+        }
+        catch (OrderedStoreFailure error)
+        {
+            failure = Refused(error.Message);
+            return null;
+        }
+    }
+
+    /// <summary>True if other members have complete copies of everything in this node's store.</summary>
+    public bool HasCopies(Topology topology, NodeId self) => topology.Nodes.Count > 1 && (Kind is { } kind
+        ? topology.MapOf(kind).ShardCount > 0 && topology.RangesOnlyOn(self, kind) == 0
+        : topology.ShardOf(self) is { } shard
+            && (!topology.HoldsKeys(shard) || shard.ReplicaSet.Any(member => member != self)));
+
+    /// <summary>True once the cluster no longer counts this node's store as a copy.</summary>
+    public bool IsReleased(Topology topology, NodeId self) => topology.Nodes.Count > 1 && (Kind is { } kind
+        ? topology.Find(self)?.Keeps(kind) == false && !topology.MapOf(kind).Ranges.Any(range => range.IsOwnedBy(self))
+        : topology.ShardOf(self) is { } shard && (!topology.HoldsKeys(shard) || !shard.ReplicaSet.Contains(self)));
+
+    /// <summary>Moves the files below <c>damaged</c>, and returns where. Nothing is deleted.</summary>
+    public string SetAside(string dataDir, DateTimeOffset now)
+    {
+        var stamp = now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
+        var target = Directory.CreateDirectory(Path.Combine(dataDir, "damaged", $"{Folder}-{stamp}")).FullName;
+        foreach (var parent in (string[])["db", "wal"])
+        {
+            if (Path.Combine(dataDir, parent, Folder) is var source && Directory.Exists(source))
+            {
+                Directory.Move(source, Path.Combine(target, parent));
+            }
+        }
+
+        return target;
+    }
+}

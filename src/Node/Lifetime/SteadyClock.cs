@@ -1,0 +1,52 @@
+namespace Trefoil.Node.Lifetime;
+
+/// <summary>The wall clock without its jumps: after one, time goes on by the monotonic clock. Any thread.</summary>
+/// <remarks>A jump cannot be undone: expired data does not come back, and a hybrid clock never goes back.</remarks>
+/// <param name="wall">The machine's clock.</param>
+/// <param name="uptimeMs">A monotonic clock, which may be coarse.</param>
+internal sealed class SteadyClock(TimeProvider wall, Func<long> uptimeMs) : TimeProvider
+{
+    /// <summary>Smaller steps of the wall clock are followed at once.</summary>
+    public const long JumpMs = 1000;
+
+    private const long None = long.MinValue;
+    private long _trustedMs = None;
+
+    public TimeProvider Wall => wall;
+
+    /// <summary>The wall clock minus the monotonic one. Only a jump changes it.</summary>
+    public long OffsetMs
+    {
+        get
+        {
+            while (true)
+            {
+                // Again if the thread was paused between the two clocks.
+                var (before, now) = (uptimeMs(), wall.GetUtcNow().ToUnixTimeMilliseconds());
+                if (uptimeMs() == before)
+                {
+                    return now - before;
+                }
+            }
+        }
+    }
+
+    /// <summary>The machine's clock under a node's time, which may be a steady one.</summary>
+    public static TimeProvider WallOf(TimeProvider time) => time is SteadyClock steady ? steady.Wall : time;
+
+    /// <summary>From now on, time is the monotonic clock plus this. Until then it is the wall clock.</summary>
+    public void Trust(long offsetMs) => Volatile.Write(ref _trustedMs, offsetMs);
+
+    /// <summary>How far a wall clock with this offset has jumped ahead; 0 if it is followed.</summary>
+    public long JumpOf(long offsetMs) =>
+        Volatile.Read(ref _trustedMs) is not None and var trusted && Math.Abs(offsetMs - trusted) > JumpMs
+            ? offsetMs - trusted
+            : 0;
+
+    public override DateTimeOffset GetUtcNow()
+    {
+        var now = wall.GetUtcNow();
+        var jump = JumpOf(now.ToUnixTimeMilliseconds() - uptimeMs());
+        return jump == 0 ? now : now.AddMilliseconds(-jump);
+    }
+}

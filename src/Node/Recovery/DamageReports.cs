@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+using Trefoil.Node.Configuration;
+using Trefoil.Node.Lifetime;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Node.Recovery;
+
+/// <summary>Damage that a running node finds in its stores. It turns unready, and its next start repairs them.</summary>
+internal sealed class DamageReports(NodeConfig config)
+{
+    private readonly ConcurrentDictionary<ModelStore, bool> _found =
+        new(ModelStore.All.Where(store => store.IsMarked(config.DataDir)).ToDictionary(store => store, _ => true));
+
+    public IReadOnlyList<string> Reasons => _found.IsEmpty ? [] :
+    [
+        .. ModelStore.All.Where(_found.ContainsKey).Select(store =>
+            $"The store of {store.Name} is damaged. If other nodes have copies, "
+            + (IsStatic ? $"stop this node and move {store.Directories} aside." : "restart this node to fetch them.")),
+    ];
+
+    private bool IsStatic => config.ClusterFile.Length > 0;
+
+    public bool Has(ModelStore store) => _found.ContainsKey(store);
+
+    /// <summary>Has every failure of a store noticed, whichever thread meets it.</summary>
+    public void Watch(ModelStore store, IOrderedStore ordered) =>
+        ((RocksStore)ordered).Failed = failure => Notice(store, failure);
+
+    /// <summary>Takes any failure; only corruption counts.</summary>
+    public void Notice(ModelStore store, Exception failure)
+    {
+        if (failure is OrderedStoreFailure { IsCorruption: true } && _found.TryAdd(store, true))
+        {
+            try
+            {
+                File.WriteAllText(store.MarkerIn(config.DataDir), failure.Message);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                // The disk is failing. The damage is found again after a restart.
+            }
+        }
+    }
+}

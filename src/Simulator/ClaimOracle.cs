@@ -1,0 +1,133 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Trefoil.Assertions.Learning;
+using Trefoil.Assertions.Lenses;
+using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Reliability;
+using Trefoil.Assertions.Store;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Simulator.Nodes;
+
+namespace Trefoil.Simulator;
+
+/// <summary>After healing: the owners of each range have the same records and say the same through every lens, and have all that was acknowledged.</summary>
+/// <remarks>Excused is what only nodes held that are gone for good, or that are in another cluster by now.
+/// Under a lifecycle, only what had a single copy before a disk was wiped is excused.</remarks>
+internal sealed class ClaimOracle(Simulation world)
+{
+    /// <summary>All claims are about this, so that they meet.</summary>
+    public const string Predicate = "is";
+
+    private const int MaxClaims = 1000; // of one subject: far more than values and confidences that are drawn
+    private static readonly TimeSpan Settled = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private readonly List<(Record Record, byte[] Subject, IReadOnlyList<SimulatedNode> Holders)> _acknowledged = [];
+
+    /// <summary>A disk is wiped: claims with one copy so far need not survive.</summary>
+    public void Wiped() => _acknowledged.RemoveAll(each => each.Holders.Count == 1);
+
+    public void Acknowledged(Record record, byte[] subject, IReadOnlyList<SimulatedNode> holders) => _acknowledged.Add((record, subject, holders));
+
+    /// <summary>Lets a healed cluster compare until nothing differs.</summary>
+    /// <exception cref="OracleViolation">That does not end in time.</exception>
+    public void AwaitAgreement(Func<IReadOnlyList<SimulatedNode>> members)
+    {
+        for (var end = world.Now + Settled; Problem(members()) is { } problem;)
+        {
+            if (world.Now >= end)
+            {
+                throw new OracleViolation($"assertions differ {Settled.TotalSeconds:F0} s after healing: {problem}");
+            }
+
+            foreach (var node in members())
+            {
+                node.Claims.Comparisons.Hurry();
+            }
+
+            world.RunUntil(world.Now + Pause);
+            world.Workload.CheckAnswers();
+        }
+    }
+
+    private string? Problem(IReadOnlyList<SimulatedNode> members)
+    {
+        var map = members.Count == 0 ? MetaRange.None : members[0].Control.Topology.Ranges;
+        foreach (var range in map.Ranges)
+        {
+            var roots = Serving(members, range).Select(node => node.Claims.Store.Ranges.SizeOf(range.Id)?.Root).Distinct().ToList();
+            if (roots.Count > 1 || roots.Contains(null))
+            {
+                return $"the owners of {range} have different roots";
+            }
+        }
+
+        return map.ShardCount == 0 ? null : Lost(members, map) ?? Different(members, map);
+    }
+
+    private string? Lost(IReadOnlyList<SimulatedNode> members, MetaRange map)
+    {
+        var judged = 0;
+        foreach (var (record, subject, holders) in _acknowledged.Where(each => world.Lifecycle is not null
+            || each.Holders.Any(holder => members.Contains(holder) && (Has(holder, each.Record) || holder.Claims.Hints.Keeps(each.Record)))))
+        {
+            foreach (var owner in Serving(members, map.Find(subject)!))
+            {
+                judged++;
+                if (!Has(owner, record))
+                {
+                    return $"n{owner.Index} lacks {record.Key.Kind} of {record.Id} on {Encoding.UTF8.GetString(subject)}, acknowledged by {string.Join(' ', holders.Select(holder => $"n{holder.Index}"))}";
+                }
+            }
+        }
+
+        world.Counts.Add(SimulationCounts.Progress.ClaimsJudged, judged);
+        return null;
+    }
+
+    private string? Different(IReadOnlyList<SimulatedNode> members, MetaRange map)
+    {
+        foreach (var subject in _acknowledged.Select(each => Encoding.UTF8.GetString(each.Subject)).Distinct())
+        {
+            var range = map.Find(Encoding.UTF8.GetBytes(subject))!;
+            if (Serving(members, range).Select(node => Answers(node.Claims.Store, subject)).Distinct().Count() > 1)
+            {
+                return $"the owners of {range} answer differently on {subject}";
+            }
+        }
+
+        return null;
+    }
+
+    private static IEnumerable<SimulatedNode> Serving(IReadOnlyList<SimulatedNode> members, RangeDescriptor range) =>
+        members.Where(node => range.IsServedBy(node.Identity.Node));
+
+    private static bool Has(SimulatedNode node, Record record)
+    {
+        using var reader = node.Claims.Store.Read();
+        return reader.Contains(record.Id) && SimulatedClaims.Has(reader, record);
+    }
+
+    /// <summary>All records on a subject, and what every lens makes of them, byte by byte.</summary>
+    private static string Answers(AssertionStore store, string subject)
+    {
+        using var reader = store.Read();
+        var claims = reader.Candidates(ConceptPath.Of(subject), Predicate, MaxClaims).Claims;
+        var bytes = new ArrayBufferWriter<byte>();
+        foreach (var record in claims.SelectMany(claim => reader.RecordsOf(claim.Id)).OrderBy(record => record.Key))
+        {
+            bytes.Write(RecordCodec.Encode(record));
+        }
+
+        var model = new LearnedModel("", 1, 0, ReliabilityFit.Of(claims));
+        foreach (var lens in Enum.GetValues<LensKind>())
+        {
+            using var json = new Utf8JsonWriter(bytes);
+            LensAnswerJson.Write(json, Lens.Resolve(claims, new LensOptions { Lens = lens, Explain = true, Model = model }));
+        }
+
+        return Convert.ToHexString(bytes.WrittenSpan);
+    }
+}

@@ -1,0 +1,95 @@
+using System.Buffers.Binary;
+using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
+using Trefoil.Simulator.Nodes;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Simulator.Clients;
+
+/// <summary>What has one value at a time: a field of a series at a moment.</summary>
+/// <param name="Shard">Where it belongs.</param>
+/// <param name="Series">Its id.</param>
+/// <param name="TimeNs">Nanoseconds since 1970.</param>
+/// <param name="Field">The hash of its name.</param>
+internal readonly record struct PointCell(int Shard, ulong Series, long TimeNs, ulong Field);
+
+/// <summary>A value as it was written. Each write has a number of its own, which is the value of all its fields.</summary>
+/// <param name="Version">The higher one stays.</param>
+/// <param name="Number">Of equal versions the greater one stays.</param>
+internal readonly record struct PointValue(ulong Version, long Number) : IComparable<PointValue>
+{
+    public int CompareTo(PointValue other) => Version != other.Version ? Version.CompareTo(other.Version) : Number.CompareTo(other.Number);
+}
+
+/// <summary>Reads values where they are: in batches, and in stores.</summary>
+internal static class PointValues
+{
+    /// <summary>All values of a batch that was accepted with this version.</summary>
+    public static List<(PointCell Cell, PointValue Value)> Of(PointBatch batch, ulong version, ShardPlacement placement)
+    {
+        var (values, series, shapes) = (new List<(PointCell, PointValue)>(), new List<(ulong Measurement, ulong Id)>(), new List<ulong[]>());
+        var reader = new PointReader(batch.Bytes);
+        while (reader.MoveNext())
+        {
+            if (!reader.NewSeries.IsEmpty)
+            {
+                series.Add((Hash64.Of(SeriesKey.MeasurementOf(reader.NewSeries)), SeriesKey.IdOf(reader.NewSeries)));
+            }
+
+            if (!reader.NewShape.IsEmpty)
+            {
+                shapes.Add(Names(reader.NewShape));
+            }
+
+            var (measurement, id) = series[reader.Series];
+            var shard = placement.ShardOf(measurement, id, reader.Time);
+            for (var field = 0; field < shapes[reader.Shape].Length; field++)
+            {
+                var number = BinaryPrimitives.ReadInt64LittleEndian(reader.Values[(sizeof(long) * field)..]);
+                values.Add((new PointCell(shard, id, reader.Time, shapes[reader.Shape][field]), new PointValue(version, number)));
+            }
+        }
+
+        return values;
+    }
+
+    /// <summary>Everything that a query would see: numbers of writes.</summary>
+    public static Dictionary<PointCell, long> In(TimeSeriesStore store)
+    {
+        var values = new Dictionary<PointCell, long>();
+        using var reader = store.Read();
+        foreach (var measurement in reader.Measurements(reader.Find(SimulatedPoints.Database)!.Default!))
+        {
+            foreach (var series in reader.Select(measurement))
+            {
+                foreach (var field in measurement.Fields)
+                {
+                    var name = Hash64.Of(field.Utf8);
+                    using var cursor = reader.Open(series, field, long.MinValue, long.MaxValue);
+                    while (cursor.MoveNext())
+                    {
+                        for (var i = 0; i < cursor.Count; i++)
+                        {
+                            values.Add(new PointCell(series.Shard, series.Id, cursor.Times[i], name), cursor.Integers[i]);
+                        }
+                    }
+                }
+            }
+        }
+
+        return values;
+    }
+
+    private static ulong[] Names(ReadOnlySpan<byte> shape)
+    {
+        var names = new List<ulong>();
+        var fields = new FieldsReader(shape);
+        while (fields.MoveNext())
+        {
+            names.Add(Hash64.Of(fields.Name));
+        }
+
+        return [.. names];
+    }
+}

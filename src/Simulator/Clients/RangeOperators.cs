@@ -1,0 +1,99 @@
+using System.Text;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Simulator.Nodes;
+
+namespace Trefoil.Simulator.Clients;
+
+/// <summary>What owners and operators ask for: splits, merges and moves by what a node shows, however old that is.</summary>
+/// <remarks>Who is given a range says itself when it has caught up (<see cref="Claims.ClaimComparisons"/>).</remarks>
+internal sealed class RangeOperators(Simulation world, Prng random)
+{
+    private static readonly TimeSpan Settled = TimeSpan.FromSeconds(90);
+
+    /// <summary>
+    /// Settings that make ranges few, and owners that stay away replaceable within a run. In every other run that has ranges there are two owners of each: when one
+    /// is away, a write needs somebody to keep it for that one.
+    /// </summary>
+    public static IReadOnlyList<Setting> SettingsOf(ulong seed) =>
+        [new("assertion_shards", "3"), new("assertion_replace_after", "10"), new("assertion_moves", "4"), new("assertion_replicas", seed % 4 == 3 ? "2" : "3")];
+
+    /// <summary>Some members keep none.</summary>
+    public static bool Keeps(SimulatedNode node) => node.Index % 5 != 4 || node.World.Lifecycle is not null;
+
+    public void Start() => Next();
+
+    /// <summary>After healing: all maps are equal, since topologies are; and each range that somebody still serves has as many owners as it should.</summary>
+    public void AwaitOwners(RangeKind kind, Func<IEnumerable<SimulatedNode>> members)
+    {
+        for (var end = world.Now + Settled; Problem(kind, [.. members()]) is { } problem;)
+        {
+            if (world.Now >= end)
+            {
+                throw new OracleViolation($"ranges not settled {Settled.TotalSeconds:F0} s after healing: {problem}");
+            }
+
+            world.RunUntil(world.Now + TimeSpan.FromSeconds(1));
+            world.Workload.CheckAnswers();
+        }
+    }
+
+    private static string? Problem(RangeKind kind, IReadOnlyList<SimulatedNode> members)
+    {
+        if (members.Count == 0)
+        {
+            return null;
+        }
+
+        var topology = members[0].Control.Topology;
+        var map = topology.MapOf(kind);
+        var living = members.Select(node => node.Identity.Node).Where(id => topology.Find(id)?.Keeps(kind) == true).ToList();
+        var wanted = Math.Min(living.Count, RangeSettings.Of(topology, kind).Replicas ?? RangeSettings.UsualReplicas);
+        if (map.ShardCount == 0)
+        {
+            return living.Count > 0 ? $"{living.Count} members keep {kind}, and there are no ranges" : null;
+        }
+
+        return map.Ranges
+            .Select(range => (Range: range, Serving: living.Count(range.IsServedBy)))
+            .Where(each => each.Serving < wanted && (each.Serving > 0 || each.Range.Owners.Count == 0)) // Without one who serves there is nothing to catch up with.
+            .Select(each => $"{each.Range} is served by {each.Serving} of {wanted}")
+            .FirstOrDefault();
+    }
+
+    private void Next() => world.Queue.At(world.Now + random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(400)), () =>
+    {
+        if (!world.IsHealing && world.Lifecycle is null)
+        {
+            if (world.Nodes[random.Below(world.Nodes.Count)] is { Up: true } node && node.Control.Topology.Ranges is { ShardCount: > 0 } map)
+            {
+                Change(node, map);
+            }
+
+            Next();
+        }
+    });
+
+    private void Change(SimulatedNode node, MetaRange map)
+    {
+        var ranges = map.Of(random.Below(map.ShardCount));
+        var position = random.Below(ranges.Count);
+        var range = ranges[position];
+        switch (random.Below(10))
+        {
+            case < 4 when map.Count < 40:
+                var key = Encoding.ASCII.GetBytes($"{(char)('a' + random.Below(26))}{(char)('a' + random.Below(26))}");
+                world.Workload.Propose(node, "SplitRange", id => new TopologyCommand.SplitRange(id, range.Id, range.Generation, key));
+                break;
+            case < 7 when position + 1 < ranges.Count:
+                var right = ranges[position + 1];
+                world.Workload.Propose(node, "MergeRanges", id => new TopologyCommand.MergeRanges(id, range.Id, range.Generation, right.Id, right.Generation));
+                break;
+            case 7:
+                NodeId[] owners = [.. node.Control.Topology.Nodes.Select(member => member.Id).Where(_ => random.Chance(0.5))];
+                world.Workload.Propose(node, "MoveRange", id => new TopologyCommand.MoveRange(id, range.Id, range.Generation, owners));
+                break;
+        }
+    }
+}

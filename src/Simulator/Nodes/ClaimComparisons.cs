@@ -1,0 +1,124 @@
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Sync;
+using Trefoil.Primitives;
+using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
+
+namespace Trefoil.Simulator.Nodes;
+
+/// <summary>Compares a node's ranges with their other owners, as production's plan says, and asks for its promotion where it has everything.</summary>
+internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prng random)
+{
+    private const int MaxAtOnce = 2;
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
+
+    private readonly Dictionary<ulong, SetDigest> _given = []; // by range; looked up, never walked
+    private SyncPlan _plan = new(random);
+    private int _underWay;
+    private bool _isGiving;
+
+    private RangeTrees Trees => node.Claims.Store.Ranges;
+
+    /// <summary>A process starts: it knows nothing of what the one before it compared.</summary>
+    public void Start()
+    {
+        (_plan, _underWay, _isGiving) = (new SyncPlan(random), 0, false);
+        _given.Clear();
+        node.Claims.After(Tick * random.Fraction(), Turn);
+    }
+
+    /// <summary>True if it owns no range, and owners have all of its records.</summary>
+    public bool HasGivenAll => node.Claims.Map.Ranges.Ranges.All(range => !range.IsOwnedBy(node.Identity.Node)
+        && Trees.SizeOf(range.Id) is { } size && (size.Records == 0 || _given.GetValueOrDefault(range.Id) == size.Root));
+
+    /// <summary>Everything is compared now.</summary>
+    public void Hurry() => _plan.Hurry(NodeId.None, node.Clock.Now);
+
+    private void Turn()
+    {
+        node.Claims.After(Tick, Turn);
+        var map = node.Claims.Map;
+        Trees.Follow(map.Ranges);
+        Trees.Build();
+        _plan.Update(RangeTargets.Of(map), node.Clock.Now);
+        Begin(map);
+        Give(map);
+    }
+
+    private void Begin(ClusterMap map)
+    {
+        while (_underWay < MaxAtOnce && _plan.Begin(node.Clock.Now) is { } pair)
+        {
+            _underWay++;
+            var range = map.Ranges.Find(pair.Set);
+            Compare(new SyncSession(range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation)), map.Find(pair.Node), report =>
+            {
+                _underWay--;
+                world.Note("claim", node.Index, -1, pair.Set, $"compared range {pair.Set}: {report}");
+                var isComplete = report.Failure is null && (report.IsEqual || report.Passes > 1);
+                if (isComplete && range?.IsServedBy(map.Self) == false && range.IsServedBy(pair.Node))
+                {
+                    world.Workload.Propose(node, "RangeCaughtUp", id => new TopologyCommand.RangeCaughtUp(id, range.Id, range.Generation, map.Self));
+                }
+
+                _plan.End(pair, isComplete, node.Clock.Now);
+            });
+        }
+    }
+
+    /// <summary>Gives an owner what is here of a range that others keep.</summary>
+    private void Give(ClusterMap map)
+    {
+        foreach (var range in map.Ranges.Ranges.Where(range => !_isGiving && range.Owners.Count > 0 && !range.IsOwnedBy(map.Self)))
+        {
+            if (Trees.SizeOf(range.Id) is { Records: > 0 } size && !(_given.TryGetValue(range.Id, out var root) && root == size.Root)
+                && map.OwnersOf(range).FirstOrDefault(owner => owner.IsAlive) is { } owner)
+            {
+                _isGiving = true;
+                Compare(new SyncSession(new SetName(range.Id, range.Generation), givesOnly: true), owner, report =>
+                {
+                    _isGiving = false;
+                    if (report.Failure is null)
+                    {
+                        _given[range.Id] = size.Root;
+                    }
+                });
+            }
+        }
+    }
+
+    private void Compare(SyncSession session, ClusterPeer? with, Action<SyncReport> done)
+    {
+        if (with is null || world.NodeAt(with.Rpc.Host) is not { } peer)
+        {
+            done(new SyncReport { Failure = "There is no such member." });
+            return;
+        }
+
+        Continue();
+
+        void Continue()
+        {
+            if (session.Next() is not { } step)
+            {
+                world.Counts.Add(SimulationCounts.Progress.ClaimsCompared);
+                world.Counts.Add(SimulationCounts.Progress.ClaimsMoved, session.Report.RecordsReceived + session.Report.RecordsSent);
+                done(session.Report);
+            }
+            else if (step.Side == SyncSide.Local)
+            {
+                node.Claims.Answer(step.Request, keptFor: default, Take);
+            }
+            else
+            {
+                node.Claims.Ask(peer, step.Request, Take);
+            }
+        }
+
+        void Take(SyncAnswer answer)
+        {
+            session.Handle(answer);
+            Continue();
+        }
+    }
+}

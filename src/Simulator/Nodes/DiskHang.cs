@@ -1,0 +1,77 @@
+using Trefoil.ControlPlane;
+
+namespace Trefoil.Simulator.Nodes;
+
+/// <summary>A machine's disk while it answers nothing: the control thread that it blocks, and the watch that notices it.</summary>
+internal sealed class DiskHang(SimulatedNode node, Simulation world)
+{
+    /// <summary>As a node's watch with default settings, at the latest.</summary>
+    private static readonly TimeSpan NoticedAfter = TimeSpan.FromSeconds(2.25);
+
+    private readonly List<ControlInput> _inbox = [];
+    private ControlEffect[]? _unperformed;
+    private TimeSpan _until;
+
+    public bool IsOn => world.Now < _until;
+
+    /// <summary>Zero if it does not hang.</summary>
+    public TimeSpan Left => IsOn ? _until - world.Now : TimeSpan.Zero;
+
+    /// <summary>The control thread is in a write.</summary>
+    public bool BlocksControl => _unperformed is not null;
+
+    public void Begin(TimeSpan length)
+    {
+        if (!node.Up || IsOn)
+        {
+            return;
+        }
+
+        world.Counts.Add(SimulationCounts.Fault.HungDisk);
+        world.Note("hang", node.Index, -1, (ulong)length.Ticks, $"the disk hangs for {length}");
+        _until = world.Now + length;
+        if (length > NoticedAfter)
+        {
+            Notice(NoticedAfter, isStalled: true);
+            Notice(length, isStalled: false);
+        }
+    }
+
+    /// <summary>The process has ended. The next one finds a disk that works.</summary>
+    public void Clear()
+    {
+        (_until, _unperformed) = (TimeSpan.Zero, null);
+        _inbox.Clear();
+    }
+
+    /// <summary>The first of these effects writes: all wait until the disk answers.</summary>
+    public void Block(ControlEffect[] effects) => _unperformed = effects;
+
+    /// <summary>True if the input has to wait for the control thread.</summary>
+    public bool Holds(ControlInput input)
+    {
+        if (BlocksControl)
+        {
+            _inbox.Add(input);
+        }
+
+        return BlocksControl;
+    }
+
+    /// <summary>What waited, in order.</summary>
+    public (ControlEffect[] Effects, ControlInput[] Inputs) Unblock()
+    {
+        (ControlEffect[], ControlInput[]) waited = (_unperformed!, [.. _inbox]);
+        Clear();
+        return waited;
+    }
+
+    private void Notice(TimeSpan delay, bool isStalled) => SimulatedKeys.InLife(node, world, delay, () =>
+    {
+        node.Post(new ControlInput.DiskStalled(isStalled));
+        if (world.Options.Shards)
+        {
+            node.Keys.Server.SetDiskStalled(isStalled);
+        }
+    });
+}

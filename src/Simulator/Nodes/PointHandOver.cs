@@ -1,0 +1,30 @@
+using Trefoil.Sharding;
+
+namespace Trefoil.Simulator.Nodes;
+
+/// <summary>Tells when a leaving node has handed over its points and hints, as <c>HandOverWatch</c> does.</summary>
+internal sealed class PointHandOver(SimulatedNode node)
+{
+    private int _emptyChecks;
+
+    /// <summary>Two checks in a row found nothing: a write may have been under way at the first.</summary>
+    public bool IsDone => _emptyChecks >= 2;
+
+    public void Check()
+    {
+        var (topology, self, store) = (node.Control.Topology, node.Identity.Node, node.Points.Store);
+        if (!topology.IsLeaving(self) || topology.RangesOwnedBy(self) > 0)
+        {
+            _emptyChecks = 0;
+        }
+        else if (store.Shards().Any(shard => store.DigestWindows(shard, ulong.MaxValue).Count > 0))
+        {
+            _emptyChecks = 0;
+            node.Points.Comparisons.Repair();
+        }
+        else
+        {
+            _emptyChecks = node.Points.Hints.IsEmpty ? _emptyChecks + 1 : 0;
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using Google.Protobuf;
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
+using Trefoil.Sharding.Routing;
+using Trefoil.Storage;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Simulator.Nodes;
+
+/// <summary>Keeps points for nodes that have not got them, and brings them when they are back: drives production's <see cref="HintDelivery"/>.</summary>
+internal sealed class PointHints(SimulatedNode node, Simulation world, Prng random)
+{
+    private const string Directory = "wal/hints-ts";
+
+    private readonly HintLimits _limits = new() { LongestPause = TimeSpan.FromSeconds(5), BytesPerTarget = random.Chance(0.3) ? 2000 : 100_000, BatchBytes = 1000, SegmentBytes = 4000 };
+    private readonly SortedSet<NodeId> _away = [];
+    private SimulatedHintKeeper? _keeper;
+
+    public bool IsEmpty => _keeper!.IsEmpty;
+
+    /// <summary>A process starts.</summary>
+    public void Start(IDisk disk)
+    {
+        _away.Clear();
+        var opened = HintStore.Open(disk, Directory, _limits, random.Fork());
+        var store = (opened as HintOpenResult.Opened)?.Store ?? throw node.Refused(((HintOpenResult.Refused)opened).Refusal);
+        var routes = new PointHintRoutes(() => node.Points.Map, peer => !_away.Contains(peer));
+        _keeper = new SimulatedHintKeeper(
+            store, world.Sabotage.PointRoutes(routes), () => node.Points.Clock.WallMs,
+            commit => node.Points.After(node.SyncTime(), commit));
+    }
+
+    /// <summary>Keeps points for a node; tells whether there was room, once they are durable.</summary>
+    public void Keep(NodeId target, PointWrite write, Action<bool> kept) => _keeper!.Add(target, [write.ToByteArray()], kept);
+
+    /// <summary>A node has answered, or has not: one that is back gets its hints at once.</summary>
+    public void Heard(NodeId peer, bool isThere)
+    {
+        if (isThere)
+        {
+            _away.Remove(peer);
+        }
+        else
+        {
+            _away.Add(peer);
+        }
+    }
+
+    /// <summary>Brings what is due.</summary>
+    public void Turn()
+    {
+        _keeper!.Due().ForEach(Deliver);
+        if (IsEmpty)
+        {
+            world.Points.Oracle.HasNoHints(node);
+        }
+    }
+
+    private void Deliver(HintSend send)
+    {
+        var (map, (to, hints)) = (node.Points.Map, send.Parcel);
+        var request = new StorePointsRequest { Placement = PlacementCodec.Describe(map.Placement) };
+        request.Writes.Add(PointHintRoutes.ToSend(hints, node.Points.Store));
+        if (to == map.Self)
+        {
+            node.Points.Take(request, answer => End(send, map, answer));
+            return;
+        }
+
+        node.Points.Ask<StorePointsResponse>(map.Find(to), (peer, reply) => peer.Take(request, reply), answer =>
+        {
+            Heard(to, answer is not null);
+            End(send, map, answer);
+        });
+    }
+
+    private void End(HintSend send, ShardRouter sentBy, StorePointsResponse? answer)
+    {
+        var isStored = answer is not null && answer.Outcomes.All(outcome => PointMessages.Read(outcome).IsSettled);
+        var writes = send.Batch.Hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span));
+        _keeper!.Answered(
+            send, world.Sabotage.HasPoints(node, isStored),
+            () => world.Points.Oracle.GivenUp(node, send.Batch.Target, sentBy, writes));
+    }
+}

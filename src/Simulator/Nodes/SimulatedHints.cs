@@ -1,0 +1,151 @@
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Records;
+using Trefoil.Primitives;
+using Trefoil.Replication.Hints;
+using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
+using Trefoil.Storage;
+
+namespace Trefoil.Simulator.Nodes;
+
+/// <summary>Writes that a machine keeps for members that are away: drives production's <see cref="HintDelivery"/>.</summary>
+/// <remarks>Oracles: what it said to keep is there after a crash, leaves in order, and is given up only once its member has it.</remarks>
+internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng random)
+{
+    private const string Directory = "wal/hints";
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>So little that a member can be away for too long; clocks that are set by hours age nothing.</summary>
+    private static readonly HintLimits Limits = new()
+    {
+        BytesPerTarget = 3000,
+        BatchBytes = 400,
+        SegmentBytes = 1000,
+        LongestPause = TimeSpan.FromSeconds(5),
+        MaxAge = TimeSpan.FromDays(30),
+    };
+
+    private readonly List<(NodeId Target, byte[] Hint)> _said = []; // kept, by what others were told, and not delivered
+    private SimulatedHintKeeper? _keeper;
+
+    public bool IsEmpty => _keeper!.IsEmpty;
+
+    /// <summary>A process starts on what the disk holds.</summary>
+    public void Start(MemoryDisk machine, IDisk disk)
+    {
+        _keeper = new SimulatedHintKeeper(
+            Open(disk), new ClaimHintRoutes(() => node.Claims.Map), () => node.Clock.WallMs,
+            commit => node.Claims.After(node.SyncTime(), commit));
+        CheckKept(machine);
+        node.Claims.After(Tick * random.Fraction(), Turn);
+    }
+
+    /// <summary>True if a record waits here for its member.</summary>
+    public bool Keeps(Record record) => _said.Exists(each => record.Equals(RecordCodec.TryRead(each.Hint)));
+
+    /// <summary>Keeps hints for a member; what waits while the disk is busy shares the next sync.</summary>
+    public void Keep(NodeId target, IReadOnlyList<byte[]> hints, Action<bool> kept)
+    {
+        if (node.Control.Topology.IsLeaving(node.Identity.Node))
+        {
+            kept(false);
+            return;
+        }
+
+        _keeper!.Add(target, [.. hints], isStored =>
+        {
+            if (isStored)
+            {
+                world.Counts.Add(SimulationCounts.Progress.HintsKept, hints.Count);
+                _said.AddRange(hints.Select(hint => (target, hint)));
+            }
+
+            kept(isStored);
+        });
+    }
+
+    private void Turn()
+    {
+        node.Claims.After(Tick, Turn);
+        if (_keeper!.HasUnsent)
+        {
+            _keeper.Due().ForEach(Deliver);
+        }
+    }
+
+    private void Deliver(HintSend send)
+    {
+        var (map, request) = (node.Claims.Map, new SyncRequest.StoreRecords(default, send.Parcel.Hints));
+        if (send.Parcel.To == map.Self)
+        {
+            node.Claims.Answer(request, keptFor: default, answer => End(send, answer is SyncAnswer.Stored, node));
+        }
+        else if (map.Find(send.Parcel.To) is { IsAlive: true } taker && world.NodeAt(taker.Rpc.Host) is { } peer)
+        {
+            node.Claims.Ask(peer, request, answer =>
+                End(send, world.Sabotage.Delivered(node, answer is SyncAnswer.Stored), peer));
+        }
+        else
+        {
+            End(send, isStored: false, to: null);
+        }
+    }
+
+    private void End(HintSend send, bool isStored, SimulatedNode? to) =>
+        _keeper!.Answered(send, isStored, () => GiveUp(send.Batch, to));
+
+    private void GiveUp(HintBatch batch, SimulatedNode? to)
+    {
+        foreach (var hint in batch.Hints)
+        {
+            // After a restart some come again.
+            var at = _said.FindIndex(each => each.Target == batch.Target && hint.Span.SequenceEqual(each.Hint));
+            if (at < 0)
+            {
+                continue;
+            }
+
+            if (_said.FindIndex(each => each.Target == batch.Target) != at)
+            {
+                throw new OracleViolation($"n{node.Index} gives {Narrator.Short(batch.Target)} what it kept for it in another order");
+            }
+
+            var record = RecordCodec.TryRead(hint)!;
+            if (to?.Claims.HasSaid(record) != true)
+            {
+                throw new OracleViolation($"n{node.Index} gives up {record.Key.Kind} of {record.Id}, which it kept for n{to?.Index}, and that one has not said to have it");
+            }
+
+            _said.RemoveAt(at);
+            world.Counts.Add(SimulationCounts.Progress.HintsDelivered);
+        }
+    }
+
+    /// <summary>What others count as a copy is on the disk: read from a copy of it, since reading ends in delivering.</summary>
+    private void CheckKept(MemoryDisk machine)
+    {
+        if (_said.Count == 0)
+        {
+            return;
+        }
+
+        using var copy = Open(machine.Clone());
+        var found = new List<(NodeId Target, byte[] Hint)>();
+        while (copy.Next(node.Clock.WallMs) is { } batch)
+        {
+            found.AddRange(batch.Hints.Select(hint => (batch.Target, hint.ToArray())));
+            copy.Delivered(batch);
+        }
+
+        if (_said.Find(each => !found.Exists(other => other.Target == each.Target && other.Hint.AsSpan().SequenceEqual(each.Hint))) is { Hint: { } lost })
+        {
+            throw new OracleViolation($"n{node.Index} said that it keeps {RecordCodec.TryRead(lost)!.Key.Kind} for another member, and has lost it in a crash");
+        }
+    }
+
+    private HintStore Open(IDisk disk) => HintStore.Open(disk, Directory, Limits, random.Fork()) switch
+    {
+        HintOpenResult.Opened opened => opened.Store,
+        var refused => throw node.Claims.Refused(((HintOpenResult.Refused)refused).Refusal),
+    };
+}

@@ -1,0 +1,248 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
+using Trefoil.Simulator.Clients;
+using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Simulator.Nodes;
+
+/// <summary>A machine's points: a disk that outlives its processes, and the store of the present one with what drives it.</summary>
+/// <remarks>As with <c>TimeSeriesPump</c>, what comes while the disk is busy shares the next sync, and is answered after it.</remarks>
+#pragma warning disable CA1001 // A process that ends gives nothing back: its memory is gone, and its files are dead.
+internal sealed class SimulatedPoints
+#pragma warning restore CA1001
+{
+    public const string Database = "db";
+
+    private const string Log = "wal/ts";
+
+    /// <summary>After so long without an answer a node is taken to be away.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan TurnEvery = TimeSpan.FromMilliseconds(400);
+
+    /// <summary>The database is the same on all nodes from the beginning: how they agree on what there is is not simulated.</summary>
+    private static readonly HybridTime Always = new(1, 0, NodeId.None);
+
+    private readonly SimulatedNode _node;
+    private readonly Simulation _world;
+    private readonly Prng _random;
+    private readonly MemoryOrderedStore _ordered = new();
+    private readonly PointBatch _received = new();
+    private readonly List<Action> _staged = []; // what follows the next sync
+    private readonly List<(PointCell Cell, PointValue Value)> _unsynced = [];
+    private TimeSeriesStore? _store;
+    private SealTask? _sealing;
+
+    public SimulatedPoints(SimulatedNode node, Simulation world)
+    {
+        // Streams of its own: a run without points draws what it always drew.
+        (_node, _world, _random) = (node, world, new Prng((world.Options.Seed * 64) + (ulong)node.Index + (1UL << 43)));
+        Clock = new PointClock(node, world, Disk);
+        Hints = new PointHints(node, world, _random.Fork());
+        Comparisons = new PointComparisons(node, world, _random.Fork());
+        HandOver = new PointHandOver(node);
+    }
+
+    /// <summary>What outlives every process; the ordered store, which has checks of its own, is beside it.</summary>
+    public MemoryDisk Disk { get; } = new();
+
+    /// <summary>The present life's store.</summary>
+    public TimeSeriesStore Store => _store ?? throw new InvalidOperationException("The node was never started.");
+
+    /// <summary>What it is stamped with.</summary>
+    public PointClock Clock { get; }
+
+    /// <summary>Points for other nodes.</summary>
+    public PointHints Hints { get; }
+
+    /// <summary>Keeps it equal to the other owners' stores.</summary>
+    public PointComparisons Comparisons { get; }
+
+    /// <summary>How far the present process is with leaving the cluster.</summary>
+    public PointHandOver HandOver { get; private set; }
+
+    /// <summary>Who keeps what.</summary>
+    public ShardRouter Map => _world.Points.Map.Of(_node);
+
+    /// <summary>A process starts on what the disk holds.</summary>
+    /// <exception cref="OracleViolation">Something is not there that was said to be durable.</exception>
+    public void Start()
+    {
+        var disk = _world.Sabotage.PointDisk(_node, Disk);
+        var salt = (uint)_random.Next();
+
+        // Frequent flushes meet crashes, and rare ones leave more points in the WAL alone.
+        var options = new TimeSeriesOptions
+        {
+            Placement = Map.Placement,
+            SegmentBytes = 8000,
+            SealBytes = salt % 2 == 0 ? 1500 : 5000,
+            SealBatchBytes = 1000,
+            Salt = salt,
+        };
+        var opened = TimeSeriesStore.Open(disk, Log, _ordered, options);
+        if (opened is not StoreOpenResult.Opened { Store: var store })
+        {
+            throw _node.Refused(((StoreOpenResult.Refused)opened).Refusal);
+        }
+
+        (_store, _sealing, HandOver) = (store, null, new PointHandOver(_node));
+        _staged.Clear();
+        _unsynced.Clear();
+        Clock.Start();
+        store.Begin(Always);
+        store.Stage(new StoreChange.CreateDatabase(Database), Always);
+        store.Commit();
+        _world.Points.Oracle.Started(_node);
+        Hints.Start(disk);
+        Comparisons.Start();
+        After(TurnEvery * _random.Fraction(), Turn);
+    }
+
+    /// <summary>The process ended; <paramref name="mode"/> says what the disk keeps of what was not synced.</summary>
+    public void Crash(CrashMode mode)
+    {
+        Disk.Crash(_random, mode);
+        _ordered.Crash();
+    }
+
+    /// <summary>Takes points that other nodes accepted, or had; answers once they are durable.</summary>
+    public void Take(StorePointsRequest request, Action<StorePointsResponse> taken)
+    {
+        var (outcomes, waiting) = (new PointOutcome[request.Writes.Count], request.Writes.Count);
+        for (var i = 0; i < outcomes.Length; i++)
+        {
+            var (place, write) = (i, request.Writes[i]);
+            if (PointCalls.Load(write, Clock.WallMs, _received) is not PointStatus.Stored and var refusal)
+            {
+                Done(place, new PointOutcome { Status = refusal });
+                continue;
+            }
+
+            Clock.Observe(write.Version);
+            Merge(write, _received, outcome => Done(place, outcome));
+        }
+
+        void Done(int place, PointOutcome outcome)
+        {
+            outcomes[place] = outcome;
+            if (--waiting == 0)
+            {
+                taken(new StorePointsResponse { Outcomes = { outcomes } });
+            }
+        }
+    }
+
+    /// <summary>Puts points into the store; tells what became of them once they are durable.</summary>
+    public void Merge(PointWrite write, PointBatch batch, Action<PointOutcome> merged)
+    {
+        _unsynced.AddRange(PointValues.Of(batch, write.Version, Map.Placement));
+        var result = Store.Merge(write.Database, write.RetentionPolicy, batch, _world.Sabotage.PointVersion(_node, write.Version));
+        _staged.Add(() => merged(PointMessages.Write(result)));
+        if (_staged.Count == 1)
+        {
+            After(_node.SyncTime(), Commit);
+        }
+    }
+
+    /// <summary>Drops a shard that its owners have, unless it has changed since they were compared.</summary>
+    public void LetGo(Shard shard, ulong digest)
+    {
+        Sync();
+        var (now, isDropped) = (Clock.Read(), true); // If the disk fails, the drop may have reached it.
+        try
+        {
+            isDropped = Store.LetGo(shard.Id, digest, now);
+            Store.Commit();
+        }
+        finally
+        {
+            if (isDropped)
+            {
+                _world.Points.Oracle.Dropped(_node, shard);
+            }
+        }
+    }
+
+    /// <summary>Asks another node over the network. One answer comes, which is null if there was none in time, or nobody there.</summary>
+    public void Ask<T>(ShardNode? peer, Action<SimulatedPoints, Action<T?>> question, Action<T?> answered)
+        where T : class
+    {
+        var (life, isOpen, asked) = (_node.Life, true, peer is null ? null : _world.Points.Map.At(peer));
+        if (asked is not null)
+        {
+            _world.Network.Send(_world.Now, _node.Index, asked.Index, Arrive);
+        }
+
+        After(Patience, () => Once(null));
+
+        void Arrive()
+        {
+            if (asked.Up && _world.Points.Map.AnswersPeers(asked))
+            {
+                asked.Points.After(TimeSpan.Zero, () => question(asked.Points, Reply));
+            }
+            else
+            {
+                Reply(null);
+            }
+        }
+
+        void Reply(T? answer) => _world.Network.Send(_world.Now, asked.Index, _node.Index, () => Once(answer));
+
+        void Once(T? answer)
+        {
+            if (life == _node.Life && isOpen && !_node.PostponedWhilePaused(() => Once(answer)))
+            {
+                isOpen = false;
+                _node.Keys.Guarded(() => answered(answer));
+            }
+        }
+    }
+
+    /// <summary>In this life of the process, and not while it is stopped. A disk that fails ends it.</summary>
+    public void After(TimeSpan delay, Action action) => SimulatedKeys.InLife(_node, _world, delay, () => _node.Keys.Guarded(action));
+
+    private void Sync()
+    {
+        Store.Commit();
+        _world.Points.Oracle.Kept(_node, _unsynced);
+        _unsynced.Clear();
+    }
+
+    private void Commit()
+    {
+        Sync();
+        Action[] staged = [.. _staged];
+        _staged.Clear();
+        Array.ForEach(staged, then => then());
+    }
+
+    private void Turn()
+    {
+        After(TurnEvery, Turn);
+        Hints.Turn();
+        Comparisons.Turn();
+        HandOver.Check();
+        if (_sealing is null && Store.WantsSeal && Store.CanSeal)
+        {
+            _sealing = Store.BeginSeal();
+            After(_random.Between(TimeSpan.Zero, TurnEvery), () =>
+            {
+                _sealing.Run();
+                _world.Counts.Add(SimulationCounts.Progress.PointsSealed);
+                After(_random.Between(TimeSpan.Zero, TurnEvery), () =>
+                {
+                    Store.EndSeal(_sealing, Clock.Read());
+                    Sync();
+                    _sealing = null;
+                });
+            });
+        }
+    }
+}

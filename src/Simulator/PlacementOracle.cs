@@ -1,0 +1,33 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Simulator;
+
+/// <summary>The layout that a managed cluster must reach, stated independently of the controller.</summary>
+internal static class PlacementOracle
+{
+    /// <summary>What is wrong with a topology whose members are all up; null if nothing is.</summary>
+    public static string? Problem(Topology topology, int shards)
+    {
+        var owners = topology.Shards.Where(shard => topology.SlotCountOf(shard.Primary) > 0).ToList();
+        var slots = owners.ConvertAll(shard => topology.SlotCountOf(shard.Primary));
+        if (owners.Count != shards || slots.Sum() != HashSlot.Count || slots.Max() - slots.Min() > 1)
+        {
+            return $"slots are divided as [{string.Join(", ", slots)}], not evenly among {shards} shards";
+        }
+
+        var copies = Math.Min(3, topology.Nodes.Count);
+        if (owners.Find(shard => shard.IsElecting || shard.Mode != ReplicationMode.Quorum
+            || shard.ReplicaSet.Count != copies || shard.ReplicaSet.Any(topology.IsStandby)) is { } weak)
+        {
+            return $"shard {Narrator.Short(weak.Id)} has {weak.ReplicaSet.Count} of {copies} copies, mode {weak.Mode}";
+        }
+
+        // A zone can give each shard one node; no layout does better than that.
+        var possible = topology.Nodes.GroupBy(Zone).Sum(zone => Math.Min(zone.Count(), shards));
+        var spread = owners.Sum(shard => shard.ReplicaSet.Select(id => Zone(topology.Find(id)!)).Distinct().Count());
+        return spread < Math.Min(possible, copies * shards) ? "copies could be spread over more zones" : null;
+    }
+
+    private static string Zone(NodeRecord node) => node.Zone.Length > 0 ? node.Zone : node.Endpoints.Host;
+}
