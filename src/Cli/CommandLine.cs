@@ -8,6 +8,7 @@ using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Completion;
 using Trefoil.Cli.Demo;
 using Trefoil.Cli.Gateway;
+using Trefoil.Cli.Help;
 using Trefoil.Cli.Keys;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Local;
@@ -23,31 +24,28 @@ namespace Trefoil.Cli;
 /// <summary>The whole command line as one tree: what <c>--help</c> prints and what dispatches.</summary>
 internal static class CommandLine
 {
-    // The same text on every terminal and in a pipe.
-    private const int HelpWidth = 120;
-
     // Stopping a node in good order takes longer than the two seconds the library would grant after Ctrl-C.
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(30);
 
     private static readonly Verb[] Verbs =
     [
-        new("start", () => ServeCommand.Start(TimeProvider.System)),
-        new("serve", () => ServeCommand.Serve(TimeProvider.System)),
-        new("gateway", () => GatewayCommand.Build(TimeProvider.System)),
-        new("health", () => HealthCommand.Build()),
-        new("demo", () => DemoCommand.Build(TimeProvider.System)),
-        new("local", () => LocalCommand.Build(TimeProvider.System)),
-        new("cluster", () => ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess)),
-        new("top", () => TopCommand.Build(TimeProvider.System, Terminal.OfProcess)),
-        new("backup", () => BackupCommand.Build(TimeProvider.System, Terminal.OfProcess)),
-        new("cert", () => CertCommand.Build(TimeProvider.System)),
-        new("user", () => UserCommand.Build(TimeProvider.System, Terminal.OfProcess)),
-        new("kv", () => KvCommand.Build(TimeProvider.System, Terminal.OfProcess)),
-        new("assert", () => AssertCommand.Build(TimeProvider.System, Terminal.OfProcess)),
-        new("ts", () => TsCommand.Build(TimeProvider.System, Terminal.OfProcess)),
-        new("bench", () => BenchCommand.Build(TimeProvider.System, Terminal.OfProcess)),
-        new("sim", () => SimulateCommand.Build()),
-        new("completion", () => CompletionCommand.Build()),
+        new("Try it on this machine", "demo", () => DemoCommand.Build(TimeProvider.System)),
+        new("Try it on this machine", "local", () => LocalCommand.Build(TimeProvider.System)),
+        new("Run a server", "start", () => ServeCommand.Start(TimeProvider.System)),
+        new("Run a server", "serve", () => ServeCommand.Serve(TimeProvider.System)),
+        new("Run a server", "gateway", () => GatewayCommand.Build(TimeProvider.System)),
+        new("Use the data", "kv", () => KvCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Use the data", "assert", () => AssertCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Use the data", "ts", () => TsCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Operate a cluster", "cluster", () => ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Operate a cluster", "top", () => TopCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Operate a cluster", "health", () => HealthCommand.Build()),
+        new("Operate a cluster", "backup", () => BackupCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Secure it", "user", () => UserCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Secure it", "cert", () => CertCommand.Build(TimeProvider.System)),
+        new("Tools", "bench", () => BenchCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Tools", "sim", () => SimulateCommand.Build()),
+        new("Tools", "completion", () => CompletionCommand.Build()),
     ];
 
     /// <summary>Runs one command line and returns the exit code.</summary>
@@ -75,7 +73,7 @@ internal static class CommandLine
         }
 
         var parsed = root.Parse(arguments, parser);
-        if (parsed.Errors.Count > 0 && parsed.Action is not HelpAction)
+        if (parsed.Errors.Count > 0 && parsed.Action is not HelpPage)
         {
             await error.WriteLineAsync("trefoil: " + SourceAddress.Redact(Complaint.About(parsed)));
             return ExitCodes.Usage;
@@ -104,11 +102,16 @@ internal static class CommandLine
         }
 
         root.Options.OfType<VersionOption>().Single().Action = new PrintVersion();
-        root.Options.OfType<HelpOption>().Single().Action = new HelpAction { MaxWidth = HelpWidth };
+        root.Options.OfType<HelpOption>().Single().Action = new HelpPage(Verbs, showsAll: false);
+        root.Options.Add(new Option<bool>("--help-all")
+        {
+            Arity = ArgumentArity.Zero,
+            Action = new HelpPage(Verbs, showsAll: true),
+            Recursive = true,
+            Hidden = true,
+        });
         return root;
     }
-
-    private sealed record Verb(string Name, Func<Command> Build);
 
     private sealed class PrintVersion : System.CommandLine.Invocation.SynchronousCommandLineAction
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Trefoil.Cli.Help;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli;
@@ -9,7 +10,7 @@ internal static class Complaint
     public static string About(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
-        var help = $"See `{Path(parsed.CommandResult)} --help`.";
+        var help = $"See `{HelpPage.PathOf(command)} --help`.";
         if (parsed.UnmatchedTokens is not [var unknown, ..])
         {
             return $"{parsed.Errors[0].Message} {help}";
@@ -22,7 +23,4 @@ internal static class Complaint
         var meant = NearestKey.Of(unknown, known) is { } nearest ? $" Did you mean '{nearest}'?" : "";
         return $"unknown {what} '{unknown}'.{meant} {help}";
     }
-
-    private static string Path(System.CommandLine.Parsing.CommandResult result) =>
-        result.Parent is System.CommandLine.Parsing.CommandResult parent ? $"{Path(parent)} {result.Command.Name}" : "trefoil";
 }

@@ -47,7 +47,7 @@ internal sealed class UserTable
 
     /// <summary>
     /// The user's hashes, padded with a decoy to the cost of the slowest stored hash, so that the time of a refusal
-    /// does not reveal which names exist.
+    /// does not reveal which names exist, unless a user has several passwords.
     /// </summary>
     public IEnumerable<string> HashesToCheck(User? user)
     {

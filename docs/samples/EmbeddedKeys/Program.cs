@@ -6,10 +6,9 @@ using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 
 var port = int.Parse(args[1], CultureInfo.InvariantCulture);
-var config = new NodeConfig
+var config = NodeConfig.StartDefaults with
 {
     DataDir = args[0],
-    Placement = "auto",
     RespPort = port,
     ApiPort = port + 1,
     LineProtocolPort = port + 2,

@@ -12,7 +12,7 @@ internal static class DemoCommand
     {
         var nodes = new Option<int>("--nodes") { Description = "Number of nodes (1 to 99).", HelpName = "N", DefaultValueFactory = _ => DefaultNodes };
         var check = new Option<bool>("--check") { Description = "Test all three data models, before and after a kill -9 of the primary, then stop. Exits 0 if all passed." };
-        var command = new Command("demo", "Start a managed cluster with sample data, on the default ports if free, and follow it until Ctrl-C.") { nodes, check };
+        var command = new Command("demo", "Run a temporary cluster with sample data until Ctrl-C. It takes the default ports if they are free.") { nodes, check };
         command.Does((parsed, cancellation) => DemoRun.RunAsync(
             parsed.GetValue(nodes), parsed.GetValue(check), parsed.InvocationConfiguration.Output, time, cancellation));
         return command;

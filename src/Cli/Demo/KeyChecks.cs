@@ -13,9 +13,9 @@ internal sealed class KeyChecks(
     public IEnumerable<(string Name, Func<Task<string?>> Step)> Steps =>
     [
         ("every node reports that the cluster is ok", EveryNodeIsOkAsync),
-        ("a MOVED is followed", MovedIsFollowedAsync),
+        ("a client follows a MOVED redirect", MovedIsFollowedAsync),
         ("every node is a plain Redis server with several databases", EveryNodeIsStandaloneAsync),
-        ("INCR counts", IncrementCountsAsync),
+        ("INCR increments a counter", IncrementCountsAsync),
         ("a hash keeps its fields", HashKeepsFieldsAsync),
         ("a key expires", KeyExpiresAsync),
     ];

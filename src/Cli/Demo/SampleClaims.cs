@@ -46,7 +46,8 @@ internal static class SampleClaims
             rows.AddRange(page.Each("answers").Select(found => AnswerText.Rows(found).First()).Select(row => (string[])[lens, row[2], row[3], row[4], row[5], row[6]]));
         }
 
-        await output.WriteLineAsync($"loaded {results.Length} claims into node 1; of {Subject}, {Predicate} is, by lens:");
+        await output.WriteLineAsync(
+            $"loaded {results.Length} claims through node 1; how each lens resolves {Subject} {Predicate}:");
         await output.WriteLineAsync();
         await output.WriteAsync(TextTable.Format(["LENS", "VALUE", "CONFIDENCE", "TIER", "CLAIMS", "CONFLICT"], rows));
         return null;

@@ -7,7 +7,7 @@ namespace Trefoil.Cli.Local;
 internal static class LocalCommand
 {
     public static Command Build(TimeProvider time) =>
-        new("local", "Run a multi-process cluster on this machine, for development and fault testing.")
+        new("local", "Run a cluster in the background that keeps its data, for development and fault tests.")
         {
             Up(time), Status(time), Down(time), Kill(time), Restart(time),
         };

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.CommandLine;
+using Trefoil.Cli.Help;
 using Trefoil.Cli.Output;
 using Trefoil.Node.Configuration;
 
@@ -8,6 +9,13 @@ namespace Trefoil.Cli.Serve;
 /// <summary>A table of configuration keys as flags of a command, with the file they can also stand in.</summary>
 internal sealed class ConfigFlags
 {
+    /// <summary>The settings that <c>--help</c> shows.</summary>
+    private static readonly string[] Common =
+    [
+        "data_dir", "log_level", "bind", "resp_port", "api_port", "gateway_port", "line_protocol_port", "announce_host",
+        "seeds", "secret", "zone", "sharded", "insecure", "requirepass_file", "password", "certs_dir", "maxmemory",
+    ];
+
     private readonly IReadOnlyList<ConfigKey> _keys;
     private readonly NodeConfig _defaults;
     private readonly List<Option<string?>> _flags;
@@ -48,12 +56,13 @@ internal sealed class ConfigFlags
     }
 
     /// <summary>A boolean flag without a value means true.</summary>
-    private Option<string?> FlagOf(ConfigKey key) => new(key.Flag)
+    private Option<string?> FlagOf(ConfigKey key)
     {
-        Description = $"{key.Summary} [{(key.IsClusterWide ? "cluster-wide, " : "")}default: {key.Show(_defaults)}]",
-        HelpName = key.Form,
-        Arity = key.IsBoolean ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
-    };
+        var flag = Common.Contains(key.Name) ? new Option<string?>(key.Flag) : new AdvancedOption(key.Flag);
+        flag.Description = $"{key.Summary} [{(key.IsClusterWide ? "cluster-wide, " : "")}default: {key.Show(_defaults)}]";
+        (flag.HelpName, flag.Arity) = (key.Form, key.IsBoolean ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne);
+        return flag;
+    }
 
     public static Dictionary<string, string> Environments() => Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
         .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);

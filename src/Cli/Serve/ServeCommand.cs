@@ -8,12 +8,12 @@ namespace Trefoil.Cli.Serve;
 internal static class ServeCommand
 {
     public static Command Start(TimeProvider time) => Build(
-        new Command("start", "Run a node with automatic placement: it joins its seeds and replicates without further setup."),
-        new NodeConfig { Placement = "auto", PrefersDurable = true, Security = new() { IsStrict = true } },
+        new Command("start", "Run a node that joins its seeds and replicates automatically: the choice for production."),
+        NodeConfig.StartDefaults,
         time);
 
     public static Command Serve(TimeProvider time) => Build(
-        new Command("serve", "Run a node with manual placement: you assign its slots and replicas."),
+        new Command("serve", "Run a node whose slots and replicas you assign yourself, as in Redis Cluster."),
         new NodeConfig(),
         time);
 

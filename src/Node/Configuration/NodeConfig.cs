@@ -62,6 +62,10 @@ public sealed record NodeConfig
 
     public string Secret { get; init; } = "";
 
+    /// <summary>The defaults of <c>trefoil start</c>: automatic placement, durable writes and secure settings.</summary>
+    public static NodeConfig StartDefaults =>
+        new() { Placement = "auto", PrefersDurable = true, Security = new() { IsStrict = true } };
+
     internal SecuritySettings Security { get; init; } = new();
 
     public string SwimProfile { get; init; } = "lan";

@@ -30,7 +30,7 @@ public sealed class AssertCommandTests
 
         var explained = (await Tool.TrefoilAsync("assert", "explain", "--subject", "drug/aspirin", "--lens", "authority", "--url", url)).Ok().Output;
         Assert.StartsWith("drug/aspirin treats: \"fever\"\n  lens authority, 2 claims, ", explained, StringComparison.Ordinal);
-        Assert.Contains($"    not    {PainId}  0.45", explained, StringComparison.Ordinal);
+        Assert.Contains($"    runner-up  {PainId}  0.45", explained, StringComparison.Ordinal);
 
         var unknown = await Tool.TrefoilAsync("assert", "query", "--lens", "psychic", "--url", url);
         Assert.Equal(1, unknown.ExitCode);

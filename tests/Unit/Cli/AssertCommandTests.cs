@@ -86,9 +86,9 @@ public sealed class AssertCommandTests
         Assert.Equal("""
             drug/aspirin treats: "pain"
               lens authority, 2 claims, confidence 0.9, conflict 0.5 (Contested)
-              the claim: its confidence, tier weight and trust have the higher product (rule authority)
-                this   IDIDID  0.9  "pain"
-                not    B  0.45
+              choice of the claim: its confidence, tier weight and trust have the higher product (rule authority)
+                winner     IDIDID  0.9  "pain"
+                runner-up  B  0.45
               not counted
                 C  retracted
 

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Trefoil.Cli;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -84,6 +85,35 @@ public sealed class CommandLineTests
     [InlineData("backup restore")]
     [InlineData("backup drill")]
     public Task Help_of_backup_is_kept_word_for_word(string command) => Help_is_kept_word_for_word(command);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("start")]
+    [InlineData("serve")]
+    [InlineData("gateway")]
+    public async Task Help_fits_a_screen_and_help_all_has_the_rest(string command)
+    {
+        var words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var (brief, all) = (await RunAsync([.. words, "--help"]), await RunAsync([.. words, "--help-all"]));
+
+        Assert.InRange(brief.Output.Count(letter => letter == '\n'), 10, 50);
+        Assert.Contains("--help-all", brief.Output, StringComparison.Ordinal);
+        Assert.Equal((0, ""), (all.ExitCode, all.Error));
+        Golden.Check("Cli", $"help-all-{command}".TrimEnd('-'), all.Output.Replace(Executable, "trefoil", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Every_verb_has_an_example_that_parses()
+    {
+        var root = CommandLine.Root();
+        var examples = HelpPage.Examples().ToDictionary(line => line, line => root.Parse(line.Replace('\'', '"')));
+
+        Assert.Empty(examples.SelectMany(pair => pair.Value.Errors.Select(error => $"{pair.Key}: {error.Message}")));
+        Assert.Empty(Leaves(root).Except(examples.Values.Select(parsed => parsed.CommandResult.Command)).Select(HelpPage.PathOf));
+
+        static IEnumerable<Command> Leaves(Command command) =>
+            command.Subcommands.Count == 0 ? [command] : command.Subcommands.SelectMany(Leaves);
+    }
 
     [Fact]
     public async Task Version_is_one_line() => Assert.Matches(

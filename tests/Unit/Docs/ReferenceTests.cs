@@ -86,7 +86,7 @@ public sealed class ReferenceTests
     public void The_commands_page_is_current()
     {
         var served = CommandTable.Served().All.Where(spec => spec.Handler is not null).ToList();
-        var page = new StringBuilder("## Command line\n\n`trefoil VERB --help` also shows each option's default. ")
+        var page = new StringBuilder("## Command line\n\n`trefoil VERB --help-all` also shows defaults and examples. ")
             .Append("The options of `start`, `serve` and `gateway` are the [settings](settings.md).\n\n");
         foreach (var verb in CommandLine.Root().Subcommands)
         {

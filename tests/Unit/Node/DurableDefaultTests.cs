@@ -5,7 +5,7 @@ namespace Trefoil.Unit.Node;
 
 public sealed class DurableDefaultTests
 {
-    private static readonly NodeConfig Start = new() { Placement = "auto", PrefersDurable = true };
+    private static readonly NodeConfig Start = NodeConfig.StartDefaults;
 
     [Fact]
     public void Start_founds_durable_clusters_and_serve_does_not()
