@@ -7,10 +7,8 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup;
 
-/// <summary>Reaches the members of a cluster through their API ports.</summary>
-/// <param name="seed">The API port of one member.</param>
-/// <param name="connect">Makes a client for a URL, with the user's credentials and TLS settings.</param>
-/// <param name="time">The clock.</param>
+/// <summary>Reaches the members of a cluster through their API ports, starting from <paramref name="seed"/>.
+/// <paramref name="connect"/> creates a client for a URL, with the user's credentials and TLS settings.</summary>
 internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, TimeProvider time)
     : IClusterLink, IDisposable
 {
@@ -24,7 +22,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
     private NodeId _silent;
     private NodeId _alone;
 
-    /// <summary>How long <see cref="RetryAsync"/> goes on: longer than a failover or the restart of a node.</summary>
+    /// <summary>How long <see cref="RetryAsync"/> keeps trying: longer than a failover or a node restart.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(60);
 
     public async Task<Topology> TopologyAsync(CancellationToken cancellation)
@@ -94,7 +92,8 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
         }
     }
 
-    /// <summary>A single node is reached as the user named it: it may advertise another port, or be in a container.</summary>
+    /// <summary>A lone node is reached at the seed address: it may advertise another port or be
+    /// containerized.</summary>
     private HostPort AddressOf(NodeRecord node) => node.Id == _alone ? seed : node.ApiAddress();
 
     private async Task LearnAsync(HostPort member, CancellationToken cancellation)

@@ -21,10 +21,10 @@ using Trefoil.Cli.Users;
 
 namespace Trefoil.Cli;
 
-/// <summary>The whole command line as one tree: what <c>--help</c> prints and what dispatches.</summary>
+/// <summary>The command tree, used both for <c>--help</c> and for dispatch.</summary>
 internal static class CommandLine
 {
-    // Stopping a node in good order takes longer than the two seconds the library would grant after Ctrl-C.
+    // A graceful shutdown takes longer than the two seconds that the library allows after Ctrl-C.
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(30);
 
     private static readonly Verb[] Verbs =
@@ -66,7 +66,7 @@ internal static class CommandLine
         var parser = new ParserConfiguration { EnablePosixBundling = false };
         if (arguments is [KvCommand.Name, ..])
         {
-            // @alice and /h are data here, not a file of arguments and a call for help.
+            // Here @alice and /h are data, not a response file and a help option.
             parser.ResponseFileTokenReplacer = null;
             Array.ForEach(["/h", "/?"], alias => root.Options.OfType<HelpOption>().Single().Aliases.Remove(alias));
             arguments = KvCommand.SettleVerb(root.Subcommands.Single(verb => verb.Name == KvCommand.Name), arguments);
@@ -88,7 +88,6 @@ internal static class CommandLine
         }, stop);
     }
 
-    /// <summary>The tree.</summary>
     public static RootCommand Root() => RootFor(only: null);
 
     /// <summary>If <paramref name="only"/> names a verb, the others are left out, which starts faster.</summary>

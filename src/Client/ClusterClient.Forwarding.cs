@@ -3,14 +3,14 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Client;
 
-/// <summary>Commands whose replies are passed on as they came: finding the node, following redirects, trying again.</summary>
+/// <summary>Forwarding with raw replies: routing, redirects and retries.</summary>
 public sealed partial class ClusterClient
 {
     private static readonly RespCommand Asking = new("ASKING");
     private static readonly RespCommand Multi = new("MULTI");
     private static readonly RespCommand Exec = new("EXEC");
 
-    /// <summary>What is said on a connection to the node in charge; <c>asking</c>: it is in charge for this once.</summary>
+    /// <summary>One exchange with the serving node. <c>asking</c> is true after an ASK redirect.</summary>
     private delegate Task<byte[]> Errand(RespConnection connection, bool asking);
 
     /// <summary>As <see cref="SendAsync(int, RespCommand, CancellationToken)"/>, with the reply as RESP.</summary>
@@ -23,14 +23,16 @@ public sealed partial class ClusterClient
             cancellation);
     }
 
-    /// <summary>As <see cref="ForwardAsync"/> on a connection of its own, which is closed when the wait is given up: for commands that wait.</summary>
+    /// <summary>As <see cref="ForwardAsync"/>, for blocking commands. Uses a dedicated connection, which is closed on
+    /// cancellation.</summary>
     public Task<byte[]> ForwardAloneAsync(int slot, RespCommand command, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(command);
         return PersistAsync(() => TryOnceAsync(slot, Say(command, cancellation), alone: true, cancellation), command.IsRepeatable, cancellation);
     }
 
-    /// <summary>Runs commands of one slot as a transaction and returns EXEC's reply. Nothing else comes between them, so no connection is set apart.</summary>
+    /// <summary>Runs commands of one slot as a transaction and returns EXEC's reply. They are written together, so no
+    /// dedicated connection is needed.</summary>
     public Task<byte[]> TransactAsync(int slot, IReadOnlyList<RespCommand> commands, CancellationToken cancellation)
     {
         return PersistAsync(() => TryOnceAsync(slot, RunAsync, alone: false, cancellation), repeatable: false, cancellation);
@@ -41,7 +43,8 @@ public sealed partial class ClusterClient
             : TransactOnAsync(connection, commands, cancellation);
     }
 
-    /// <summary>As <see cref="TransactAsync"/> on a connection that has said WATCH. A refusal of the cluster's is returned in place of EXEC's reply: nothing ran.</summary>
+    /// <summary>As <see cref="TransactAsync"/>, on a connection that has sent WATCH. If a redirect or retryable error
+    /// aborts the transaction, returns that error instead of EXEC's reply: nothing ran.</summary>
     public static async Task<byte[]> TransactOnAsync(RespConnection connection, IReadOnlyList<RespCommand> commands, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(connection);
@@ -55,7 +58,8 @@ public sealed partial class ClusterClient
     public Task<byte[]> ForwardToAsync(HostPort node, RespCommand command, CancellationToken cancellation) =>
         VisitAsync(node, Say(command, cancellation), asking: false, alone: false);
 
-    /// <summary>A connection to the slot's owner that nobody else uses; null and an error reply if there is none. Give it back with <see cref="ReturnAsync"/> or dispose it.</summary>
+    /// <summary>Rents an exclusive connection to the slot's owner, or returns null and an error reply. Dispose it or
+    /// return it with <see cref="ReturnAsync"/>.</summary>
     public async Task<(RespConnection? Connection, byte[] Error)> RentAsync(int slot, CancellationToken cancellation)
     {
         RespConnection? rented = null;
@@ -81,7 +85,7 @@ public sealed partial class ClusterClient
         return (rented, error);
     }
 
-    /// <summary>Takes back what <see cref="RentAsync"/> gave, as new: no WATCH, no MULTI, no reply on its way.</summary>
+    /// <summary>Returns a rented connection. It must have no WATCH, MULTI or pending reply.</summary>
     public ValueTask ReturnAsync(RespConnection connection) => _pool.ReturnAsync(connection);
 
     private static Errand Say(RespCommand command, CancellationToken cancellation) => async (connection, asking) =>
@@ -94,7 +98,7 @@ public sealed partial class ClusterClient
     private Task<byte[]> PersistAsync(Func<Task<byte[]>> attempt, bool repeatable, CancellationToken cancellation) =>
         PersistAsync(attempt, reply => MayRetry(reply, repeatable), cancellation);
 
-    /// <summary>Tries until something other than "not now" is said, or the deadline has passed.</summary>
+    /// <summary>Retries until the reply is not retryable or the deadline has passed.</summary>
     private async Task<byte[]> PersistAsync(
         Func<Task<byte[]>> attempt, Func<byte[], bool> mayRetry, CancellationToken cancellation)
     {
@@ -171,7 +175,7 @@ public sealed partial class ClusterClient
         }
         catch (OperationCanceledException)
         {
-            // Whoever waited has gone: the node must not give away an element that nobody will get.
+            // The caller has cancelled, so the node must not pop an element that no client would receive.
             await connection.DisposeAsync();
             throw;
         }

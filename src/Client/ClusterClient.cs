@@ -3,11 +3,10 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Client;
 
-/// <summary>Sends each command to the node that serves its key, and follows the cluster when slots move or nodes fail.</summary>
-/// <remarks>
-/// One connection per node, shared by all callers. Thread-safe. MOVED corrects the slot map, ASK is followed once, and
-/// what surely did not run is tried again with growing pauses until the deadline; what may have run is the caller's to decide.
-/// </remarks>
+/// <summary>Routes each command to the node that serves its key, across slot moves and node failures.</summary>
+/// <remarks>Thread-safe, with one shared connection per node. MOVED corrects the slot map, and ASK is followed once. A
+/// command that definitely did not run is retried with backoff until the deadline. The caller decides about one that
+/// may have run.</remarks>
 public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, ClusterClientOptions options, TimeProvider time) : IAsyncDisposable
 {
     private readonly ConnectionPool _pool = new(options with { IsLocal = true }, time);
@@ -19,13 +18,13 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     private volatile bool _isRefused; // the nodes did not show this client the map
     private long _redirects;
 
-    /// <summary>The map as far as it is known; <see cref="RefreshAsync"/> fetches it.</summary>
+    /// <summary>The last known slot map; <see cref="RefreshAsync"/> fetches it.</summary>
     public SlotMap Map => _map;
 
     /// <summary>Redirects followed so far.</summary>
     public long RedirectsFollowed => Interlocked.Read(ref _redirects);
 
-    /// <summary>A client that fetches the slot map for this one, whose user may lack the right. It counts the redirects.</summary>
+    /// <summary>Fetches the slot map for this client, whose user may lack permission, and counts redirects.</summary>
     internal ClusterClient? Guide { get; init; }
 
     private ClusterClient MapReader => Guide is { _isRefused: false } ? Guide : this;
@@ -38,15 +37,16 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     }
 
     /// <summary>Sends a command to the node that serves <paramref name="slot"/>.</summary>
-    /// <returns>The node's reply; an error reply if the deadline passed or the redirects led nowhere.</returns>
+    /// <returns>The node's reply; an error reply if the deadline passed or the redirects did not resolve.</returns>
     public async Task<RespReply> SendAsync(int slot, RespCommand command, CancellationToken cancellation) =>
         RespReply.Parse(await ForwardAsync(slot, command, cancellation));
 
-    /// <summary>Sends a command to one named node, wherever its key lives; redirects are returned, not followed.</summary>
+    /// <summary>Sends a command to a specific node. Redirects are returned, not followed.</summary>
     public async Task<RespReply> SendToAsync(HostPort node, RespCommand command, CancellationToken cancellation) =>
         RespReply.Parse(await ForwardToAsync(node, command, cancellation));
 
-    /// <summary>Asks the known nodes, then the seeds, for the slot map until one answers; false if none does. Callers that come at once share the answer.</summary>
+    /// <summary>Fetches the slot map from the known nodes, then the seeds; false if none replies. Concurrent callers
+    /// share one fetch.</summary>
     public Task<bool> RefreshAsync(CancellationToken cancellation)
     {
         Task<bool> refreshing;
@@ -58,7 +58,7 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
         return refreshing.WaitAsync(cancellation);
     }
 
-    /// <summary>Corrects the map by what was learnt elsewhere; if it is wrong the next MOVED corrects it again.</summary>
+    /// <summary>Sets a slot's owner from outside information. If it is wrong, the next MOVED corrects it.</summary>
     public void Correct(int slot, HostPort owner)
     {
         lock (_lock)
@@ -67,19 +67,20 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
         }
     }
 
-    /// <summary>The shared connection to a node if it is open now: for posting many commands without a task for each.</summary>
+    /// <summary>The shared connection to a node, if open. For posting commands without a task for each.</summary>
     public RespConnection? OpenTo(HostPort node) => _pool.OpenTo(node);
 
     /// <summary>Ends shared connections whose node has not answered for <paramref name="limit"/>.</summary>
     public void EndSilent(TimeSpan limit) => _pool.EndSilent(limit);
 
-    /// <summary>Closes connections to all but these nodes, except where a reply is awaited: clusters grow and shrink, and a client outlives many nodes.</summary>
+    /// <summary>Closes connections to all other nodes, unless a reply is pending. A client outlives many cluster
+    /// members.</summary>
     public void CloseOthers(IReadOnlyCollection<HostPort> nodes) => _pool.CloseOthers(nodes);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
-    /// <summary>Where a reply of <paramref name="asked"/> redirects to; null if it is no redirect.</summary>
+    /// <summary>The redirect in a reply from <paramref name="asked"/>; null if it is not a redirect.</summary>
     internal async ValueTask<Redirect?> RedirectOfAsync(byte[] reply, HostPort asked, CancellationToken cancellation)
     {
         var redirect = Redirect.Parse(reply, options.IsDirect ? asked with { Host = "" } : asked);
@@ -88,13 +89,13 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
             return redirect;
         }
 
-        // Where the slot has moved again meanwhile, the same node is asked once more.
+        // If the slot has moved again in the meantime, retry on the same node.
         var nodes = await MapReader.SendToAsync(asked, new RespCommand("CLUSTER", "NODES"), cancellation);
         var host = NodeList.HostOf(nodes.Text ?? "", hostless);
         return hostless with { Target = host is null ? asked : hostless.Target with { Host = host } };
     }
 
-    /// <summary>The same for a script, which may name any address: only the cluster's nodes are believed.</summary>
+    /// <summary>For scripts, which can return any address: accepts only redirects to cluster nodes.</summary>
     private async ValueTask<Redirect?> VerifiedRedirectOfAsync(
         byte[] reply, int slot, HostPort asked, CancellationToken cancellation)
     {
@@ -116,7 +117,7 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
 
     private static RespCommand ClusterSlots { get; } = new("CLUSTER", "SLOTS");
 
-    /// <summary>Those first that are connected: one that is gone may take its time to say nothing.</summary>
+    /// <summary>Tries connected nodes first, because a dead node may cost a full timeout.</summary>
     private async Task<bool> AskForMapAsync()
     {
         if (Guide is not null && await Guide.RefreshAsync(CancellationToken.None))
@@ -155,7 +156,7 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
             }
             catch (OperationCanceledException)
             {
-                // Connected and silent: ask the next.
+                // Connected but unresponsive: try the next node.
             }
         }
 

@@ -3,13 +3,13 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Client;
 
-/// <summary>One line of CLUSTER NODES: what one node says about another, or about itself.</summary>
+/// <summary>One line of CLUSTER NODES: a node's view of another node or of itself.</summary>
 /// <param name="Id">40 hex digits.</param>
-/// <param name="Address">Where clients reach it.</param>
+/// <param name="Address">The address for clients.</param>
 /// <param name="Flags">myself, master or slave, fail?, fail, handshake, noaddr.</param>
-/// <param name="PrimaryId">Whose replica it is; "" for a primary.</param>
+/// <param name="PrimaryId">The id of its primary; "" for a primary.</param>
 /// <param name="Ranges">The slots it owns, ascending.</param>
-/// <param name="Marks">Half-done moves of single slots, as they are written: <c>[7->-id]</c>, <c>[7-&lt;-id]</c>.</param>
+/// <param name="Marks">Unfinished single-slot migrations, verbatim: <c>[7->-id]</c>, <c>[7-&lt;-id]</c>.</param>
 internal sealed record NodeLine(
     string Id, HostPort Address, IReadOnlyList<string> Flags, string PrimaryId, IReadOnlyList<SlotRange> Ranges, IReadOnlyList<string> Marks)
 {
@@ -17,9 +17,9 @@ internal sealed record NodeLine(
 
     public bool IsPrimary => !Flags.Contains("slave");
 
-    /// <summary>The cluster gave it up.</summary>
+    /// <summary>The cluster has declared the node failed.</summary>
     public bool IsDead => Flags.Contains("fail");
 
-    /// <summary>Somebody did not hear from it.</summary>
+    /// <summary>The node is suspected because a peer got no reply from it.</summary>
     public bool IsSuspect => Flags.Contains("fail?");
 }

@@ -12,12 +12,12 @@ internal static class NodeList
     // id, address, flags, primary, ping, pong, epoch, link, then slots
     private const int FieldsBeforeSlots = 8;
 
-    /// <summary>Skips malformed lines. An empty host stands for that of <paramref name="asked"/>.</summary>
+    /// <summary>Skips malformed lines. An empty host means the host of <paramref name="asked"/>.</summary>
     public static IReadOnlyList<NodeLine> Read(string text, HostPort asked) =>
         [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .Select(line => ReadLine(line, asked)).OfType<NodeLine>()];
 
-    /// <summary>The other nodes that a client may turn to: neither the asked one nor failed ones.</summary>
+    /// <summary>The nodes that a client can fall back to: all but the queried node and failed ones.</summary>
     public static List<HostPort> Others(RespReply reply, HostPort asked) =>
     [
         .. from line in Read(reply.IsError ? "" : reply.Text ?? "", asked)
@@ -25,7 +25,7 @@ internal static class NodeList
            select line.Address,
     ];
 
-    /// <summary>The host that a redirect without one means; null if the list does not say.</summary>
+    /// <summary>Resolves the host of a redirect that has none; null if the list does not contain it.</summary>
     public static string? HostOf(string nodes, Redirect redirect)
     {
         var lines = Read(nodes, new HostPort("", 0));

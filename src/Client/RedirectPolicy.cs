@@ -19,13 +19,13 @@ internal enum NextStep
     Unknown,
 }
 
-/// <summary>Which replies a cluster client follows or waits out, and for how long. Callers keep their connections.</summary>
+/// <summary>Which replies a cluster client follows or retries, and for how long. Callers own connections.</summary>
 internal sealed record RedirectPolicy(RetrySchedule Retries)
 {
-    /// <summary>Codes of the errors by which a node says that it did not run a command, and may soon.</summary>
+    /// <summary>Error codes that mean the node did not run the command but may accept it soon.</summary>
     public static readonly string[] NodeNotReady = ["CLUSTERDOWN", "TRYAGAIN", "LOADING"];
 
-    /// <summary>These and the client's own code for a command that it never sent.</summary>
+    /// <summary>The node's codes, plus the client's own for a command that it never sent.</summary>
     public static readonly string[] NotRun = [.. NodeNotReady, "UNREACHABLE"];
 
     /// <summary>The codes that lead to <see cref="NextStep.Retry"/>.</summary>

@@ -4,7 +4,8 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.ControlPlane;
 
-/// <summary>How many ranges each member has, and who should have one more or one less. Ties go by id, so that every leader decides alike.</summary>
+/// <summary>Counts ranges per member and picks the members that should gain or lose one. Ties are broken by id, so that
+/// every leader decides the same.</summary>
 internal sealed class RangeLoads
 {
     private readonly SortedDictionary<NodeId, int> _loads = [];
@@ -38,7 +39,8 @@ internal sealed class RangeLoads
         }
     }
 
-    /// <summary>Who should be an owner beside these: alive, in another zone if there is one, with the fewest ranges; null if there is nobody.</summary>
+    /// <summary>Picks an additional owner: alive, in another zone if possible, with the fewest ranges. Null if there is
+    /// no candidate.</summary>
     public NodeId? Lightest(IReadOnlyCollection<NodeId> beside)
     {
         (int Shared, int Load, NodeId Node)? best = null;
@@ -54,12 +56,12 @@ internal sealed class RangeLoads
         return best?.Node;
     }
 
-    /// <summary>Of owners of whom one is too many: one that is gone, else a dead one, else whose zone has others, else who has the most ranges.</summary>
+    /// <summary>Picks the owner to drop: gone, else dead, else sharing a zone, else with the most ranges.</summary>
     public NodeId Surplus(IReadOnlyCollection<NodeId> owners) => owners.MaxBy(node => _members.TryGetValue(node, out var member)
         ? (member.IsGone ? 2 : member.IsAlive ? 0 : 1, Neighbours(member, owners), _loads[node], node)
         : (3, 0, 0, node));
 
-    /// <summary>Who should come for which of these owners, so that the range is in more zones or the ranges are spread more evenly; null: it is good as it is.</summary>
+    /// <summary>An owner swap that spreads the range over more zones or evens the load; null if none does.</summary>
     public (NodeId Comes, NodeId Goes)? Better(IReadOnlyCollection<NodeId> owners)
     {
         if (Lightest(owners) is not { } comes)

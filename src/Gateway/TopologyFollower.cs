@@ -6,14 +6,14 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway;
 
-/// <summary>Observes a cluster that this process is no member of: asks a node, each time another, for a newer topology, and for whom gossip has told it to be dead.</summary>
-/// <remarks>A node that has left the cluster answers too, about the one it is in then. It is not followed as long as the others are heard of.</remarks>
+/// <summary>Tracks a cluster from outside, polling its nodes in turn for topology changes and dead nodes.</summary>
+/// <remarks>A node that has left reports its new cluster. It is ignored while the other nodes still reply.</remarks>
 public sealed class TopologyFollower : IAsyncDisposable
 {
     private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>Nothing has been heard of the cluster for so long: the nodes may have founded another.</summary>
+    /// <summary>After this long without a reply from the cluster, its nodes may have founded another.</summary>
     private static readonly TimeSpan Abandoned = TimeSpan.FromMinutes(1);
 
     private readonly IReadOnlyList<HostPort> _seeds;
@@ -28,10 +28,7 @@ public sealed class TopologyFollower : IAsyncDisposable
     private int _next;
     private long _heard;
 
-    /// <summary>Begins to follow.</summary>
-    /// <param name="seeds">RESP ports of some nodes.</param>
-    /// <param name="password">What they ask for.</param>
-    /// <param name="time">For time-outs.</param>
+    /// <summary>Starts following. <paramref name="seeds"/> are the RESP addresses of some nodes.</summary>
     public TopologyFollower(IReadOnlyList<HostPort> seeds, Func<string> password, TimeProvider time)
         : this(seeds, new ClusterClientOptions { Password = password }, time)
     {
@@ -44,13 +41,13 @@ public sealed class TopologyFollower : IAsyncDisposable
         _following = FollowAsync(time);
     }
 
-    /// <summary>The newest that was heard of.</summary>
+    /// <summary>The latest known state of the cluster.</summary>
     public SeenCluster Seen => _seen;
 
     /// <summary>A node of the cluster answered in the last round.</summary>
     internal bool IsAnswered => _isAnswered;
 
-    /// <summary>Asks now instead of at the next round. Concurrent callers share the answer.</summary>
+    /// <summary>Polls now instead of at the next round. Concurrent callers share the result.</summary>
     internal Task RefreshAsync()
     {
         lock (_lock)
@@ -85,7 +82,7 @@ public sealed class TopologyFollower : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks one node after the other until one answers: right after the start, and when a node has died, nobody wants to wait for a second per node.</summary>
+    /// <summary>Tries nodes until one replies, so startup or a dead node does not cost a round per node.</summary>
     private async Task RoundAsync(TimeProvider time)
     {
         var known = _seen.Topology;
@@ -115,14 +112,14 @@ public sealed class TopologyFollower : IAsyncDisposable
         _seen = strange is not null && time.GetElapsedTime(_heard) >= Abandoned ? new SeenCluster(strange, []) : _seen;
     }
 
-    /// <summary>Whether the node answered, and its topology if that is of another version.</summary>
+    /// <summary>Whether the node replied, and its topology if the version differs.</summary>
     private async Task<(bool IsThere, Topology? Topology)> AskAsync(HostPort node, TimeProvider time)
     {
         var reply = await SendAsync(node, new RespCommand("TREFOIL.TOPOLOGY", _seen.Topology.Version.ToString(CultureInfo.InvariantCulture)), time);
         return (reply is { IsError: false }, reply is { IsError: false, Bytes: { } bytes } && Topology.TryDecode(bytes.Span, out var topology) ? topology : null);
     }
 
-    /// <summary>Whom a node thinks dead; null if it does not say.</summary>
+    /// <summary>The nodes that this node considers dead; null if it does not report them.</summary>
     private async Task<IReadOnlyCollection<NodeId>?> DeadAsync(HostPort node, TimeProvider time) =>
         await SendAsync(node, new RespCommand("CLUSTER", "NODES"), time) is { IsError: false, Text: { } text } ? DeadOf(text) : null;
 
@@ -134,7 +131,7 @@ public sealed class TopologyFollower : IAsyncDisposable
             .Where(node => !node.IsNone),
     ];
 
-    /// <summary>The reply; null if there is none in time.</summary>
+    /// <summary>The reply; null on timeout.</summary>
     private async Task<RespReply?> SendAsync(HostPort node, RespCommand command, TimeProvider time)
     {
         using var patience = new CancellationTokenSource(Patience, time);

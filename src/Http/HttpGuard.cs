@@ -14,10 +14,10 @@ internal sealed record HttpPolicy(
     public IReadOnlyList<string> Proxies { get; init; } = [];
 }
 
-/// <summary>Finds out who a identity is, and whether it has its route's right. Returns the refusal, if any.</summary>
+/// <summary>Authenticates a request and checks its route's right. Returns the denial, if any.</summary>
 internal delegate ValueTask<Denial?> Authenticator(HttpContext context, RequestIdentity identity);
 
-/// <summary>Admits requests by origin, credentials, right and rate, before their bodies are read. Any thread.</summary>
+/// <summary>Admits requests by origin, credentials, right and rate before reading the body. Thread-safe.</summary>
 internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authenticator authenticate, TimeProvider time)
 {
     private readonly Lock _gate = new();

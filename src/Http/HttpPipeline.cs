@@ -9,7 +9,7 @@ using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestExceptio
 
 namespace Trefoil.Http;
 
-/// <summary>What every HTTP request passes through: limits, request id, the guard, metrics and error handling.</summary>
+/// <summary>The common path of HTTP requests: limits, request id, guard, metrics and error handling.</summary>
 internal static class HttpPipeline
 {
     private const string RequestId = "X-Request-Id";
@@ -17,11 +17,8 @@ internal static class HttpPipeline
 
     private static long s_lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
 
-    /// <summary>The host options for a port that serves <paramref name="api"/>.</summary>
-    /// <param name="api">The routes.</param>
-    /// <param name="endpoint">The address.</param>
-    /// <param name="limits">The port's limits.</param>
-    /// <param name="sockets">Null runs requests on the thread pool, where they may block on a store.</param>
+    /// <summary>The host options for a port that serves <paramref name="api"/>. If <paramref name="sockets"/> is null,
+    /// requests run on the thread pool, where they may block on a store.</summary>
     public static HttpHostOptions For(
         IHttpApi api, IPEndPoint endpoint, HttpLimits limits, SocketConnectionFactoryOptions? sockets = null) =>
         new(endpoint, limits.Transport(sockets), listen => listen.Protocols = HttpProtocols.Http1AndHttp2)

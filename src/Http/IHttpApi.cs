@@ -13,7 +13,7 @@ internal interface IHttpApi
     /// <summary>The API that answers a request to this port; usually this one.</summary>
     IHttpApi For(HttpContext context) => this;
 
-    /// <summary>Finds a request's route. The name of the endpoint that it sets is the route in metrics.</summary>
+    /// <summary>Finds a request's route. The name of the endpoint that it sets is the metrics route label.</summary>
     RouteRule Route(HttpContext context);
 
     /// <summary>Answers a request that the guard has admitted.</summary>
@@ -22,10 +22,8 @@ internal interface IHttpApi
     /// <summary>Answers a request that the guard has refused.</summary>
     Task DenyAsync(HttpContext context, Denial denial);
 
-    /// <summary>Answers with an error in this API's format. The response has not started.</summary>
-    /// <param name="context">The request.</param>
-    /// <param name="status">408 for a slow body, 413 for a long one, 500 for a fault, or another 4xx.</param>
-    /// <param name="detail">The cause.</param>
+    /// <summary>Sends an error in this API's format. The response has not started. <paramref name="status"/> is 408 for
+    /// a slow body, 413 for an oversized one, 500 for a fault, or another 4xx.</summary>
     Task RefuseAsync(HttpContext context, int status, string detail);
 
     /// <summary>Logs an unexpected exception.</summary>

@@ -81,7 +81,7 @@ internal static class NodeLogins
         _ => "claims:" + RightsOf(need).ToString().ToLowerInvariant(),
     };
 
-    /// <summary>The right that the user lacks for a route; null if it has it for some subject at least.</summary>
+    /// <summary>The right that the user lacks for a route; null if the user has it for any subject.</summary>
     public static string? Lack(User user, RouteRule rule) => user.IsAdmin || rule.Need switch
     {
         Need.Open or Need.Login => true,
@@ -92,7 +92,7 @@ internal static class NodeLogins
         var need => user.Claims.Any(grant => (grant.Rights & RightsOf(need)) != 0),
     } ? null : NameOf(rule.Need);
 
-    /// <summary>Agents send made-up names to a server that needs none, and InfluxDB without users accepts them.</summary>
+    /// <summary>Agents send dummy user names when none is needed, and InfluxDB without users accepts them.</summary>
     private static bool IsIgnored(Credentials given, AccessControl access) =>
         access.Anonymous.User is { IsAdmin: true } && given.Name is { } name && access.Users.Find(name) is null;
 
@@ -101,7 +101,7 @@ internal static class NodeLogins
     {
         public Caller Caller => caller;
 
-        /// <summary>In constant time, since the clients of a gateway share its connections.</summary>
+        /// <summary>Compares in constant time, since the clients of a gateway share its connections.</summary>
         public bool Fits(string given) => caller is { IsProven: true, User: not null }
             && CryptographicOperations.FixedTimeEquals(
                 MemoryMarshal.AsBytes(text.AsSpan()), MemoryMarshal.AsBytes(given.AsSpan()));

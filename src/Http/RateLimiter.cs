@@ -1,16 +1,16 @@
 namespace Trefoil.Http;
 
-/// <summary>What is left to a client: for the RateLimit fields of its answer.</summary>
-/// <param name="IsGranted">The request may go on.</param>
+/// <summary>A client's remaining quota, for the RateLimit response fields.</summary>
+/// <param name="IsGranted">The request may proceed.</param>
 /// <param name="Remaining">Whole requests that could follow at once.</param>
-/// <param name="Wait">Until the next is granted; zero if it would be now.</param>
+/// <param name="Wait">Time until the next request would be granted; zero if it would be now.</param>
 internal readonly record struct RateDecision(bool IsGranted, int Remaining, TimeSpan Wait);
 
-/// <summary>A token bucket per client: so many requests a second, twice as many at once.</summary>
-/// <param name="perSecond">0: no limit.</param>
+/// <summary>A token bucket per client, with a burst of twice the rate. A rate of 0 means no limit.</summary>
 internal sealed class RateLimiter(int perSecond)
 {
-    /// <summary>Clients remembered, in two generations; when one is full the older is forgotten, and who was only in it begins with a full bucket.</summary>
+    /// <summary>Clients per generation. When the newer of the two generations is full, the older is dropped, and
+    /// clients that were only in it start with a full bucket.</summary>
     public const int MostClients = 50_000;
 
     private const int BurstSeconds = 2;
@@ -18,10 +18,9 @@ internal sealed class RateLimiter(int perSecond)
     private Dictionary<string, (double Tokens, TimeSpan At)> _young = new(StringComparer.Ordinal);
     private Dictionary<string, (double Tokens, TimeSpan At)> _old = new(StringComparer.Ordinal);
 
-    /// <summary>Requests a second; 0: no limit.</summary>
     public int PerSecond => perSecond;
 
-    /// <summary>Takes one request from the client's bucket, if there is one in it.</summary>
+    /// <summary>Takes one token from the client's bucket, if available.</summary>
     public RateDecision Take(string client, TimeSpan now)
     {
         if (perSecond == 0)

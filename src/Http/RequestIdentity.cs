@@ -4,15 +4,14 @@ using Trefoil.Security;
 
 namespace Trefoil.Http;
 
-/// <summary>The client of one request, as <see cref="HttpGuard"/> found it.</summary>
+/// <summary>The client of one request, as identified by <see cref="HttpGuard"/>.</summary>
 internal sealed class RequestIdentity
 {
-    /// <summary>
-    /// From nodes and gateways: their proof, 1 if a rate limit counted the request, its address, and perhaps a voucher.
-    /// </summary>
+    /// <summary>Set by nodes and gateways: their proof, 1 if a rate limit has counted the request, the client's
+    /// address, and an optional voucher.</summary>
     public const string ForwardedHeader = "X-Trefoil-Forwarded";
 
-    /// <summary>Tells a gateway which user a node took the credentials for.</summary>
+    /// <summary>Tells a gateway which user a node authenticated.</summary>
     public const string UserHeader = "X-Trefoil-User";
 
     private readonly string _method;
@@ -35,7 +34,7 @@ internal sealed class RequestIdentity
 
     public IPAddress? Address { get; }
 
-    /// <summary>It comes from a node or gateway that knows the cluster's secret.</summary>
+    /// <summary>The request comes from a node or gateway that knows the cluster's secret.</summary>
     public bool IsForwarded { get; }
 
     public bool IsCounted { get; set; }
@@ -43,10 +42,10 @@ internal sealed class RequestIdentity
     /// <summary>See <see cref="AccessControl.VoucherFor"/>.</summary>
     public string? Voucher { get; }
 
-    /// <summary>A page of a foreign origin may have caused it, so it must change nothing.</summary>
+    /// <summary>A cross-origin page may have sent the request, so it must change nothing.</summary>
     public bool IsForeign { get; init; }
 
-    /// <summary>The user whose credentials it has; null for an anonymous client.</summary>
+    /// <summary>The authenticated user's name; null for an anonymous client.</summary>
     public string? ProvenName { get; set; }
 
     /// <summary>Set only on a gateway, which leaves the check to a node.</summary>

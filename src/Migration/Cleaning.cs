@@ -2,7 +2,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Migration;
 
-/// <summary>A migration that has ended, at the primary that does not own its slots and may hold keys of them.</summary>
+/// <summary>Cleanup of an ended migration, on the primary that may hold keys of slots it does not own.</summary>
 internal sealed class Cleaning(MigrationRecord record, MigrationRole role, bool isNeeded)
 {
     private int _range;
@@ -10,21 +10,20 @@ internal sealed class Cleaning(MigrationRecord record, MigrationRole role, bool 
 
     public MigrationRecord Record => record;
 
-    /// <summary>What this end was while it ran.</summary>
+    /// <summary>This side's role while the migration ran.</summary>
     public MigrationRole Role => role;
 
     public PendingProposal Pending { get; } = new();
 
-    /// <summary>How long it was frozen while it ran; for display.</summary>
+    /// <summary>The longest freeze while the migration ran; for display.</summary>
     public TimeSpan LongestFreeze { get; init; }
 
-    /// <summary>All is cleared.</summary>
     public bool IsDone => !isNeeded || _range == record.Ranges.Count;
 
-    /// <summary>The log's end once that was recorded.</summary>
+    /// <summary>The WAL's last LSN after the clearing was logged.</summary>
     public ulong ClearedLsn { get; set; }
 
-    /// <summary>The next slots to clear, at most this many.</summary>
+    /// <summary>The next range to clear, of at most <paramref name="most"/> slots.</summary>
     public SlotRange Next(int most)
     {
         var range = record.Ranges[_range];

@@ -6,26 +6,26 @@ namespace Trefoil.Migration;
 /// <summary>A migration at its source's primary, in one epoch of the source.</summary>
 internal sealed class Export(MigrationRecord record, TimeSpan now)
 {
-    /// <summary>As the topology shows it.</summary>
+    /// <summary>The migration's record in the current topology.</summary>
     public MigrationRecord Record { get; set; } = record;
 
     public PendingProposal Pending { get; } = new();
 
-    /// <summary>The attempt that has begun here; null: none has.</summary>
+    /// <summary>The attempt that has started on this node; null if none.</summary>
     public Attempt? Running { get; set; }
 
-    /// <summary>The last thing that was a step ahead, in any attempt.</summary>
+    /// <summary>When any attempt last made progress.</summary>
     public TimeSpan ProgressAt { get; set; } = now;
 
-    /// <summary>When the target was last heard in the present attempt.</summary>
+    /// <summary>When the target last sent a message in the current attempt.</summary>
     public TimeSpan? LastHeard { get; set; }
 
     public TimeSpan LongestFreeze { get; set; }
 
-    /// <summary>Why the present attempt cannot go on; null: it can.</summary>
+    /// <summary>Why the current attempt cannot continue; null if it can.</summary>
     public string? Broken { get; set; }
 
-    /// <summary>The target is there and wants the present attempt.</summary>
+    /// <summary>The target is reachable and has requested the current attempt.</summary>
     public bool Asked { get; set; }
 }
 
@@ -49,7 +49,7 @@ internal sealed class Attempt
 
     public Func<int, ulong> CopiedTo { get; }
 
-    /// <summary>The first record not looked at.</summary>
+    /// <summary>The LSN of the first record not yet scanned.</summary>
     public ulong NextLsn;
 
     /// <summary>The first slot not copied, as a position in the migration's order.</summary>
@@ -59,29 +59,28 @@ internal sealed class Attempt
 
     public int NextSlot => _slots[SlotsCopied];
 
-    /// <summary>The target's set holds everything before it.</summary>
+    /// <summary>The target's replica set holds the stream up to this offset.</summary>
     public long Held { get; set; }
 
-    /// <summary>When the last slot was copied.</summary>
     public TimeSpan CopiedAt { get; set; }
 
-    /// <summary>The slots are frozen since then; they stay so until the topology shows what became of the attempt.</summary>
+    /// <summary>When the slots were frozen. They stay so until the topology shows the attempt's outcome.</summary>
     public TimeSpan? FrozenAt { get; set; }
 
     /// <summary>No record of the frozen slots is newer.</summary>
     public ulong FrozenLsn { get; set; }
 
-    /// <summary>Everything up to <see cref="FrozenLsn"/> is in the stream, which ends here.</summary>
+    /// <summary>The stream's end offset, set once it includes all up to <see cref="FrozenLsn"/>.</summary>
     public long? End { get; set; }
 
     public TimeSpan FreezeAgainAt { get; set; }
 
     public TimeSpan? FrozenSaidAt { get; set; }
 
-    /// <summary>When something was last sent again, or acknowledged.</summary>
+    /// <summary>When data was last resent or acknowledged.</summary>
     public TimeSpan StreamAt { get; set; }
 
-    /// <summary>Sent again and not acknowledged: one message at a time.</summary>
+    /// <summary>A resend is unacknowledged, so only one message is sent at a time.</summary>
     public bool Probing { get; set; }
 
     public void Copied(ulong lsn) => _copiedTo[_slots[SlotsCopied++]] = lsn;

@@ -5,12 +5,12 @@ namespace Trefoil.Migration;
 /// <summary>A migration at its target's primary, in one epoch of the target.</summary>
 internal sealed class Import(MigrationRecord record)
 {
-    /// <summary>As the topology shows it.</summary>
+    /// <summary>The migration's record in the current topology.</summary>
     public MigrationRecord Record { get; set; } = record;
 
     public PendingProposal Pending { get; } = new();
 
-    /// <summary>The attempt that has begun here; null: none has.</summary>
+    /// <summary>The attempt that has started on this node; null if none.</summary>
     public Arrival? Running { get; set; }
 
     /// <summary>Something was imported in this epoch, and not emptied since.</summary>
@@ -19,7 +19,7 @@ internal sealed class Import(MigrationRecord record)
     /// <summary>Why the migration cannot succeed.</summary>
     public string? Failed { get; set; }
 
-    /// <summary>Why the present attempt cannot go on.</summary>
+    /// <summary>Why the current attempt cannot continue.</summary>
     public string? Broken { get; set; }
 }
 
@@ -30,24 +30,24 @@ internal sealed class Arrival(uint number, int maxRecordBytes)
 
     public IncomingStream Stream { get; } = new(maxRecordBytes);
 
-    /// <summary>What was committed to the log and is not known to be held: the log's end, and the stream's at that time.</summary>
+    /// <summary>The LSN and stream offset of each WAL commit that the replica set is not known to hold.</summary>
     public Queue<(ulong Lsn, long Offset)> Unheld { get; } = [];
 
-    /// <summary>The newest of them, in the queue or not.</summary>
+    /// <summary>The newest such commit, whether queued or not.</summary>
     public (ulong Lsn, long Offset) LastUnheld { get; set; }
 
-    /// <summary>The replica set holds the stream up to here.</summary>
+    /// <summary>The replica set holds the stream up to this offset.</summary>
     public long Held { get; set; }
 
-    /// <summary>Up to here the stream is committed to the log.</summary>
+    /// <summary>The stream is committed to the WAL up to this offset.</summary>
     public long Committed { get; set; }
 
-    /// <summary>The source is frozen, and its stream ends here.</summary>
+    /// <summary>The stream's end offset, known once the source is frozen.</summary>
     public long? End { get; set; }
 
     public bool Parked { get; set; }
 
-    /// <summary>Once the set holds this, it holds everything.</summary>
+    /// <summary>Once the replica set holds this LSN, it holds the whole stream.</summary>
     public ulong? CompleteLsn { get; set; }
 
     public bool AckDue { get; set; } = true;

@@ -20,7 +20,7 @@ public sealed partial class MigrationNode
         return export;
     }
 
-    /// <summary>The topology shows what became of the attempt: only here, and nowhere else, slots thaw.</summary>
+    /// <summary>Ends an attempt once the topology shows its outcome. This is the only place slots thaw.</summary>
     private void EndAttempt(Export export, List<MigrationEffect> effects)
     {
         if (export.Running is not { } attempt)
@@ -43,7 +43,7 @@ public sealed partial class MigrationNode
         export.LastHeard = _now;
         if (export.Running is not { } attempt)
         {
-            // No target has bytes of an attempt that has not begun here; if one does all the same, nothing it has is to be trusted.
+            // A target cannot have bytes of an attempt that has not started here. If it does, its data is invalid.
             export.Broken = ack.Received == 0 ? export.Broken : "the target has what this source never sent";
             export.Asked = true;
             return;
@@ -100,15 +100,15 @@ public sealed partial class MigrationNode
             return false;
         }
 
-        // Nothing is copied yet: records before this one need not be read, since every copy will contain them.
+        // Nothing is copied yet, so every slot copy will include the earlier records and they need not be read.
         export.Running = new Attempt(export.Record, _slots.LastLsn + 1) { StreamAt = _now };
         export.ProgressAt = _now;
         Note(MigrationEvent.Exporting, export.Record, $"attempt {export.Record.Attempt}, {export.Record.SlotCount} slots to {export.Record.TargetNode}", effects);
         return true;
     }
 
-    /// <summary>Makes the stream go on: what the log says of copied slots first, so that it cannot run away; then the next slot.</summary>
-    /// <returns>All is copied, and the log was read to its end.</returns>
+    /// <summary>Streams the WAL records of copied slots first, to keep up with the WAL, then the next slot.</summary>
+    /// <returns>Whether all slots are copied and the WAL was read to its end.</returns>
     private bool Produce(Export export, Attempt attempt)
     {
         var (budget, fresh) = (_config.StepBytes, attempt.Stream.Fresh);
@@ -161,7 +161,7 @@ public sealed partial class MigrationNode
         return false;
     }
 
-    /// <summary>Once the rest is small nothing new may be added to it. An attempt freezes once, and is frozen until it ends.</summary>
+    /// <summary>Freezes the slots once little is left to send. An attempt freezes once, until it ends.</summary>
     private void Freeze(Export export, Attempt attempt, bool isLevel, List<MigrationEffect> effects)
     {
         if (attempt.FrozenAt is null && isLevel && MayFreeze(attempt))
@@ -217,7 +217,7 @@ public sealed partial class MigrationNode
         }
     }
 
-    /// <summary>What must be committed for this migration to go on.</summary>
+    /// <summary>The proposal that must be committed for this migration to continue.</summary>
     private MigrationProposal? ProposalOf(Export export)
     {
         var record = export.Record;

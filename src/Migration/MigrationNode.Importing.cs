@@ -2,7 +2,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Migration;
 
-/// <content>Target: taking the stream, and saying when the slots may come.</content>
+/// <content>Target: receiving the stream, and reporting when the slots can be transferred.</content>
 public sealed partial class MigrationNode
 {
     private const int MaxUnheldMarks = 1024;
@@ -110,7 +110,7 @@ public sealed partial class MigrationNode
         }
     }
 
-    /// <summary>One commit of the log for all that came in a batch.</summary>
+    /// <summary>Commits the WAL once for everything received in a batch.</summary>
     private void CommitReceived()
     {
         ulong lsn = 0;
@@ -143,7 +143,7 @@ public sealed partial class MigrationNode
         }
     }
 
-    /// <summary>Everything is here: once the set holds this log's end, whoever leads the shard in this epoch has it all.</summary>
+    /// <summary>Commits the full stream. Once the replica set holds it, any primary of this epoch has it.</summary>
     private void Conclude(Import import, Arrival arrival, List<MigrationEffect> effects)
     {
         if (arrival.End is not { } end || arrival.CompleteLsn is not null || arrival.Stream.Received < end)

@@ -2,7 +2,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Migration;
 
-/// <content>Proposing, and telling.</content>
+/// <content>Proposals and status reporting.</content>
 public sealed partial class MigrationNode
 {
     private void Want(PendingProposal pending, MigrationProposal wanted, MigrationRecord record, List<MigrationEffect> effects)

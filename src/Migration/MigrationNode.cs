@@ -3,14 +3,13 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Migration;
 
-/// <summary>One node's part in the migrations of its shard: source of some, target of others, and whoever cleans up after them.</summary>
+/// <summary>One node's part in its shard's migrations: as source, as target, and in the cleanup afterwards.</summary>
 /// <remarks>
-/// <para>A pure, synchronous core with one owner. <see cref="Handle"/> takes inputs, <see cref="Tick"/> lets time pass and does what the inputs made
-/// possible; both append effects to be performed in list order. Call Tick after each batch of inputs. <c>now</c> is the time since start and never
-/// goes backwards. The slots are called directly: what may be said next depends on what they hold.</para>
-/// <para>The topology drives everything. What is kept here belongs to one attempt of one migration and to one epoch of this node's shard, and is
-/// forgotten with either; nothing else ends a freeze, least of all a clock.</para>
-/// </remarks>
+/// <para>A pure, synchronous core with one owner. <see cref="Handle"/> takes inputs; call <see cref="Tick"/> after each
+/// batch to advance time and act on them. Both append effects to be performed in list order. <c>now</c> is monotonic
+/// time since start. The slots are called directly, because the next message depends on their contents.</para>
+/// <para>The topology drives everything. All state belongs to one attempt of one migration and one epoch of this node's
+/// shard, and is dropped when either ends. Nothing else ends a freeze, not even a timeout.</para></remarks>
 public sealed partial class MigrationNode
 {
     private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(1);
@@ -30,7 +29,7 @@ public sealed partial class MigrationNode
     private TimeSpan _now;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
 
-    /// <summary>Starts as an end of nothing, until it serves an epoch that the topology shows.</summary>
+    /// <summary>Starts with no migrations, and stays idle until it serves an epoch in the topology.</summary>
     public MigrationNode(NodeId self, MigrationConfig config, IMigratingSlots slots, TimeSpan now)
     {
         ArgumentNullException.ThrowIfNull(config);
@@ -39,19 +38,17 @@ public sealed partial class MigrationNode
         _bucket = new TokenBucket(config.Burst, now);
     }
 
-    /// <summary>Who this is.</summary>
+    /// <summary>This node's id.</summary>
     public NodeId Self { get; }
 
     /// <summary>When <see cref="Tick"/> next has something to do; in the past if it has more to do at once.</summary>
     public TimeSpan Deadline => IsActive ? _wakeAt : TimeSpan.MaxValue;
 
-    /// <summary>This node serves the epoch that the topology shows, and everything kept here belongs to it.</summary>
+    /// <summary>This node serves the topology's current epoch, to which all state here belongs.</summary>
     private bool IsActive => _epoch != 0 && _serving == _epoch;
 
-    /// <summary>
-    /// What the replica set has acknowledged and this node has synced. The topology will say for good where keys are,
-    /// so a power failure must neither take moved keys from the target nor bring them back at the source.
-    /// </summary>
+    /// <summary>The LSN that the replica set has acknowledged and this node has synced. A move is final, so a power
+    /// failure must neither lose moved keys at the target nor restore them at the source.</summary>
     private ulong Held
     {
         get
@@ -94,7 +91,7 @@ public sealed partial class MigrationNode
         _wakeAt = _now;
     }
 
-    /// <summary>Lets time pass to <paramref name="now"/> and does what can be done: a bounded amount, <see cref="Deadline"/> says if there is more.</summary>
+    /// <summary>Advances time and does bounded work. <see cref="Deadline"/> shows whether more is left.</summary>
     public void Tick(TimeSpan now, List<MigrationEffect> effects)
     {
         ArgumentNullException.ThrowIfNull(effects);
@@ -111,7 +108,7 @@ public sealed partial class MigrationNode
         StepCleanings(effects);
     }
 
-    /// <summary>Where each migration of this node stands.</summary>
+    /// <summary>The status of each of this node's migrations.</summary>
     public MigrationStatus Status() => IsActive && _exports.Count + _imports.Count + _cleanings.Count > 0
         ? new MigrationStatus([.. _exports.Select(StatusOf), .. _imports.Select(StatusOf), .. _cleanings.Select(StatusOf)])
         : MigrationStatus.Empty;
@@ -133,7 +130,7 @@ public sealed partial class MigrationNode
         Settle(effects);
     }
 
-    /// <summary>Makes what is kept here agree with the topology: first what has ended, then, if this node serves, what has begun.</summary>
+    /// <summary>Reconciles with the topology: ended migrations first, then new ones if this node serves.</summary>
     private void Settle(List<MigrationEffect> effects)
     {
         var leads = _shard is { IsElecting: false } shard && shard.Primary == Self ? shard.Epoch : 0;
@@ -173,13 +170,13 @@ public sealed partial class MigrationNode
             }
         }
 
-        // A record that is not shown any more, or is no longer of this shard, has ended too.
+        // A migration that left the topology, or no longer involves this shard, has ended too.
         _exports.Where(export => _topology.FindMigration(export.Record.Id) is null).ToList().ForEach(export => EndAttempt(export, effects));
         _imports.Where(import => _topology.FindMigration(import.Record.Id) is null).ToList().ForEach(EndAttempt);
         (_exports, _imports, _cleanings) = (exports, imports, cleanings);
     }
 
-    /// <summary>Completed or aborted: commands go on, at whoever owns the slots now, and the other end cleans up.</summary>
+    /// <summary>On completion or abort, commands resume at the slots' owner and the other side cleans up.</summary>
     private void End(MigrationRecord record, Export? export, Import? import, List<Cleaning> cleanings, List<MigrationEffect> effects)
     {
         if (export is not null)
@@ -203,7 +200,7 @@ public sealed partial class MigrationNode
             return;
         }
 
-        // In the first attempt nobody but this process could import anything: what it never took in is not its to remove.
+        // In the first attempt only this process could import keys, and it must not remove keys that it never imported.
         var isUntouched = record.State == MigrationState.Aborted && record.Attempt == 1 && record.TargetEpoch == _epoch && import is not { MayHoldKeys: true };
         cleanings.Add(new Cleaning(record, record.Cleaner == record.Source ? MigrationRole.Export : MigrationRole.Import, !isUntouched)
         {
@@ -211,7 +208,7 @@ public sealed partial class MigrationNode
         });
     }
 
-    /// <summary>The epoch is over, or the cluster: every attempt of it is void, which is what makes it right to let go of frozen slots.</summary>
+    /// <summary>The epoch or the cluster has ended. That voids all attempts, so frozen slots may thaw.</summary>
     private void Forget(List<MigrationEffect> effects)
     {
         _exports.ForEach(export => EndAttempt(export, effects));

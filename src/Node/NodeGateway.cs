@@ -5,10 +5,10 @@ using Trefoil.Node.Context;
 
 namespace Trefoil.Node;
 
-/// <summary>The gateway inside a node, for clients who are to know one port: it routes by the node's own topology, to this node like to any other.</summary>
+/// <summary>A node's built-in single-port gateway. It routes by the node's topology, to itself as to a peer.</summary>
 internal static class NodeGateway
 {
-    /// <summary>Opens <c>gateway_port</c> if the configuration wants it.</summary>
+    /// <summary>Opens <c>gateway_port</c> if the gateway is enabled.</summary>
     public static async Task<StartFailure?> StartAsync(NodeContext node)
     {
         var config = node.Config;
@@ -40,7 +40,7 @@ internal static class NodeGateway
         }
     }
 
-    /// <summary>What the node sees of its cluster, made anew when that has changed.</summary>
+    /// <summary>The node's cached view of its cluster, rebuilt after a change.</summary>
     private sealed class Sight
     {
         private readonly Lock _gate = new();

@@ -19,7 +19,7 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node;
 
-/// <summary>The composition root: one node, built by hand from top to bottom, then started; stopped in the reverse order.</summary>
+/// <summary>The composition root: builds a node's components, starts them, and stops them in reverse order.</summary>
 public sealed class NodeHost : IAsyncDisposable
 {
     private readonly ILogger _log;
@@ -35,13 +35,13 @@ public sealed class NodeHost : IAsyncDisposable
     /// <summary>The cluster as this node sees it.</summary>
     public IClusterSource Cluster { get; }
 
-    /// <summary>Completes when a client said SHUTDOWN: whoever owns this host disposes it.</summary>
+    /// <summary>Completes when a client sends SHUTDOWN. The host's owner must then dispose it.</summary>
     public required Task StopRequested { get; init; }
 
     /// <summary>What <c>/readyz</c> reports.</summary>
     internal NodeStatus Status { get; private init; } = null!;
 
-    /// <summary>Starts a node; on failure everything already started is stopped again and the failure says why.</summary>
+    /// <summary>Starts a node. On failure, stops everything already started and returns the reason.</summary>
     public static async Task<(NodeHost? Host, StartFailure? Failure)> StartAsync(
         NodeConfig config, ILoggerFactory logs, TimeProvider time, CancellationToken cancellation)
     {
@@ -81,7 +81,7 @@ public sealed class NodeHost : IAsyncDisposable
             return (null, StartFailure.Configuration(problem));
         }
 
-        // Damage that was found while running: a store that cannot be repaired still serves what it can.
+        // Repair damage found during an earlier run. A store that cannot be repaired still serves what it can.
         foreach (var marked in ModelStore.All.Where(store => store.IsMarked(config.DataDir)))
         {
             if (await RepairAsync(marked, config, security, log, time, cancellation) is { } unrepaired)
@@ -106,7 +106,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Turns unready, hands over its roles, finishes requests, closes its logs and frees the directory.</summary>
+    /// <summary>Turns unready, hands over roles, finishes requests, closes the logs and frees the directory.</summary>
     public async ValueTask DisposeAsync()
     {
         NodeLog.Stopping(_log);
@@ -132,7 +132,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
         catch (IOException error)
         {
-            // A full disk, for one: starting writes too.
+            // For example a full disk, since startup also writes.
             failure = StartFailure.Failed($"data_dir '{config.DataDir}' cannot be used: {error.Message}");
         }
         catch (UnknownFormat unknown)
@@ -214,7 +214,7 @@ public sealed class NodeHost : IAsyncDisposable
             log, At(config, node.Config.RespPort), At(config, node.Config.RpcPort), At(config, config.SwimPort));
     }
 
-    /// <summary>Opens the data directory of a node whose cluster agrees by consensus. No socket is bound.</summary>
+    /// <summary>Opens the data directory of a node in a consensus-based cluster. Binds no socket.</summary>
     private static async Task<(NodeContext?, StartFailure?)> OpenAsync(
         NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops,
         CancellationToken cancellation)
@@ -297,7 +297,7 @@ public sealed class NodeHost : IAsyncDisposable
             node.Status.Disk.Changed += isStalled => control.Control.Post(new ControlInput.DiskStalled(isStalled));
             node.Calls.Refusal = () => Readiness.Removal(source.Topology, source.Self) ?? node.Status.Disk.Stall;
 
-            // Until then the topology is empty or an old copy, and no client may see it.
+            // Until the first round the topology is empty or stale, and no client may see it.
             await control.Control.FirstRound.WaitAsync(cancellation);
         }
 

@@ -15,7 +15,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node;
 
-/// <summary>A node of a cluster that a file describes: nothing to agree on, so neither SWIM nor Raft.</summary>
+/// <summary>A node of a cluster defined by a file. It needs no agreement, so it runs neither SWIM nor Raft.</summary>
 internal static class StaticNode
 {
     /// <summary>Reads the file and opens the data directory. No socket is bound.</summary>
@@ -87,7 +87,7 @@ internal static class StaticNode
         return (transport, null);
     }
 
-    /// <summary>Reads the file. A text that has not changed is not parsed again.</summary>
+    /// <summary>Reads the file. Unchanged text is not parsed again.</summary>
     private static Func<ClusterFileResult> Loader(NodeConfig config)
     {
         var (path, self) = (config.ClusterFile, config.NodeId.Length > 0 ? config.NodeId : null);
@@ -97,7 +97,7 @@ internal static class StaticNode
             : (text, ClusterFile.Read(text, path, self)))!.Value.Result);
     }
 
-    /// <summary>One file may serve all nodes, so ports that this one is not told of otherwise are those that the file tells the others.</summary>
+    /// <summary>Takes ports left at their defaults from the cluster file, so one file can serve all nodes.</summary>
     private static NodeConfig Complete(NodeConfig config, ClusterFile map)
     {
         var (told, unset) = (map.Self.Record.Endpoints, new NodeConfig());

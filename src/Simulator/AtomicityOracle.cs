@@ -8,23 +8,19 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>
-/// Looks into the stores: no node ever holds a part of a command, and a serving primary holds all that was acknowledged.
-/// </summary>
+/// <summary>Checks that no store has a partial command and no serving primary lacks an acknowledged write.</summary>
 internal sealed class AtomicityOracle(Simulation world)
 {
     public const int Accounts = 6;
 
-    /// <summary>Items that are checked after each record that a replica takes.</summary>
+    /// <summary>The number of recent items checked after each record that a replica applies.</summary>
     private const int RecentItems = 16;
 
     private readonly List<Item> _items = [];
     private int _forgotten; // the first items, whose writes a reported loss may have taken
 
-    /// <summary>
-    /// The database numbers of each area, which are also the physical ones before any swap. Only physical database 0
-    /// has a table per slot, so every fourth seed flushes it, and the others swap it.
-    /// </summary>
+    /// <summary>Each area's database numbers, which equal the physical ones before any swap. Only physical database 0
+    /// has a table per slot, so every fourth seed flushes it and the other seeds swap it.</summary>
     public int[] DatabasesOf(Area area) => (area, world.Options.Seed % 4 == 0) switch
     {
         (Area.Swapped, false) => [0, 2],
@@ -33,7 +29,7 @@ internal sealed class AtomicityOracle(Simulation world)
         _ => [1],
     };
 
-    /// <summary>Account 0 is in the fixed database. The others' balances are their sums over the swapped two.</summary>
+    /// <summary>Account 0 is in the fixed database. Other balances are summed over the two swapped databases.</summary>
     public static (Area Area, string Key) Account(int number) =>
         (number == 0 ? Area.Fixed : Area.Swapped, string.Create(CultureInfo.InvariantCulture, $"account{number}"));
 
@@ -43,10 +39,10 @@ internal sealed class AtomicityOracle(Simulation world)
         return item;
     }
 
-    /// <summary>Acknowledged writes were lost. Those so far must still be whole or absent.</summary>
+    /// <summary>Call after acknowledged writes were lost. Earlier items must still be complete or absent.</summary>
     public void ForgetAcknowledgements() => _forgotten = _items.Count;
 
-    /// <summary>A replica has applied one record.</summary>
+    /// <summary>Call after a replica has applied one record.</summary>
     public void CheckRecord(SimulatedNode node)
     {
         if (!node.Keys.Storage.Log.IsConsistent)
@@ -67,7 +63,7 @@ internal sealed class AtomicityOracle(Simulation world)
         world.Counts.Add(SimulationCounts.Progress.SpanningRecordsJudged);
     }
 
-    /// <summary>Checks every item, and that balances and layout are what the items that are there have made them.</summary>
+    /// <summary>Checks every item, and that balances and database layout match the items present.</summary>
     public void CheckAll(SimulatedNode node, bool isServing)
     {
         if (!node.Keys.Storage.Log.IsConsistent)

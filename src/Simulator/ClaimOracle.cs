@@ -12,12 +12,13 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>After healing: the owners of each range have the same records and say the same through every lens, and have all that was acknowledged.</summary>
-/// <remarks>Excused is what only nodes held that are gone for good, or that are in another cluster by now.
-/// Under a lifecycle, only what had a single copy before a disk was wiped is excused.</remarks>
+/// <summary>Checks after healing that each range's owners have the same records, give the same results through every
+/// lens, and have every acknowledged record.</summary>
+/// <remarks>Records held only by nodes that are permanently gone or now in another cluster are exempt. Under a
+/// lifecycle, only records that had a single copy before a disk was wiped are exempt.</remarks>
 internal sealed class ClaimOracle(Simulation world)
 {
-    /// <summary>All claims are about this, so that they meet.</summary>
+    /// <summary>All claims use this predicate, so that they conflict.</summary>
     public const string Predicate = "is";
 
     private const int MaxClaims = 1000; // of one subject: far more than values and confidences that are drawn
@@ -26,13 +27,13 @@ internal sealed class ClaimOracle(Simulation world)
 
     private readonly List<(Record Record, byte[] Subject, IReadOnlyList<SimulatedNode> Holders)> _acknowledged = [];
 
-    /// <summary>A disk is wiped: claims with one copy so far need not survive.</summary>
+    /// <summary>Call when a disk is wiped: claims with only one copy so far need not survive.</summary>
     public void Wiped() => _acknowledged.RemoveAll(each => each.Holders.Count == 1);
 
     public void Acknowledged(Record record, byte[] subject, IReadOnlyList<SimulatedNode> holders) => _acknowledged.Add((record, subject, holders));
 
-    /// <summary>Lets a healed cluster compare until nothing differs.</summary>
-    /// <exception cref="OracleViolation">That does not end in time.</exception>
+    /// <summary>Runs anti-entropy repair in a healed cluster until all owners agree.</summary>
+    /// <exception cref="OracleViolation">They do not converge in time.</exception>
     public void AwaitAgreement(Func<IReadOnlyList<SimulatedNode>> members)
     {
         for (var end = world.Now + Settled; Problem(members()) is { } problem;)
@@ -110,7 +111,7 @@ internal sealed class ClaimOracle(Simulation world)
         return reader.Contains(record.Id) && SimulatedClaims.Has(reader, record);
     }
 
-    /// <summary>All records on a subject, and what every lens makes of them, byte by byte.</summary>
+    /// <summary>All records on a subject and every lens's result, for a byte-wise comparison.</summary>
     private static string Answers(AssertionStore store, string subject)
     {
         using var reader = store.Read();

@@ -5,10 +5,10 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>Who answers, and whether the copies of a shard are copies (correctness.md, 1, 3 and 7).</summary>
+/// <summary>Checks which nodes serve, and that a shard's replicas match (correctness.md, 1, 3 and 7).</summary>
 internal sealed class CopyOracle(Simulation world)
 {
-    /// <summary>At no moment may two nodes answer for one shard, or execute commands on one slot.</summary>
+    /// <summary>Checks that no two nodes serve the same shard or execute commands on the same slot.</summary>
     public void CheckServers()
     {
         var serving = world.Nodes.Where(node => node.Keys.Answers).ToList();
@@ -27,8 +27,8 @@ internal sealed class CopyOracle(Simulation world)
                     throw new OracleViolation($"n{one.Index} and n{other.Index} answer for shard {Narrator.Short(one.Replica.Shard!.Id)}");
                 }
 
-                // One map gives a slot to one node: most of the time nothing is left to ask. Where slots are given to anybody without their owner's
-                // consent, the old one learns of it later.
+                // Equal topologies give a slot to one node, so there is usually nothing to check. If slots are
+                // reassigned without their owner's consent, the old owner finds out late.
                 if (world.Churns || one.Keys.Server.Member.View.Topology.Version == other.Keys.Server.Member.View.Topology.Version)
                 {
                     continue;
@@ -45,7 +45,7 @@ internal sealed class CopyOracle(Simulation world)
         }
     }
 
-    /// <summary>Whoever stands at the same record of the same epoch holds the same keys.</summary>
+    /// <summary>Checks that nodes at the same LSN and epoch hold the same keys.</summary>
     public void Compare()
     {
         foreach (var shard in world.Nodes.Where(node => node.Up && node.Replica.Shard is not null).GroupBy(node => (node.Replica.Cluster, node.Replica.Shard!.Id)))
@@ -66,7 +66,8 @@ internal sealed class CopyOracle(Simulation world)
         }
     }
 
-    /// <summary>In the end every primary answers, its copies are equal to it, migrations are over and clean, and keys are only where their slot is owned.</summary>
+    /// <summary>Checks the final state: every primary serves, its replicas match it, migrations are finished and
+    /// cleaned up, and keys exist only where their slot is owned.</summary>
     public string? Problem()
     {
         CheckServers();
@@ -82,7 +83,8 @@ internal sealed class CopyOracle(Simulation world)
         return silent is null ? null : $"n{silent.Index} is a primary and does not answer";
     }
 
-    /// <summary>Between two shards of which somebody lives, or towards a node that is gone; not once half of the owners are, since nothing is served then.</summary>
+    /// <summary>Finds a slot left open between two live shards or towards a lost node. Skipped once half of the owners
+    /// are lost, since nothing is served then.</summary>
     private string? OpenSlot(SimulatedNode node)
     {
         var topology = node.Replica.Topology;
@@ -127,8 +129,7 @@ internal sealed class CopyOracle(Simulation world)
                 throw new OracleViolation($"n{copy.Index} and its primary n{node.Index} both end at {there} and hold different keys");
             }
 
-            // Where slots are given away without their keys, the keys stay behind.
-            // So they do if a reported loss took the deletions of MIGRATE back.
+            // Keys stay behind if slots are reassigned without them, or a reported loss undid MIGRATE's deletions.
             if (!world.Churns && TestKeys.All.FirstOrDefault(slot => copy.Keys.Store.CountIn(slot) > 0 && !topology.Owns(shard.Primary, slot)
                 && !world.Traffic.LostMigrate(slot)
                 && !topology.Migrations.Any(record => !record.IsClean && record.Contains(slot)) && !topology.Marks.Any(mark => mark.Slot == slot), -1) is var slot and >= 0)

@@ -4,35 +4,32 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>Whose process ends.</summary>
+/// <summary>The role of the node to crash.</summary>
 internal enum CrashRole : byte
 {
     /// <summary>The source shard's primary.</summary>
     Source,
 
-    /// <summary>A replica of it.</summary>
     SourceReplica,
 
     /// <summary>The target shard's primary.</summary>
     Target,
 
-    /// <summary>A replica of it.</summary>
     TargetReplica,
 
-    /// <summary>The leader of the consensus group.</summary>
+    /// <summary>The Raft leader.</summary>
     Leader,
 }
 
-/// <summary>Counts the steps of migrations, and crashes somebody right behind one of them.</summary>
+/// <summary>Counts migration steps, and crashes a node right after a chosen one.</summary>
 internal sealed class CrashSteps(Simulation world)
 {
-    /// <summary>Effects of migrations so far, in the whole cluster.</summary>
+    /// <summary>The number of migration effects so far in the whole cluster.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The crash happened.</summary>
     public bool Crashed { get; private set; }
 
-    /// <summary>An effect was performed.</summary>
+    /// <summary>Call after a migration effect was performed.</summary>
     public void Reached(SimulatedNode node, MigrationEffect effect)
     {
         world.Counts.Add(SimulationCounts.Progress.MoveSteps);

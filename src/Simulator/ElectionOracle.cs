@@ -5,13 +5,13 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>Who is promoted has the longest log of those that the leader had heard of (correctness.md, 1).</summary>
+/// <summary>Checks that the promoted member has the longest log known to the leader (correctness.md, 1).</summary>
 internal sealed class ElectionOracle(Simulation world)
 {
     private readonly Dictionary<(NodeId Member, ulong Epoch), LogPosition> _told = [];
     private readonly Dictionary<(int Leader, uint Life, NodeId Shard, ulong Epoch), SortedDictionary<NodeId, LogPosition>> _heard = [];
 
-    /// <summary>What reaches a control core, before anybody could have changed it.</summary>
+    /// <summary>Records an input to a control core before a planted bug can alter it.</summary>
     public void Reaches(SimulatedNode node, ControlInput input)
     {
         switch (input)
@@ -26,7 +26,7 @@ internal sealed class ElectionOracle(Simulation world)
         }
     }
 
-    /// <summary>A leader has decided, as in <c>W to lead shard S in epoch 7, replica set of 2, ...</c>.</summary>
+    /// <summary>Checks a promotion, given as <c>W to lead shard S in epoch 7, replica set of 2, ...</c>.</summary>
     public void Promoting(SimulatedNode leader, string detail)
     {
         var words = detail.Split(' ', ',');

@@ -3,12 +3,12 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator;
 
-/// <summary>Faults of machines: their processes, disks and clocks.</summary>
+/// <summary>Machine faults: processes, disks and clocks.</summary>
 internal sealed partial class FaultInjector
 {
     private SimulatedNode? _damaged;
 
-    /// <summary>Ends the process in a random way; it is started again a while later.</summary>
+    /// <summary>Crashes the process in a random crash mode and restarts it after a delay.</summary>
     public void CrashAndRestart(SimulatedNode node)
     {
         var mode = (CrashMode)random.Below(3);
@@ -39,7 +39,7 @@ internal sealed partial class FaultInjector
         node.Pause(world.Now + length);
     }
 
-    /// <summary>Mostly one, sometimes all: between two effects, or between two rounds.</summary>
+    /// <summary>Crashes one node, or sometimes all, between two effects or between two rounds.</summary>
     private void Crash()
     {
         var all = random.Chance(0.1);
@@ -70,7 +70,7 @@ internal sealed partial class FaultInjector
         }
     }
 
-    /// <summary>No room for a while: what that costs is the process's to say.</summary>
+    /// <summary>Fills a disk for a while. The consequences are up to the process.</summary>
     private void FillDisk()
     {
         var node = Any();
@@ -94,7 +94,8 @@ internal sealed partial class FaultInjector
         UndoAfter(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () => node.SlowSync = TimeSpan.Zero);
     }
 
-    /// <summary>A bit turns on a disk while its machine is down. Always the same machine: elsewhere there must be sound copies to repair from.</summary>
+    /// <summary>Flips a bit on the disk of a stopped machine. It is always the same machine, so that the others have
+    /// intact copies to repair from.</summary>
     private void FlipBit()
     {
         _damaged ??= Any();
@@ -111,7 +112,7 @@ internal sealed partial class FaultInjector
         world.Counts.Add(SimulationCounts.Fault.BitFlip, _damaged.FlipBit() ? 1 : 0);
     }
 
-    /// <summary>Somebody sets a machine's wall clock: by a little or by a lot, forwards or backwards.</summary>
+    /// <summary>Steps a machine's wall clock forwards or backwards, by a small or large amount.</summary>
     private void SetClock()
     {
         var node = Any();
@@ -122,7 +123,8 @@ internal sealed partial class FaultInjector
         node.Clock.Jump(by);
     }
 
-    /// <summary>A machine is lost with all that it held. As one is whose disk was found damaged: its operator empties it, and it would come back as another node.</summary>
+    /// <summary>Loses a machine and its data for good. Also used when a disk is found damaged: the operator wipes it,
+    /// so it would return as a different node.</summary>
     public void Lose(SimulatedNode node)
     {
         world.Counts.Add(SimulationCounts.Fault.Gone);

@@ -3,7 +3,8 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>Lets the planned faults happen, in phases with quiet stretches between, each kind at random times of its own, until <see cref="Heal"/>.</summary>
+/// <summary>Injects the planned faults until <see cref="Heal"/>, in phases separated by quiet periods. Each kind of
+/// fault has its own random schedule.</summary>
 internal sealed partial class FaultInjector(Simulation world, Prng random)
 {
     private readonly List<Undoing> _undoings = [];
@@ -12,10 +13,10 @@ internal sealed partial class FaultInjector(Simulation world, Prng random)
     private bool _healed;
     private bool _isCalm;
 
-    /// <summary>What happens at present: a part of the plan, or nothing.</summary>
+    /// <summary>The faults that are active now: a subset of the plan, or none.</summary>
     public FaultPlan Current { get; private set; } = world.Plan.Healed();
 
-    /// <summary>How much longer people think between two things that they do: many times in quiet stretches, so that years are mostly quiet, as they are.</summary>
+    /// <summary>Think time multiplier. Large in quiet periods, so long runs are mostly idle, as in reality.</summary>
     public double Ease => _isCalm && !_healed && world.Options.CrashStep is null ? 32 : 1;
 
     public void Start()
@@ -35,7 +36,7 @@ internal sealed partial class FaultInjector(Simulation world, Prng random)
         }
     }
 
-    /// <summary>No fault from now on; everyone who is down and not lost comes back.</summary>
+    /// <summary>Stops all faults and restarts every node that is down but not lost.</summary>
     public void Heal()
     {
         Calm();
@@ -104,7 +105,7 @@ internal sealed partial class FaultInjector(Simulation world, Prng random)
         world.Queue.At(world.Now + random.Between(min, max), then);
     }
 
-    /// <summary>Within this phase, again and again.</summary>
+    /// <summary>Repeats a fault until the current phase ends.</summary>
     private void Repeat(TimeSpan? mean, Action happen)
     {
         if (mean is { } average)
@@ -121,7 +122,7 @@ internal sealed partial class FaultInjector(Simulation world, Prng random)
         }
     }
 
-    /// <summary>Ends a fault once: after this time, or with the phase.</summary>
+    /// <summary>Undoes a fault exactly once: after this time, or when the phase ends.</summary>
     private void UndoAfter(TimeSpan time, Action undo)
     {
         var undoing = new Undoing(_phase, undo);

@@ -9,16 +9,15 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>How seeds come by their plans.</summary>
+/// <summary>Derives a fault plan from a seed.</summary>
 internal sealed partial record FaultPlan
 {
-    /// <summary>Draws a plan.</summary>
     public static FaultPlan Draw(Prng random, TimeSpan phase, int nodes, bool hasClaims = false)
     {
         var plan = DrawNetwork(random);
         if (nodes >= 4)
         {
-            // Either may cost one node for good, and two are too many.
+            // // Machine loss and bit flips can each lose a node for good, and losing two is too many.
             var fate = random.Below(4);
             plan = plan with { GoneAt = fate == 0 ? random.Between(phase / 4, phase * 0.8) : null, BitFlips = fate == 1 ? Every(random, 1, 5, 20) : null };
 
@@ -59,7 +58,7 @@ internal sealed partial record FaultPlan
         return DrawClocks(random, plan) with { HungDisks = Every(random, 0.3, 8, 30) };
     }
 
-    /// <summary>What of this happens in one phase of faults: some of the kinds, and messages' fates at some of their strength.</summary>
+    /// <summary>Draws one phase's faults: a subset of the kinds, with message faults at reduced rates.</summary>
     public FaultPlan PartOf(Prng random)
     {
         double Share(double most) => random.Chance(PhaseShare) ? most * random.Fraction() : 0;

@@ -6,11 +6,9 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>After the faults: every cluster that can must come to agree with itself within bounded time, and work.</summary>
-/// <remarks>
-/// Excused, because no protocol could: a cluster that lost a majority of its voters for good (a node gone, or reset without
-/// consent), and a node whose offer only a node that is gone could answer. Both are counted.
-/// </remarks>
+/// <summary>Checks that after the faults every cluster converges and works within a bounded time.</summary>
+/// <remarks>Exempt but counted, because no protocol could recover: a cluster that permanently lost a majority of its
+/// voters (lost, or reset without consent), and a node whose join offer only a lost node could answer.</remarks>
 internal sealed class Healing(Simulation world)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -28,7 +26,7 @@ internal sealed class Healing(Simulation world)
 
         var proposed = world.Now;
 
-        // Owners of ranges in a cluster without a majority go on for ever to say that they have caught up.
+        // // In a cluster without a majority, range owners keep reporting forever that they have caught up.
         while (world.Workload.Awaits(node => CanAgree(node.Identity.Cluster)))
         {
             world.RunUntil(world.Now + Pause);
@@ -80,7 +78,7 @@ internal sealed class Healing(Simulation world)
         }
     }
 
-    /// <summary>Every primary answers, and its copies are equal to it.</summary>
+    /// <summary>Waits until every primary serves and its replicas match it.</summary>
     private void AwaitShards()
     {
         var end = world.Now + ShardLimit;
@@ -108,7 +106,7 @@ internal sealed class Healing(Simulation world)
         }
     }
 
-    /// <summary>Whoever is alone is told to meet the largest cluster that works.</summary>
+    /// <summary>Tells each standalone node to meet the largest working cluster.</summary>
     private void MeetTheLone()
     {
         var largest = LivingClusters().Where(Works)
@@ -131,7 +129,7 @@ internal sealed class Healing(Simulation world)
         }
     }
 
-    /// <summary>What is not as it should be; null when everything is.</summary>
+    /// <summary>Describes what has not converged; null if everything has.</summary>
     private string? Problem()
     {
         foreach (var node in Running())
@@ -192,7 +190,7 @@ internal sealed class Healing(Simulation world)
         return null;
     }
 
-    /// <summary>It can agree, and is not the lone cluster of a stranded node.</summary>
+    /// <summary>True if the cluster has a majority and does not consist only of stranded nodes.</summary>
     private bool Works(ClusterId id) => CanAgree(id) && !MembersOf(id).All(IsStranded);
 
     /// <summary>A majority of the voters (of both sets, in a joint configuration) still exists.</summary>
@@ -210,7 +208,8 @@ internal sealed class Healing(Simulation world)
     private static bool HasMajority(IReadOnlyList<ulong> voters, List<ulong> present) =>
         voters.Count == 0 || voters.Count(present.Contains) > voters.Count / 2;
 
-    /// <summary>Offered to a node that is gone, that has left the cluster in question, or that is in one without a majority.</summary>
+    /// <summary>True if the node's join offer went to a node that is lost, has left the offer's cluster, or is in a
+    /// cluster without a majority.</summary>
     private bool IsStranded(SimulatedNode node) =>
         node is { Gone: false, Up: true, Identity.Offer: { } offer }
         && world.NodeAt(offer.Target.Host) is { } target

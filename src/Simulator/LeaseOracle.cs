@@ -4,17 +4,16 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>At no moment may two nodes believe that they serve the same shard (correctness.md, 3).</summary>
+/// <summary>Checks that two nodes never believe they serve the same shard at once (correctness.md, 3).</summary>
 internal sealed class LeaseOracle(Simulation world)
 {
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), List<Belief>> _beliefs = [];
     private readonly Dictionary<(int Node, uint Life, ulong Token), TimeSpan> _asked = [];
     private readonly Dictionary<int, TimeSpan> _granted = [];
 
-    /// <summary>A holder asks; by its own clock the lease begins now, whenever the answer comes.</summary>
+    /// <summary>Records a lease request. The lease starts now by the holder's clock, not at the reply.</summary>
     public void Asked(SimulatedNode node, ulong token) => _asked[(node.Index, node.Life, token)] = node.Clock.Now;
 
-    /// <summary>A holder is answered.</summary>
     public void Answered(SimulatedNode node, ulong token)
     {
         if (_asked.Remove((node.Index, node.Life, token), out var asked))
@@ -23,8 +22,8 @@ internal sealed class LeaseOracle(Simulation world)
         }
     }
 
-    /// <summary>The holder believes in its lease until then, by its own clock.</summary>
-    /// <exception cref="OracleViolation">It counts from later than its question.</exception>
+    /// <summary>Checks the lease expiry that the holder assumes, by its own clock.</summary>
+    /// <exception cref="OracleViolation">It counts the lease from later than its request.</exception>
     public void CheckBegin(SimulatedNode node, TimeSpan until)
     {
         if (!_granted.Remove(node.Index, out var asked) || node.Control.Raft is { Role: Consensus.Role.Leader })
@@ -40,8 +39,8 @@ internal sealed class LeaseOracle(Simulation world)
         }
     }
 
-    /// <summary>The node may answer for its shard until then.</summary>
-    /// <exception cref="OracleViolation">Somebody else may too.</exception>
+    /// <summary>Records that the node may serve its shard until <paramref name="until"/>.</summary>
+    /// <exception cref="OracleViolation">Another node may serve it too.</exception>
     public void Given(SimulatedNode node, ulong epoch, TimeSpan until, TimeSpan now)
     {
         if (until <= now)
@@ -49,7 +48,7 @@ internal sealed class LeaseOracle(Simulation world)
             return; // It came too late to be believed.
         }
 
-        // Of another epoch: the node has taken up a newer topology, in which it is another's replica, since it asked.
+        // // The epoch differs if, since its request, the node applied a newer topology in which it is a replica.
         if (node.Control.Topology is not { } topology || topology.ShardOf(node.Identity.Node) is not { } shard || shard.Epoch != epoch)
         {
             return;
@@ -72,7 +71,7 @@ internal sealed class LeaseOracle(Simulation world)
         beliefs.Add(new Belief(node.Index, node.Life, epoch, until));
     }
 
-    /// <summary>The node shows this topology: in another epoch, or as no primary, it answers for nobody any more.</summary>
+    /// <summary>Drops the node's lease if its topology has another epoch or the node is no longer primary.</summary>
     public void Shown(SimulatedNode node, Topology topology)
     {
         var shard = topology.ShardOf(node.Identity.Node);
@@ -83,7 +82,7 @@ internal sealed class LeaseOracle(Simulation world)
         }
     }
 
-    /// <summary>The process ended: it answers nobody.</summary>
+    /// <summary>Drops the leases of a process that has ended.</summary>
     public void Ended(SimulatedNode node)
     {
         _granted.Remove(node.Index);

@@ -4,24 +4,25 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>What SWIM may believe: nothing of a member that it never said itself, nothing older than before, nobody whom the topology removed, and in a whole network nobody's death.</summary>
+/// <summary>Checks SWIM's view: no incarnation that the member never announced, no return to an older state, no member
+/// that the topology removed, and no live node declared dead in a healthy network.</summary>
 internal sealed class MembershipOracle(Simulation world)
 {
-    /// <summary>After so much quiet whoever is called dead was called so without cause.</summary>
+    /// <summary>After this long without faults, declaring a live node dead is a violation.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<NodeId, Incarnation> _said = [];
     private readonly Dictionary<int, View> _views = [];
     private readonly Dictionary<int, TimeSpan> _since = [];
 
-    /// <summary>A process starts, or goes over to another cluster: what it believed before is of no account.</summary>
+    /// <summary>Forgets a node's previous view when its process starts or it moves to another cluster.</summary>
     public void Begins(SimulatedNode node)
     {
         _views.Remove(node.Index);
         _since[node.Index] = world.Now;
     }
 
-    /// <summary>SWIM has had its turn, and nothing of it has left the node yet.</summary>
+    /// <summary>Called after a SWIM tick, before any of its output leaves the node.</summary>
     public void Ticked(SimulatedNode node)
     {
         var self = node.Swim.Self;
@@ -47,7 +48,6 @@ internal sealed class MembershipOracle(Simulation world)
         world.Counts.Add(SimulationCounts.Progress.BeliefsJudged, members.Count - 1);
     }
 
-    /// <summary>SWIM says that a member has failed.</summary>
     public void Failed(SimulatedNode node, Member member)
     {
         if (world.IsHealing && world.Nodes.FirstOrDefault(each => each.Up && each.Identity.Node == member.Id) is { } lives

@@ -6,7 +6,7 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>Watches everything that leaves a core, and compares it with the history of its cluster, at every step.</summary>
+/// <summary>Checks every output of a core against its cluster's history, at every step.</summary>
 internal sealed class Oracles(Simulation world)
 {
     private readonly List<ClusterHistory> _clusters = [];
@@ -45,7 +45,7 @@ internal sealed class Oracles(Simulation world)
         return history;
     }
 
-    /// <summary>The newest configuration of voters that anyone has applied; null when nobody has one.</summary>
+    /// <summary>The newest voter configuration that any node has applied; null if there is none.</summary>
     public Configuration? ConfigurationOf(ClusterId id) =>
         _configurations.TryGetValue(id, out var known) ? known.Configuration : null;
 
@@ -70,7 +70,7 @@ internal sealed class Oracles(Simulation world)
         }
     }
 
-    /// <summary>What a process had committed stays committed, whether or not it lived to say so.</summary>
+    /// <summary>Entries that a process committed stay committed, even if it crashed before reporting them.</summary>
     public void Crashed(SimulatedNode node)
     {
         Leases.Ended(node);
@@ -80,10 +80,10 @@ internal sealed class Oracles(Simulation world)
         }
     }
 
-    /// <summary>What a node's log of Raft holds; null: it keeps none.</summary>
+    /// <summary>A node's Raft log; null if it has none.</summary>
     public ShadowLog? LogOf(SimulatedNode node) => _logs.GetValueOrDefault(node.Index);
 
-    /// <summary>What the control core is about to hear.</summary>
+    /// <summary>Called before the control core receives an input.</summary>
     public void Told(SimulatedNode node, ControlInput input)
     {
         switch (input)
@@ -97,14 +97,14 @@ internal sealed class Oracles(Simulation world)
         }
     }
 
-    /// <summary>The control core has had its turn, and nothing of it has left the node yet.</summary>
+    /// <summary>Called after a control core tick, before any of its effects leave the node.</summary>
     public void Ticked(SimulatedNode node, List<ControlEffect> effects)
     {
         RaftLogOf(node)?.Expect(effects);
         Handled(node, effects);
     }
 
-    /// <summary>Also after each input, since a later one of the same turn may change the term.</summary>
+    /// <summary>Also called after each input, since a later input in the same round may change the term.</summary>
     public void Handled(SimulatedNode node, List<ControlEffect> effects)
     {
         if (RaftLogOf(node) is not { } log || node.Control.Raft is not { } raft)
@@ -224,7 +224,7 @@ internal sealed class Oracles(Simulation world)
         }
     }
 
-    /// <summary>A round is performed as a whole: state and disk agree.</summary>
+    /// <summary>Called after a complete round, when state and disk agree.</summary>
     public void Stepped(SimulatedNode node)
     {
         var control = node.Control;
@@ -269,7 +269,7 @@ internal sealed class Oracles(Simulation world)
         }
     }
 
-    /// <summary>A Raft id is taken up once: who took it up again would have forgotten its votes.</summary>
+    /// <summary>A Raft id may be adopted only once: a node that reused one would have forgotten its votes.</summary>
     private void Save(SimulatedNode node, Identity identity)
     {
         _membershipsDue = true;
@@ -286,16 +286,14 @@ internal sealed class Oracles(Simulation world)
         }
     }
 
-    /// <summary>
-    /// Absorption safety: whoever a living cluster counts as a member knows it, or has offered itself under the very join that
-    /// made it one. Excused: a reset that the cluster did not consent to within its timeout, and RESET HARD of an offered node, which is the way
-    /// out of an offer that nobody answers.
-    /// </summary>
+    /// <summary>Join safety: every member of a live cluster knows that it is one, or has a pending offer for the join
+    /// that added it. Exempt are a reset that the cluster did not consent to within its timeout, and RESET HARD of an
+    /// offered node, which is the way to cancel an unanswered offer.</summary>
     private void CheckMemberships()
     {
         foreach (var cluster in _clusters)
         {
-            // A cluster lives while one of its members is in it: those it has removed do not count, even if they do not know.
+            // // A cluster is live while a member is in it. Removed nodes do not count, even if unaware of it.
             if (!world.Nodes.Any(node => !node.Gone && node.Identity.Cluster == cluster.Id
                 && cluster.Latest.Find(node.Identity.Node)?.MemberId == node.Identity.MemberId))
             {

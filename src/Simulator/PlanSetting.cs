@@ -4,11 +4,10 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Simulator;
 
-/// <summary>One thing that a scenario says of the faults: a property of <see cref="FaultPlan"/>, and how each seed draws its value.</summary>
-/// <remarks>
-/// The keys are the plan's own properties in snake_case, found by reflection: a kind of fault that is added there can be written in a
-/// scenario the same day, and none can be forgotten. Times are in seconds; where the plan has a time between two faults, false means never.
-/// </remarks>
+/// <summary>One fault setting of a scenario: a <see cref="FaultPlan"/> property and how each seed draws its
+/// value.</summary>
+/// <remarks>Keys are the plan's property names in snake_case, found by reflection, so every new kind of fault is
+/// available to scenarios. Times are in seconds. For an interval between faults, false means never.</remarks>
 internal sealed record PlanSetting
 {
     private static readonly SortedDictionary<string, PropertyInfo> Properties = Find();
@@ -17,22 +16,19 @@ internal sealed record PlanSetting
 
     private PlanSetting(PropertyInfo property) => _property = property;
 
-    /// <summary>How likely a seed has it at all.</summary>
+    /// <summary>The probability that a seed gets this setting.</summary>
     public double Chance { get; private init; } = 1;
 
-    /// <summary>Those that have it draw from this...</summary>
     public double From { get; private init; }
 
-    /// <summary>... to this.</summary>
     public double To { get; private init; }
 
-    /// <summary>For a property that is a word: that word's value.</summary>
+    /// <summary>The value of a property that is given as a word.</summary>
     private object? Word { get; init; }
 
-    /// <summary>What can be said, in order.</summary>
     public static IReadOnlyCollection<string> Keys => Properties.Keys;
 
-    /// <summary>Reads one key; null after saying what is wrong.</summary>
+    /// <summary>Parses one key. On failure, adds an error and returns null.</summary>
     public static PlanSetting? Read(TomlEntry entry, ICollection<TomlError> errors)
     {
         var property = Properties[entry.Key];
@@ -63,7 +59,6 @@ internal sealed record PlanSetting
         };
     }
 
-    /// <summary>The plan with this in it.</summary>
     public FaultPlan Over(FaultPlan plan, Prng random)
     {
         var (chosen, number) = (random.Fraction() < Chance, From + (random.Fraction() * (To - From)));
@@ -106,7 +101,7 @@ internal sealed record PlanSetting
         var found = new SortedDictionary<string, PropertyInfo>(StringComparer.Ordinal);
         foreach (var property in typeof(FaultPlan).GetProperties(BindingFlags.Instance | BindingFlags.Public))
         {
-            // AckDurable goes with a setting of the cluster: Scenario.Ack sets both.
+            // // AckDurable must match a cluster setting, so Scenario.Ack sets both.
             if (property.CanWrite && property.Name != nameof(FaultPlan.AckDurable) && (kinds.Contains(property.PropertyType) || property.PropertyType.IsEnum))
             {
                 found.Add(Snake(property.Name), property);

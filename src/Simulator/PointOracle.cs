@@ -26,7 +26,7 @@ namespace Trefoil.Simulator;
 /// </remarks>
 internal sealed class PointOracle(Simulation world)
 {
-    /// <summary>After faults have ended owners are equal within this time.</summary>
+    /// <summary>Owners must converge within this time after the faults end.</summary>
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -42,7 +42,7 @@ internal sealed class PointOracle(Simulation world)
 
     private PointMap Map => world.Points.Map;
 
-    /// <summary>A client's points are on their way.</summary>
+    /// <summary>Records a client write that is in flight.</summary>
     public WrittenPoints Written(
         IReadOnlyList<(PointCell Cell, PointValue Value)> values, ShardRouter map, OwnerGroup group, Consistency? asked)
     {
@@ -57,8 +57,8 @@ internal sealed class PointOracle(Simulation world)
     /// <summary>A machine loses its disk, and an empty one takes its address.</summary>
     public void Wiped(SimulatedNode node, SimulatedNode successor) => _wiped = (node.Index, successor.Index);
 
-    /// <summary>A node drops its points of a shard.</summary>
-    /// <exception cref="OracleViolation">An owner has not got them.</exception>
+    /// <summary>Checks a node's drop of a shard's points.</summary>
+    /// <exception cref="OracleViolation">An owner lacks them.</exception>
     public void Dropped(SimulatedNode node, Shard shard)
     {
         world.Note("points", node.Index, -1, (ulong)shard.Id, $"dropped shard {shard.Id}");
@@ -71,10 +71,10 @@ internal sealed class PointOracle(Simulation world)
         }
     }
 
-    /// <summary>A node has points on its disk.</summary>
+    /// <summary>Records that points are durable on a node.</summary>
     public void Kept(SimulatedNode node, IReadOnlyList<(PointCell Cell, PointValue Value)> values) => Raise(_kept[node.Index], values);
 
-    /// <summary>A node has a hint with them on its disk, or no room for it.</summary>
+    /// <summary>Records that a node stored a durable hint for the points, or had no space for it.</summary>
     public void Hinted(SimulatedNode node, WrittenPoints written, NodeId target, bool isKept)
     {
         world.Counts.Add(isKept ? SimulationCounts.Progress.PointHintsKept : SimulationCounts.Progress.PointHintsRefused);
@@ -85,7 +85,7 @@ internal sealed class PointOracle(Simulation world)
         }
     }
 
-    /// <summary>A node's store of hints is empty.</summary>
+    /// <summary>Called when a node's hint store is empty.</summary>
     /// <exception cref="OracleViolation">A hint was never delivered.</exception>
     public void HasNoHints(SimulatedNode node)
     {
@@ -97,7 +97,7 @@ internal sealed class PointOracle(Simulation world)
         }
     }
 
-    /// <summary>A node keeps hints for another one no longer.</summary>
+    /// <summary>Checks a node's deletion of hints.</summary>
     /// <exception cref="OracleViolation">Their target lacks them, or an owner if the target was removed.</exception>
     public void GivenUp(SimulatedNode node, NodeId target, ShardRouter sentBy, IEnumerable<PointWrite> hints)
     {
@@ -119,8 +119,8 @@ internal sealed class PointOracle(Simulation world)
         }
     }
 
-    /// <summary>A client is told whether its points are written.</summary>
-    /// <exception cref="OracleViolation">They are said to be, and too few have them.</exception>
+    /// <summary>Checks the result of a client write.</summary>
+    /// <exception cref="OracleViolation">It is acknowledged, but too few nodes have the points.</exception>
     public void Decided(SimulatedNode node, WrittenPoints written, ReplicationResult result)
     {
         world.Note("points", node.Index, -1, (ulong)written.Values[0].Value.Number, $"write {written.Values[0].Value.Number}: {result.Copies} of {result.Needed} copies, {written.Level}");
@@ -149,8 +149,8 @@ internal sealed class PointOracle(Simulation world)
         world.Counts.Add(SimulationCounts.Progress.AcknowledgedPoints(written.Level), written.Values.Count);
     }
 
-    /// <summary>A process has started on its disk. What it found there it also keeps, though nobody may have been told so.</summary>
-    /// <exception cref="OracleViolation">Something is not there that was.</exception>
+    /// <summary>Checks a recovery. From now on the node must keep all it recovered, acknowledged or not.</summary>
+    /// <exception cref="OracleViolation">A durable point is missing.</exception>
     public void Started(SimulatedNode node)
     {
         var shown = Shown(node);
@@ -162,8 +162,8 @@ internal sealed class PointOracle(Simulation world)
         _kept[node.Index] = shown;
     }
 
-    /// <summary>Lets nodes compare until all owners have what was acknowledged, and the same.</summary>
-    /// <exception cref="OracleViolation">That does not end in time.</exception>
+    /// <summary>Runs anti-entropy repair until all owners are identical and have every acknowledged point.</summary>
+    /// <exception cref="OracleViolation">They do not converge in time.</exception>
     public void AwaitAgreement()
     {
         for (var end = world.Now + Settled; Problem() is { } problem;)
@@ -194,7 +194,7 @@ internal sealed class PointOracle(Simulation world)
     private static bool Covers(Dictionary<PointCell, PointValue> values, (PointCell Cell, PointValue Value) each) =>
         values.TryGetValue(each.Cell, out var value) && value.CompareTo(each.Value) >= 0;
 
-    /// <summary>It has the value, or had it and handed it over.</summary>
+    /// <summary>True if the node has the value, or had it and handed it over.</summary>
     private bool Has(int node, (PointCell Cell, PointValue Value) each) =>
         Covers(_kept[node], each) || Covers(_dropped[node], each);
 
@@ -257,7 +257,8 @@ internal sealed class PointOracle(Simulation world)
 
     private static bool Owns(SimulatedNode node, int shard) => node.Points.Map.Holds(shard);
 
-    /// <summary>What owners must show: of each cell the highest version that a living one ever kept, or that was acknowledged and not lost with all who had it.</summary>
+    /// <summary>The expected value of each cell: the highest version that a surviving node ever stored, or that was
+    /// acknowledged and not lost with all its holders.</summary>
     private Dictionary<PointCell, PointValue> Highest(List<SimulatedNode> living)
     {
         var highest = new Dictionary<PointCell, PointValue>();

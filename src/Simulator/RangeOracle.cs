@@ -4,14 +4,14 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Simulator;
 
-/// <summary>Judges every map of ranges that anybody shows, of assertions and of time series: each subject has one range, somebody serves it, and news in any order lead to the newest map.</summary>
+/// <summary>Checks every published range map, for assertions and time series: each subject has exactly one range, a
+/// node serves it, and merging updates in any order yields the newest map.</summary>
 internal sealed class RangeOracle(SimulationCounts counts)
 {
     private static readonly RangeKind[] Kinds = Enum.GetValues<RangeKind>();
 
     private readonly Dictionary<(ClusterId, RangeKind), (ulong Version, MetaRange Map)> _newest = [];
 
-    /// <summary>A node shows this topology.</summary>
     public void Shown(Topology topology)
     {
         foreach (var kind in Kinds)
@@ -45,7 +45,7 @@ internal sealed class RangeOracle(SimulationCounts counts)
         }
     }
 
-    /// <summary>Walks each shard from its first subject to its last: no gap, no overlap, nothing empty.</summary>
+    /// <summary>Checks that each shard's ranges cover it with no gap, overlap or empty range.</summary>
     internal static void CheckCover(MetaRange map)
     {
         var ids = new HashSet<ulong>();

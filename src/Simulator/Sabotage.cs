@@ -12,70 +12,61 @@ using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Simulator;
 
-/// <summary>Stands between the cores of one simulation and their world, where a mistake would show: this one makes none.</summary>
-/// <remarks>
-/// Production code is never changed: a planting imitates, from outside, what a core with the mistake in it would be seen to do. It may keep state, which
-/// lives as long as the simulation. Hooks are asked before oracles look, as a mistake in the code would be.
-/// </remarks>
+/// <summary>Hooks between a simulation's cores and its world, for planting bugs. This base class plants none.</summary>
+/// <remarks>Production code is never changed: a subclass imitates the observable behaviour of a buggy core. It may keep
+/// state for the whole simulation. Hooks run before the oracles, so these see what a real bug would produce.</remarks>
 internal class Sabotage
 {
-    /// <summary>What a process writes to.</summary>
     public virtual IDisk Disk(SimulatedNode node, IDisk disk) => disk;
 
-    /// <summary>What its key-value engine writes to.</summary>
     public virtual IDisk KeyDisk(SimulatedNode node, IDisk disk) => disk;
 
-    /// <summary>Its key-value engine has recovered, and will append to this log.</summary>
+    /// <summary>Called when the key-value engine has recovered and will append to this WAL.</summary>
     public virtual void Opened(KeyLog log)
     {
     }
 
-    /// <summary>What its store of assertions writes to.</summary>
     public virtual IDisk ClaimDisk(SimulatedNode node, IDisk disk) => disk;
 
-    /// <summary>What its store of points writes to.</summary>
     public virtual IDisk PointDisk(SimulatedNode node, IDisk disk) => disk;
 
-    /// <summary>A hint for an owner that is away counts as that owner's copy of points, at every level.</summary>
+    /// <summary>If true, a point hint counts as the unreachable owner's copy at every consistency level.</summary>
     public virtual bool CountsPointHints => false;
 
-    /// <summary>The version with which points come into its store.</summary>
     public virtual ulong PointVersion(SimulatedNode node, ulong version) => version;
 
-    /// <summary>Whether points that it kept for another node are taken to have arrived there.</summary>
+    /// <summary>Whether a node treats its point hints as delivered.</summary>
     public virtual bool HasPoints(SimulatedNode node, bool isDelivered) => isDelivered;
 
-    /// <summary>What it tells an owner that compares points.</summary>
+    /// <summary>A node's reply to an anti-entropy repair request for points.</summary>
     public virtual ShardAnswer Compares(ShardRequest request, ShardAnswer answer) => answer;
 
-    /// <summary>What it concludes from a comparison of points.</summary>
+    /// <summary>The outcomes that a node derives from an anti-entropy repair of points.</summary>
     public virtual IEnumerable<ShardOutcome> Concludes(SimulatedNode node, IEnumerable<ShardOutcome> outcomes) =>
         outcomes;
 
-    /// <summary>Where its hints of points go.</summary>
     public virtual IHintRoutes PointRoutes(IHintRoutes routes) => routes;
 
-    /// <summary>Where it keeps assertions for members that are away.</summary>
     public virtual IDisk HintDisk(SimulatedNode node, IDisk disk) => disk;
 
-    /// <summary>Whether what was kept for a member is taken to have arrived.</summary>
+    /// <summary>Whether a node treats its assertion hints as delivered.</summary>
     public virtual bool Delivered(SimulatedNode node, bool isDelivered) => isDelivered;
 
-    /// <summary>What a process finds of its control plane when it starts.</summary>
+    /// <summary>The control plane state that a process recovers at start.</summary>
     public virtual ControlRestore Restored(SimulatedNode node, ControlRestore restore) => restore;
 
-    /// <summary>What the control core is told; null: it is not.</summary>
+    /// <summary>Filters an input to the control core; null drops it.</summary>
     public virtual ControlInput? Told(SimulatedNode node, ControlInput input) => input;
 
-    /// <summary>What the control core wants done, in order; entries may be replaced, removed, added.</summary>
+    /// <summary>May replace, remove or add entries in the control core's ordered list of effects.</summary>
     public virtual void Wanted(SimulatedNode node, List<ControlEffect> effects)
     {
     }
 
-    /// <summary>A control message on its way out; null: it is not sent.</summary>
+    /// <summary>Filters an outgoing control message; null drops it.</summary>
     public virtual ControlMessage? Sent(SimulatedNode node, ControlMessage message) => message;
 
-    /// <summary>As for the control core.</summary>
+    /// <summary>Filters an input to SWIM; null drops it.</summary>
     public virtual SwimInput? Told(SimulatedNode node, SwimInput input) => input;
 
     public virtual void Wanted(SimulatedNode node, List<SwimEffect> effects)
@@ -94,19 +85,16 @@ internal class Sabotage
     {
     }
 
-    /// <summary>The log that the replica core ships or fills.</summary>
     public virtual IReplicatedLog Log(SimulatedNode node, IReplicatedLog log) => log;
 
-    /// <summary>The slots that the migration core moves.</summary>
     public virtual IMigratingSlots Slots(SimulatedNode node, IMigratingSlots slots) => slots;
 
-    /// <summary>The topology by which commands are routed here.</summary>
     public virtual Topology Routes(SimulatedNode node, Topology topology) => topology;
 
-    /// <summary>What the gate of commands takes for the time when it asks whether a lease still holds.</summary>
+    /// <summary>The time that the serving gate uses to check its lease.</summary>
     public virtual TimeSpan LeaseClock(SimulatedNode node, TimeSpan now) => now;
 
-    /// <summary>How many bytes of replies leave a connection; <see cref="Connection.Deposed"/>: none ever will.</summary>
+    /// <summary>Reply bytes that a connection may send; <see cref="Connection.Deposed"/> means none, ever.</summary>
     public virtual int Sendable(SimulatedNode node, Connection client, int bytes) => bytes;
 
     /// <summary>Replaces each effect; null removes it.</summary>

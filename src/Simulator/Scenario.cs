@@ -3,61 +3,62 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Scenarios;
 
-/// <summary>A seed that an oracle once objected to: it is run for ever after.</summary>
-/// <param name="Seed">The seed.</param>
-/// <param name="Nodes">Of how many nodes; 0: as the seed draws.</param>
-/// <param name="What">What it showed.</param>
+/// <summary>A seed that once violated an oracle and is now always run. <paramref name="Nodes"/> is the node count (0
+/// lets the seed choose), and <paramref name="What"/> describes the failure.</summary>
 public sealed record Regression(ulong Seed, int Nodes, string What);
 
-/// <summary>What a run is about: what every seed has in common. Whatever a scenario does not name, each seed draws for itself.</summary>
+/// <summary>The settings that all seeds of a run share. Each seed draws whatever the scenario leaves open.</summary>
 public sealed record Scenario
 {
-    /// <summary>Seeds draw up to so many nodes and no fewer than <see cref="FewestNodes"/>, unless told otherwise.</summary>
+    /// <summary>The largest node count that a scenario or the command line may request.</summary>
     public const int MostNodes = 32;
 
-    // Apart from what the simulation draws from the same seed.
+    // // Keeps these draws independent of the simulation's draws from the same seed.
     private const ulong Salt = 0x53_43_45_4E_41_52_49_4F;
 
-    /// <summary>The name of an embedded one, or the path of a file: what <c>--scenario</c> takes.</summary>
+    /// <summary>An embedded scenario's name or a file path, as passed to <c>--scenario</c>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>What it is good for, in a sentence.</summary>
+    /// <summary>The scenario's purpose, in one sentence.</summary>
     public string About { get; init; } = "";
 
-    /// <summary>Nodes of a cluster; 0: as the seed draws.</summary>
+    /// <summary>The minimum node count; 0 lets the seed choose.</summary>
     public int FewestNodes { get; init; }
 
-    /// <summary>The most that a seed may draw.</summary>
+    /// <summary>The maximum node count that a seed may draw.</summary>
     public int LargestNodes { get; init; }
 
-    /// <summary>How long there are faults.</summary>
+    /// <summary>The duration of the fault phase.</summary>
     public TimeSpan? FaultPhase { get; init; }
 
-    /// <summary>Members join, leave and are reset; otherwise they copy each other, and clients judge the data. Null: every second seed.</summary>
+    /// <summary>True: members join, leave and are reset. False: they replicate, and clients check the data. Null: true
+    /// for every second seed.</summary>
     public bool? Churn { get; init; }
 
-    /// <summary>Most members keep assertions, whose ranges split, merge and move. Null: every sixth seed, beginning with the third.</summary>
+    /// <summary>Most members store assertions, whose ranges split, merge and move. Null: every sixth seed, starting
+    /// with the third.</summary>
     public bool? Ranges { get; init; }
 
-    /// <summary>Most members keep time series, whose shards get other owners. Null: every twelfth seed, beginning with the fifth.</summary>
+    /// <summary>Most members store time series, whose shards change owners. Null: every twelfth seed, starting with the
+    /// fifth.</summary>
     public bool? TimeSeries { get; init; }
 
-    /// <summary>Nodes keep points of time series, and clients write them. Null: every fifth seed, beginning with the second.</summary>
+    /// <summary>Clients write time-series points to the nodes. Null: every fifth seed, from the second.</summary>
     public bool? Points { get; init; }
 
-    /// <summary>The value of <c>replication_mode</c>; null: as the seed draws.</summary>
+    /// <summary>The value of <c>replication_mode</c>; null lets the seed choose.</summary>
     public string? Mode { get; init; }
 
-    /// <summary>The value of <c>replication_ack</c>; null: as the seed draws.</summary>
+    /// <summary>The value of <c>replication_ack</c>; null lets the seed choose.</summary>
     public string? Ack { get; init; }
 
-    /// <summary>Faults that are not named do not happen; otherwise each seed draws them.</summary>
+    /// <summary>If true, only the listed faults happen. Otherwise each seed draws the others.</summary>
     public bool IsCalm { get; init; }
 
     /// <summary>Seeds that once failed under this scenario.</summary>
     public IReadOnlyList<Regression> Regressions { get; init; } = [];
 
-    /// <summary>founding, scaling, operations, standalone or outages; null if operators build the cluster by hand.</summary>
+    /// <summary>founding, scaling, operations, standalone or outages; null for a manually built cluster.</summary>
     internal string? Lifecycle { get; init; }
 
     internal IReadOnlyList<PlanSetting> Faults { get; init; } = [];
@@ -79,7 +80,7 @@ public sealed record Scenario
         return FaultPhase is { } length ? options with { FaultPhase = length } : options;
     }
 
-    /// <summary>What the seed drew, with what this scenario says put over it.</summary>
+    /// <summary>Applies this scenario's settings on top of the plan that the seed drew.</summary>
     internal FaultPlan Over(FaultPlan drawn, ulong seed)
     {
         var random = new Prng(seed ^ Salt);

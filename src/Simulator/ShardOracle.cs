@@ -5,7 +5,8 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>What Raft's invariants are to a shard (correctness.md, 1 and 4): an epoch is begun once, by a log that holds all that was acknowledged; records match; the fenced take nothing.</summary>
+/// <summary>Checks a shard's equivalent of Raft's invariants (correctness.md, 1 and 4): each epoch begins once, on a
+/// log with all acknowledged records; records match; fenced nodes accept nothing.</summary>
 internal sealed class ShardOracle(Simulation world)
 {
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), (ulong Epoch, ulong Lsn, int Node)> _acknowledged = [];
@@ -17,7 +18,6 @@ internal sealed class ShardOracle(Simulation world)
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), ulong> _mayHaveLost = [];
     private readonly Dictionary<int, (uint Life, ClusterId Cluster, ulong Epoch)> _fenced = [];
 
-    /// <summary>Puts the oracle between the core of replication and a log.</summary>
     public IReplicatedLog Watch(SimulatedNode node, IReplicatedLog log) => new WatchedLog(this, node, log);
 
     /// <summary>Forgets shards that have ended: a later one may get the same id, and starts with another log.</summary>
@@ -38,12 +38,12 @@ internal sealed class ShardOracle(Simulation world)
         }
     }
 
-    /// <summary>The core of a primary says that replies up to here may leave.</summary>
+    /// <summary>Called when a primary's core releases the replies up to this LSN.</summary>
     public void Acknowledged(SimulatedNode node, ulong epoch, ulong lsn)
     {
         if (node.Replica.Shard is { Mode: not ReplicationMode.Asynchronous } shard && lsn != ulong.MaxValue && shard.Epoch == epoch)
         {
-            // What an epoch acknowledges first may be older than itself: the record counts by the epoch that wrote it.
+            // // An epoch may first acknowledge records of an earlier one, so use the epoch that wrote the record.
             epoch = EpochAt(node.Keys.Replica.History, lsn);
             var key = (node.Replica.Cluster, shard.Id);
             RequireCopies(node, shard, epoch, lsn);
@@ -54,11 +54,13 @@ internal sealed class ShardOracle(Simulation world)
         }
     }
 
-    /// <summary>A target wants to own slots whose keys are in its log up to here: to their clients that is an acknowledgement (correctness.md, 7).</summary>
+    /// <summary>A migration target proposes to own slots whose keys are in its log up to this LSN. For their clients
+    /// this counts as an acknowledgement (correctness.md, 7).</summary>
     public void Completes(SimulatedNode node, ShardRecord shard, ulong lsn) =>
         RequireCopies(node, shard, EpochAt(node.Keys.Replica.History, lsn), lsn);
 
-    /// <summary>Acknowledged is what the mode's count of the committed set holds at that moment (correctness.md, 1), whoever is alive.</summary>
+    /// <summary>An acknowledged record must be on as many members of the committed replica set as the mode requires,
+    /// regardless of which are alive (correctness.md, 1).</summary>
     private void RequireCopies(SimulatedNode node, ShardRecord shard, ulong epoch, ulong lsn)
     {
         if (world.Churns || lsn == 0)
@@ -95,23 +97,23 @@ internal sealed class ShardOracle(Simulation world)
         return false;
     }
 
-    /// <summary>The control plane is told that this node takes nothing of epochs before this one.</summary>
+    /// <summary>Records a node's promise to the control plane to accept nothing from earlier epochs.</summary>
     public void Fenced(SimulatedNode node, ClusterId cluster, ulong epoch) => _fenced[node.Index] = (node.Life, cluster, epoch);
 
-    /// <summary>A copy tells its primary how much it holds: after a crash it is still there.</summary>
+    /// <summary>Records the LSN that a replica acknowledged to its primary, which must survive a crash.</summary>
     public void Said(SimulatedNode node, ulong lsn)
     {
         _said[node.Index] = lsn;
         _saidAndLost.Remove(node.Index);
     }
 
-    /// <summary>A leader says that the winner of this election may lack acknowledged records. No other may.</summary>
+    /// <summary>Records a leader's report of possible data loss. Only such an election may lose records.</summary>
     public void ReportedLoss(ClusterId cluster, NodeId shard, ulong epoch) => _mayHaveLost[(cluster, shard)] = epoch;
 
-    /// <summary>What it holds is no longer what it said: it is replaced, or its disk was damaged.</summary>
+    /// <summary>Forgets a node's acknowledged LSN, because its data is replaced or its disk was damaged.</summary>
     public void Unsaid(SimulatedNode node) => _said.Remove(node.Index);
 
-    /// <summary>A process starts with a log up to here. It may lack what it said only if it knows that it may.</summary>
+    /// <summary>Checks a recovered log. It may lack acknowledged records only if it is marked incomplete.</summary>
     public void Started(SimulatedNode node, ulong lastLsn, AckMark mark)
     {
         if (_said.Remove(node.Index, out var said))
@@ -137,7 +139,7 @@ internal sealed class ShardOracle(Simulation world)
         }
 
         world.Counts.Add(SimulationCounts.Progress.EpochsJudged);
-        // Where members come and go, who was removed and joins again begins with an empty log, under the name of the shard that it was.
+        // // With churn, a removed node that rejoins starts with an empty log under its former shard id.
         if (world.Churns || node.Replica.Shard is not { } shard || !_acknowledged.TryGetValue((cluster, shard.Id), out var acknowledged) || shard.IsForced)
         {
             return;

@@ -6,14 +6,13 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>A whole cluster on virtual time: production cores, a network and disks that misbehave, and oracles that watch.</summary>
-/// <remarks>
-/// <para>One thread, one event queue, one seed. First faults and work happen together, and every oracle must hold at every step;
-/// then faults stop, and every cluster must converge within <see cref="SimulationOptions.HealLimit"/>.</para>
-/// </remarks>
+/// <summary>A whole cluster on virtual time: production cores, a faulty network and disks, and oracles.</summary>
+/// <remarks>One thread, one event queue, one seed. First the workload runs under faults, and every oracle must hold at
+/// every step. Then the faults stop, and every cluster must converge within
+/// <see cref="SimulationOptions.HealLimit"/>.</remarks>
 public sealed class Simulation
 {
-    /// <summary>Events after which a run is taken to be running in circles.</summary>
+    /// <summary>A run that exceeds this event rate is treated as livelocked.</summary>
     private const long MaxEventsPerSecond = 200_000;
 
     internal const string ClusterName = "sim";
@@ -23,7 +22,7 @@ public sealed class Simulation
 
     private readonly Trace _trace;
 
-    /// <summary>The order of keys in a slot reaches what is logged and sent, so it must be the same in every process.</summary>
+    /// <summary>Key order within a slot affects what is logged and sent, so it must not vary by process.</summary>
     static Simulation() => AppContext.SetSwitch(KeyHash.Repeatable, true);
 
     private Simulation(SimulationOptions options)
@@ -53,7 +52,7 @@ public sealed class Simulation
         var settings = Points.Map is TopologyPointMap map ? map.Settings
             : options.TimeSeries ? ShardOperators.Settings : [];
 
-        // Below the level of witnesses, unsynced copies do not survive a power failure. Durable ones do at any level.
+        // // Without the witness feature level, unsynced copies do not survive a power failure. Durable ones always do.
         Setting[] level = options.Shards && (!Plan.AckDurable || options.Seed % 8 < 4)
             ? [new(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest))]
             : [];
@@ -63,7 +62,7 @@ public sealed class Simulation
 
     internal SimulationOptions Options { get; }
 
-    /// <summary>Makes no mistakes, unless one is planted.</summary>
+    /// <summary>A no-op unless a bug is planted.</summary>
     internal Sabotage Sabotage { get; }
 
     internal TimeSpan Now { get; private set; }
@@ -102,18 +101,16 @@ public sealed class Simulation
     /// <summary>Replaces the operators who meet nodes and place slots by hand; null in most scenarios.</summary>
     internal ClusterLifecycle? Lifecycle { get; }
 
-    /// <summary>Members come and go in this run.</summary>
+    /// <summary>True if members join and leave in this run.</summary>
     internal bool Churns => !Options.Shards || Options.Churn;
 
-    /// <summary>Faults are over.</summary>
     internal bool IsHealing { get; private set; }
 
-    /// <summary>Since when.</summary>
     internal TimeSpan HealingSince { get; private set; }
 
     internal IReadOnlyList<SimulatedNode> Nodes { get; }
 
-    /// <summary>Runs one seed to its end. A violated oracle is in the result, as is whatever the code under test throws.</summary>
+    /// <summary>Runs one seed to the end. The result includes any oracle violation or exception.</summary>
     public static SimulationResult Run(SimulationOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -159,7 +156,7 @@ public sealed class Simulation
     internal void Note(string what, int node, int other, ulong weight, object? detail) =>
         _trace.Add(Now, what, node, other, weight, detail);
 
-    /// <summary>Enters the hash only: for what happens too often to be told.</summary>
+    /// <summary>Updates only the trace hash, for events that are too frequent to log.</summary>
     internal void Mix(int from, int to, int length) => _trace.Mix(Now, from, to, length);
 
     internal void RunUntil(TimeSpan end)

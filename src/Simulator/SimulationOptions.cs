@@ -3,7 +3,7 @@ namespace Trefoil.Simulator;
 /// <summary>What to simulate. Immutable; everything that is not given is drawn from the seed.</summary>
 public sealed record SimulationOptions
 {
-    /// <summary>Decides everything: the same seed and options give the same run, event by event.</summary>
+    /// <summary>The same seed and options give the same run, event by event.</summary>
     public required ulong Seed { get; init; }
 
     /// <summary>Nodes, 1..32; 0 draws 3..7 from the seed.</summary>
@@ -18,31 +18,31 @@ public sealed record SimulationOptions
     /// <summary>Receives every line of the trace as it happens; null keeps only a tail for failures.</summary>
     public Action<string>? Trace { get; init; }
 
-    /// <summary>The key-value engine runs on every node, copies follow primaries and slots move. Without, the control plane is alone.</summary>
+    /// <summary>Runs the key-value engine, replication and migration. If false, only the control plane runs.</summary>
     public bool Shards { get; init; }
 
-    /// <summary>Most members keep assertions, whose ranges split, merge and move.</summary>
+    /// <summary>Most members store assertions, whose ranges split, merge and move.</summary>
     public bool Ranges { get; init; }
 
-    /// <summary>Most members keep time series, whose shards get other owners: the control plane's part of it alone.</summary>
+    /// <summary>Most members store time series, whose shards change owners. Control plane part only.</summary>
     public bool TimeSeries { get; init; }
 
-    /// <summary>Nodes keep points of time series, and clients write them.</summary>
-    /// <remarks>The map of shards is static, except with <see cref="TimeSeries"/> under a lifecycle.</remarks>
+    /// <summary>Clients write time-series points to the nodes.</summary>
+    /// <remarks>The shard map is static, except with <see cref="TimeSeries"/> under a lifecycle.</remarks>
     public bool Points { get; init; }
 
-    /// <summary>Says what the seeds have in common; null leaves everything to the seed. <see cref="Scenario.OptionsOf"/> sets the options that go with it.</summary>
+    /// <summary>The settings that all seeds share; null leaves everything to the seed. <see cref="Scenario.OptionsOf"/>
+    /// sets the matching options.</summary>
     public Scenario? Scenario { get; init; }
 
-    /// <summary>
-    /// Members come, leave and are reset, and anybody asks for anything, so that keys may go with them. Otherwise clients are at work, and judge what
-    /// they are told. Always so without <see cref="Shards"/>.
-    /// </summary>
+    /// <summary>Members join, leave and are reset, and any node may issue any request, so keys may be lost. If false,
+    /// clients run and check their replies. Implied without <see cref="Shards"/>.</summary>
     public bool Churn { get; init; }
 
-    /// <summary>Instead of a plan of faults: one migration between two shards of three, and one process that ends right behind one of its steps.</summary>
+    /// <summary>Replaces the fault plan with one migration between two shards of three, and one process crash right
+    /// after the given step.</summary>
     internal (int Step, CrashRole Role)? CrashStep { get; init; }
 
-    /// <summary>A mistake around the code under test, to see that the oracles find it.</summary>
+    /// <summary>A bug injected around the code under test, to verify that the oracles find it.</summary>
     public PlantedBug? Planted { get; init; }
 }

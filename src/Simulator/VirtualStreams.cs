@@ -3,7 +3,7 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator;
 
-/// <summary>SWIM's streams: one request, one answer. A cut link leaves both sides waiting, a node that is down refuses.</summary>
+/// <summary>SWIM's streams: one request, one reply. A cut link hangs both sides; a stopped node refuses.</summary>
 internal sealed class VirtualStreams(Simulation world)
 {
     private readonly Dictionary<ulong, (SimulatedNode Asker, uint Life, ulong Exchange)> _open = [];

@@ -3,10 +3,10 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Admin.Checks;
 
-/// <summary>What is wrong with a cluster, or will be when something dies. Pure.</summary>
+/// <summary>Finds a cluster's current problems, and those that a failure would cause. Pure.</summary>
 internal static class Check
 {
-    /// <summary>Ranges that one line shows.</summary>
+    /// <summary>The maximum number of slot ranges shown on one line.</summary>
     public const int MostRanges = 6;
 
     /// <summary>All findings, the worst first.</summary>
@@ -18,12 +18,12 @@ internal static class Check
             .Concat(ModelChecks.Of(view)).Concat(ShardStateChecks.Of(view)).Concat(Versions(view)).OrderByDescending(finding => finding.Severity),
     ];
 
-    /// <summary>True if what may only be under way differs between nodes: worth a second look before it is called wrong.</summary>
+    /// <summary>Whether nodes disagree in a way that may be transient, so the caller should check again.</summary>
     public static bool IsUnsettled(ClusterView view) =>
         Current(view).Select(report => report.Signature).Distinct(StringComparer.Ordinal).Count() > 1
         || Current(view).Select(report => report.TopologyVersion).Distinct().Count() > 1;
 
-    /// <summary>A node whose disk hangs cannot follow the topology, which needs no finding of its own.</summary>
+    /// <summary>Skips nodes with a hung disk: they cannot follow the topology, which needs no extra finding.</summary>
     private static IEnumerable<NodeReport> Current(ClusterView view) =>
         view.Members.Where(member => member.Stall is null).Select(member => member.Report).OfType<NodeReport>();
 

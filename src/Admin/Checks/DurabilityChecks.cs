@@ -4,12 +4,12 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Admin.Checks;
 
-/// <summary>What power failures have done to keys that were acknowledged before they were synced. Pure.</summary>
+/// <summary>Findings about acknowledged but unsynced key writes after a power failure. Pure.</summary>
 internal static class DurabilityChecks
 {
     public static IEnumerable<Finding> Of(ClusterView view) => Losses(view).Concat(WaitingElections(view));
 
-    /// <summary>Whether the member's shard elects, and the member itself may have lost what it acknowledged.</summary>
+    /// <summary>Whether the member may have lost acknowledged writes and its shard is electing a primary.</summary>
     public static bool AwaitsWitnesses(MemberView member) =>
         member.Report?.Info.GetValueOrDefault("replication_incomplete") == "electing";
 

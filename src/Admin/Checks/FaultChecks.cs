@@ -16,7 +16,7 @@ internal static class FaultChecks
                 "Check that machine's disk and its kernel log. The node rejoins by itself when the disk answers.");
         }
 
-        // A machine that is off cannot be reached either, and has a finding of its own.
+        // A machine that is switched off is unreachable too, but gets a separate finding.
         var running = view.Members.Where(member => member.Report is not null || member.Health == "silent").ToList();
         foreach (var (index, one) in running.Index())
         {

@@ -1,6 +1,6 @@
 namespace Trefoil.Admin.Checks;
 
-/// <summary>How bad a finding is. <see cref="Error"/>: data is not served, or the nodes contradict each other.</summary>
+/// <summary>A finding's severity. <see cref="Error"/> means that data is not served or nodes disagree.</summary>
 internal enum Severity
 {
     Note,
@@ -8,9 +8,6 @@ internal enum Severity
     Error,
 }
 
-/// <summary>One thing that a check found.</summary>
-/// <param name="Severity">How bad it is.</param>
-/// <param name="Code">A stable word for scripts.</param>
-/// <param name="Text">What, and where.</param>
-/// <param name="Remedy">What to do; "" if nothing.</param>
+/// <summary>The result of a check. <paramref name="Code"/> is a stable identifier for scripts, <paramref name="Text"/>
+/// describes the problem and its location, and <paramref name="Remedy"/> is "" if no action is needed.</summary>
 internal sealed record Finding(Severity Severity, string Code, string Text, string Remedy = "");

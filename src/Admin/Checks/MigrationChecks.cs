@@ -3,7 +3,7 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Admin.Checks;
 
-/// <summary>Migrations that run, and those of which the last word was that they failed. Pure.</summary>
+/// <summary>Findings about running migrations and those last reported as failed. Pure.</summary>
 internal static class MigrationChecks
 {
     public static IEnumerable<Finding> Of(ClusterView view)
@@ -25,7 +25,7 @@ internal static class MigrationChecks
         }
     }
 
-    /// <summary>A failure is news until its target has left, has taken other slots since, or its slots have moved after all.</summary>
+    /// <summary>Whether a failure is obsolete: its target left, or a later migration has its target or slots.</summary>
     private static bool IsPast(ClusterView view, IReadOnlyList<MigrationRow> all, MigrationRow failed) =>
         view.Find(failed.Target) is null
         || all.Any(later => later.Created >= failed.Created && later != failed && (later.IsRunning || later.Succeeded)

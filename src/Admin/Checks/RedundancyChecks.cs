@@ -3,10 +3,10 @@ using Trefoil.ControlPlane;
 
 namespace Trefoil.Admin.Checks;
 
-/// <summary>What the next death would take with it. Pure.</summary>
+/// <summary>Findings about what the next node failure would lose. Pure.</summary>
 internal static class RedundancyChecks
 {
-    /// <summary>Percent from its even share at which a primary is called uneven.</summary>
+    /// <summary>The deviation from an even share, in percent, at which a primary counts as unbalanced.</summary>
     private const double Uneven = 10;
 
     private const string StartAnother = "Add a node with `trefoil start --seeds`.";

@@ -5,15 +5,15 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Admin.Snapshots;
 
-/// <summary>One moment of a cluster as its members tell it. Pure: composed of their reports.</summary>
-/// <param name="Best">The report of the node that knows most: the highest topology version.</param>
-/// <param name="Members">Primaries by their first slot, those without slots last, each followed by its replicas.</param>
+/// <summary>A snapshot of a cluster, built from its members' reports. Pure.</summary>
+/// <param name="Best">The report with the highest topology version.</param>
+/// <param name="Members">Primaries by first slot, those without slots last, each followed by its replicas.</param>
 internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Members)
 {
-    /// <summary>The whole topology; null unless it was asked for, and in a static cluster.</summary>
+    /// <summary>The full topology; null unless requested, and in a static cluster.</summary>
     public Topology? Topology { get; init; }
 
-    /// <summary>The file of a static cluster; null unless it was asked for.</summary>
+    /// <summary>The cluster file of a static cluster; null unless requested.</summary>
     public ClusterFile? File { get; init; }
 
     public IReadOnlyList<ModelView> Models => Topology is null ? [] : ModelView.Of(Topology, IsUp);
@@ -43,7 +43,7 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
 
     public IReadOnlyList<SlotRange> FreeSlots => SlotRanges.Missing(Members.SelectMany(member => member.Ranges));
 
-    /// <summary>Every migration that anybody told of, once, oldest first; null if nobody has the command.</summary>
+    /// <summary>All reported migrations, deduplicated, oldest first; null if no node supports the command.</summary>
     public IReadOnlyList<MigrationRow>? Migrations =>
         Reports.Any(report => report.Migrations is not null)
             ? [.. Reports.OrderByDescending(report => report.TopologyVersion).SelectMany(report => report.Migrations ?? [])
@@ -52,7 +52,7 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
 
     public IEnumerable<MigrationRow> RunningMigrations => (Migrations ?? []).Where(row => row.IsRunning);
 
-    /// <summary>Composes a picture of the answers: of each member its report, or why there is none.</summary>
+    /// <summary>Builds a view from each member's report, or the reason why it has none.</summary>
     public static ClusterView From(IReadOnlyList<NodeReport> reports, IReadOnlyDictionary<string, string> failures)
     {
         var best = reports.MaxBy(report => report.TopologyVersion)!;
@@ -79,21 +79,21 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
 
     public IEnumerable<MemberView> ReplicasOf(MemberView primary) => Members.Where(member => member.PrimaryId == primary.Id);
 
-    /// <summary>True if a replica is in its shard's replica set, or nobody says who is.</summary>
+    /// <summary>Whether a replica is in its shard's in-sync replica set; true if that set is unknown.</summary>
     public bool Counts(MemberView replica) =>
         Find(replica.PrimaryId)?.Report?.ReplicaSet is not { Count: > 0 } set || set.Contains(replica.Id);
 
     public bool IsDraining(MemberView member) =>
         Best.Draining.Contains(member.Id) || (RecordOf(member) is { } record && Topology!.IsDraining(record.Id));
 
-    /// <summary>True if a managed cluster does not count on this member for any keys.</summary>
+    /// <summary>Whether a managed cluster does not rely on this member for any keys.</summary>
     public bool IsSpare(MemberView member) => IsManaged
         && (Best.Standbys.Contains(member.Id) || (member.IsPrimary ? member : Find(member.PrimaryId))?.SlotCount == 0);
 
-    /// <summary>The address for a member, the first digits of the id for anybody else.</summary>
+    /// <summary>The address of a member, or the first digits of the id of a non-member.</summary>
     public string NameOf(string id) => Find(id)?.Address.ToString() ?? (id.Length > 8 ? id[..8] : id);
 
-    /// <summary>The member that somebody named by its address, its id or the first digits of it; the text says why there is none.</summary>
+    /// <summary>Finds a member by address, id or id prefix, or returns the reason why it cannot.</summary>
     public (MemberView? Member, string? Problem) Resolve(string name)
     {
         var found = Members.Where(member => member.Address.ToString() == name || member.Id == name).ToList();
@@ -112,7 +112,7 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
 
     private const int ShortestPrefix = 4;
 
-    /// <summary>Of several nodes' words about one migration those of its source, which knows how far the copy is.</summary>
+    /// <summary>Picks one report of a migration: a finished one, else the source's, which has the progress.</summary>
     private static MigrationRow Told(IEnumerable<MigrationRow> rows)
     {
         var all = rows.ToList();

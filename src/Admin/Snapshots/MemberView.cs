@@ -6,10 +6,8 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Admin.Snapshots;
 
-/// <summary>One member: what the cluster says of it, and what it says itself.</summary>
-/// <param name="Line">By the node that knows most.</param>
-/// <param name="Report">Its own words; null if it did not answer.</param>
-/// <param name="Failure">Why it did not answer.</param>
+/// <summary>One member. <paramref name="Line"/> is its entry on the most up-to-date node. <paramref name="Report"/> is
+/// its own report, or null if it did not reply, in which case <paramref name="Failure"/> gives the reason.</summary>
 internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Failure)
 {
     /// <summary>How <see cref="Failure"/> begins if the member's address now belongs to another node.</summary>
@@ -18,16 +16,16 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     /// <summary>The fields of TREFOIL.PEER for <see cref="Stall"/> and <see cref="CutOffFrom"/>.</summary>
     public const string StallField = "disk-stall", CutOffField = "cut-off-from";
 
-    /// <summary>What it says about its hung disk; null if the disk answers, or it was not asked.</summary>
+    /// <summary>The member's report of a hung disk; null if the disk responds or it was not queried.</summary>
     public string? Stall { get; init; }
 
     /// <summary>The ids of the members to which it cannot connect.</summary>
     public IReadOnlyList<string> CutOffFrom { get; init; } = [];
 
-    /// <summary>What it says about damage in its stores; null if there is none, or it was not asked.</summary>
+    /// <summary>The member's report of damaged stores; null if there are none or it was not queried.</summary>
     public string? Damage { get; init; }
 
-    /// <summary>What it has yet to hand over; null unless it is being removed.</summary>
+    /// <summary>What the member has yet to hand over; null unless it is being removed.</summary>
     public string? Unsent { get; init; }
 
     public string Id => Line.Id;
@@ -44,13 +42,13 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
 
     public int SlotCount => SlotRanges.Count(Line.Ranges);
 
-    /// <summary>"" if it has none, or did not answer.</summary>
+    /// <summary>The member's zone; "" if it has none or did not reply.</summary>
     public string Zone => Report?.Zone ?? "";
 
-    /// <summary>What fails together: the zone, and without one the host.</summary>
+    /// <summary>The failure domain: the zone, or the host if there is no zone.</summary>
     public string Domain => Zone.Length > 0 ? Zone : Address.Host;
 
-    /// <summary>failed and suspected are the cluster's judgement; silent: it answers the others and not us.</summary>
+    /// <summary>The cluster decides "failed" and "suspected"; "silent" replies to its peers but not to us.</summary>
     public string Health => (Line, Report) switch
     {
         ({ IsDead: true }, _) => "failed",
@@ -61,7 +59,7 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
 
     public string Role => IsPrimary ? "primary" : "replica";
 
-    /// <summary>Adds what it said in reply to TREFOIL.PEER.</summary>
+    /// <summary>Adds the fields of the member's TREFOIL.PEER reply.</summary>
     public MemberView With(RespReply? peer) => this with
     {
         Damage = PeerField(peer, Departures.DamageField),
@@ -70,7 +68,6 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
         CutOffFrom = PeerField(peer, CutOffField)?.Split(',') ?? [],
     };
 
-    /// <summary>One field of a reply to TREFOIL.PEER.</summary>
     public static string? PeerField(RespReply? reply, string name) =>
         reply?.Items?.Chunk(2).FirstOrDefault(pair => pair[0].Text == name)?[^1].Text;
 }

@@ -5,21 +5,13 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Admin.Snapshots;
 
-/// <summary>One migration as CLUSTER GETSLOTMIGRATIONS tells it. Fields that a server does not send are 0 or "".</summary>
-/// <param name="Name">40 hex digits.</param>
-/// <param name="IsExport">It was told by the source's side.</param>
-/// <param name="Ranges">Its slots.</param>
-/// <param name="Source">Id of the node that gives.</param>
-/// <param name="Target">Id of the node that takes.</param>
-/// <param name="State">Ends in success, failed or cancelled; anything else means that it runs.</param>
-/// <param name="Message">Why it failed or began again.</param>
-/// <param name="Created">Seconds since 1970.</param>
-/// <param name="Attempt">From 1; a failover of either side begins another.</param>
-/// <param name="SlotsCopied">In this attempt.</param>
-/// <param name="BytesSent">In this attempt.</param>
-/// <param name="Phase">What the source's side is doing.</param>
-/// <param name="LongestPauseMs">The longest time for which its slots answered nobody.</param>
-/// <param name="IsClean">Nothing of it is left where it does not belong.</param>
+/// <summary>One migration from CLUSTER GETSLOTMIGRATIONS. Fields that a server omits are 0 or "".</summary>
+/// <remarks><c>Name</c> is 40 hex digits, <c>Source</c> and <c>Target</c> are node ids, and <c>Created</c> is in Unix
+/// seconds. <c>IsExport</c> marks a row reported by the source side, and <c>Phase</c> is that side's current step.
+/// <c>State</c> ends as success, failed or cancelled; any other value means running. <c>Message</c> explains a failure
+/// or restart. <c>Attempt</c> starts at 1 and rises with each failover of either side; <c>SlotsCopied</c> and
+/// <c>BytesSent</c> cover the current attempt. <c>LongestPauseMs</c> is the longest time that the slots were
+/// unavailable. <c>IsClean</c> means that no leftover data remains.</remarks>
 internal sealed record MigrationRow(
     string Name, bool IsExport, IReadOnlyList<SlotRange> Ranges, string Source, string Target, string State, string Message, long Created,
     long Attempt, long SlotsCopied, long BytesSent, string Phase, long LongestPauseMs, bool IsClean)
@@ -30,7 +22,7 @@ internal sealed record MigrationRow(
 
     public bool IsRunning => State is not ("success" or "failed" or "cancelled" or "canceled");
 
-    /// <summary>Reads a whole reply; null if it is an error, as of a server that has no such command.</summary>
+    /// <summary>Parses a whole reply; null for an error, as from a server that lacks the command.</summary>
     public static IReadOnlyList<MigrationRow>? ReadAll(RespReply reply) => reply.Items is { } rows ? [.. rows.Select(Read)] : null;
 
     private static MigrationRow Read(RespReply row)

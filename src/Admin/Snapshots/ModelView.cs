@@ -4,10 +4,9 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Admin.Snapshots;
 
-/// <summary>How well claims or points are replicated at one moment. Pure.</summary>
-/// <param name="Name">claims or points.</param>
-/// <param name="Wanted">The copies that each range should have.</param>
-/// <param name="Copies">For each range, its complete copies on nodes that are up.</param>
+/// <summary>How well claims or points, according to <paramref name="Name"/>, are replicated at one moment. Pure. Each
+/// range should have <paramref name="Wanted"/> copies; <paramref name="Copies"/> counts its complete ones on live
+/// nodes.</summary>
 internal sealed record ModelView(string Name, int Wanted, IReadOnlyList<int> Copies)
 {
     public int Unavailable => Copies.Count(copies => copies == 0);

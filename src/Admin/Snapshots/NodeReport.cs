@@ -8,30 +8,29 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Admin.Snapshots;
 
-/// <summary>Everything one node said, asked in one round trip.</summary>
-/// <param name="Asked">Where it was asked.</param>
-/// <param name="Keys">In all databases, by INFO: a primary without a lease would hold back its reply to DBSIZE.</param>
+/// <summary>Everything that one node reported, fetched in one round trip.</summary>
+/// <param name="Asked">The address that was queried.</param>
+/// <param name="Keys">In all databases, from INFO: a primary without a lease would delay its reply to DBSIZE.</param>
 /// <param name="Nodes">Its CLUSTER NODES.</param>
 /// <param name="Cluster">Fields of CLUSTER INFO.</param>
-/// <param name="Info">Fields of the sections of INFO that were asked for; their names differ between sections.</param>
-/// <param name="Migrations">Null if it knows no such command.</param>
+/// <param name="Info">Fields of the requested INFO sections; names are unique across sections.</param>
+/// <param name="Migrations">Null if the node lacks the command.</param>
 internal sealed record NodeReport(
     HostPort Asked, long Keys, IReadOnlyList<NodeLine> Nodes, IReadOnlyDictionary<string, string> Cluster,
     IReadOnlyDictionary<string, string> Info, IReadOnlyList<MigrationRow>? Migrations)
 {
-    /// <summary>What is sent, in the order in which <see cref="Read"/> wants the replies.</summary>
+    /// <summary>The commands to send, in the order in which <see cref="Read"/> expects the replies.</summary>
     public static IReadOnlyList<string[]> Questions { get; } =
     [
         ["CLUSTER", "NODES"], ["CLUSTER", "INFO"],
         ["INFO", "server", "memory", "replication", "cluster", "raft", "keyspace"], ["CLUSTER", "GETSLOTMIGRATIONS"],
     ];
 
-    /// <summary>Its own line.</summary>
     public NodeLine Self => Nodes.First(line => line.IsMyself);
 
     public string Id => Self.Id;
 
-    /// <summary>Grows with every agreed change of the topology; 0 if it does not say.</summary>
+    /// <summary>Increases with every committed topology change; 0 if not reported.</summary>
     public long TopologyVersion => Info.Number("topology_version");
 
     public string Zone => Info.GetValueOrDefault("cluster_zone", "");
@@ -61,7 +60,7 @@ internal sealed record NodeReport(
 
     public int KnownNodes => (int)Cluster.Number("cluster_known_nodes");
 
-    /// <summary>Ids of the members of its shard that count and can be promoted, itself included; empty if it does not say.</summary>
+    /// <summary>Ids of its shard's promotable in-sync members, itself included; empty if not reported.</summary>
     public IReadOnlyList<string> ReplicaSet => List("replica_set");
 
     public IReadOnlyList<string> Voters => List("raft_voters");
@@ -74,14 +73,14 @@ internal sealed record NodeReport(
 
     public long MemoryBytes => Info.Number("used_memory");
 
-    /// <summary>A replica that follows its primary, and no copy of the data is on its way to it.</summary>
+    /// <summary>Whether this replica follows its primary and has no full sync in progress.</summary>
     public bool IsSynced => Info.GetValueOrDefault("master_link_status") == "up" && Info.GetValueOrDefault("master_sync_in_progress", "0") == "0";
 
-    /// <summary>Who owns what, in a form that two nodes can be compared by.</summary>
+    /// <summary>Slot ownership in a form that can be compared between nodes.</summary>
     public string Signature => string.Join('|', Nodes.Where(line => line.Ranges.Count > 0).OrderBy(line => line.Id, StringComparer.Ordinal)
         .Select(line => $"{line.Id}:{SlotRanges.Show(line.Ranges)}"));
 
-    /// <summary>Composes the replies to <see cref="Questions"/>; the text says what is wrong with them.</summary>
+    /// <summary>Parses the replies to <see cref="Questions"/>, or returns what is wrong with them.</summary>
     public static (NodeReport? Report, string? Problem) Read(HostPort asked, IReadOnlyList<RespReply> replies)
     {
         if (replies.Take(replies.Count - 1).FirstOrDefault(reply => reply.IsError) is { } error)

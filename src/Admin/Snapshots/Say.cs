@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Trefoil.Admin.Snapshots;
 
-/// <summary>Numbers in words.</summary>
+/// <summary>Formats numbers for messages.</summary>
 internal static class Say
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB"];

@@ -8,13 +8,13 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Cluster;
 
-/// <summary>This node's assertions as part of a cluster: who keeps what as of now, and the ways to the others. Any thread.</summary>
+/// <summary>Connects this node's assertions to the cluster: range ownership and peer clients. Thread-safe.</summary>
 public sealed class AssertionCluster : IDisposable
 {
-    /// <summary>How long another owner may take to have records on its disk, before somebody else is asked to keep a copy.</summary>
+    /// <summary>How long an owner may take to persist records before another member is sent a hint.</summary>
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long news of a range may take from one member to another; they are pushed, so it takes milliseconds.</summary>
+    /// <summary>How long to wait for a range update. Updates are pushed, so they take milliseconds.</summary>
     private static readonly TimeSpan NewsTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -25,10 +25,7 @@ public sealed class AssertionCluster : IDisposable
     private volatile ClusterMap? _map;
     private volatile bool _answersAlone = true;
 
-    /// <summary>Joins a store to a cluster.</summary>
-    /// <param name="service">The store here.</param>
-    /// <param name="access">What the node knows of the cluster.</param>
-    /// <param name="time">For deadlines.</param>
+    /// <summary>Joins the local store to a cluster. <paramref name="time"/> is used for deadlines.</summary>
     public AssertionCluster(AssertionService service, ClusterAccess access, TimeProvider time)
     {
         (_service, _access, _time, Http) = (service, access, time, new PeerHttp(time));
@@ -36,7 +33,7 @@ public sealed class AssertionCluster : IDisposable
         Writer = new ReplicatedWriter(service, SendAsync, time) { Skipped = Backlog.Skipped };
     }
 
-    /// <summary>The newest map; a request looks once and keeps to it.</summary>
+    /// <summary>The newest map. A request reads it once and keeps using that instance.</summary>
     public ClusterMap Map
     {
         get
@@ -59,33 +56,33 @@ public sealed class AssertionCluster : IDisposable
     /// <summary>The writes that other owners have not acknowledged.</summary>
     internal PeerBacklog Backlog { get; }
 
-    /// <summary>Asks members over gRPC.</summary>
+    /// <summary>The gRPC client for other members.</summary>
     public SyncClient Records => _access.Records;
 
-    /// <summary>Asks members over HTTP.</summary>
+    /// <summary>The HTTP client for other members.</summary>
     public PeerHttp Http { get; }
 
-    /// <summary>Told of a member that did not take records which it should have.</summary>
+    /// <summary>Called with a member that missed records it should have stored.</summary>
     public Action<NodeId>? Missed { get; set; }
 
     /// <summary>Called by <see cref="Changed"/>; must not block.</summary>
     internal Action? MapChanged { get; set; }
 
-    /// <summary>Why this node's clock cannot be trusted, and nothing is accepted here; null while it can.</summary>
+    /// <summary>Why this node's clock is untrusted, so that it accepts no writes; null if the clock is fine.</summary>
     public string? ClockProblem { get; set; }
 
-    /// <summary>Why this node serves no claims, as before joining a cluster or after leaving it; null if it does.</summary>
+    /// <summary>Why this node serves no claims, e.g. before joining or after leaving; null if it serves them.</summary>
     internal Func<string?> NotJoined { get; init; } = static () => null;
 
     internal DiskGate Disk { get; init; } = new();
 
-    /// <summary>Up to when all that other owners accepted is here too, ms since 1970.</summary>
+    /// <summary>The time (Unix ms) through which this node has everything that other owners accepted.</summary>
     public long OthersThroughMs { set => _service.OthersThroughMs = value; }
 
-    /// <summary>Begins to compare all ranges with all their living owners; completes with true if that went well.</summary>
+    /// <summary>Starts anti-entropy repair of all ranges with all live owners; yields true on success.</summary>
     public Func<Task<bool>>? Compare { get; set; }
 
-    /// <summary>Whether this node has what was written while it was away; until then others are asked first.</summary>
+    /// <summary>Whether this node has caught up on missed writes. Until then, other owners are asked first.</summary>
     public bool AnswersAlone
     {
         get => _answersAlone;
@@ -96,7 +93,7 @@ public sealed class AssertionCluster : IDisposable
         }
     }
 
-    /// <summary>Why this node should get no requests now; empty if it should.</summary>
+    /// <summary>Why this node should get no requests now; empty if it is ready.</summary>
     public IReadOnlyList<string> NotReady
     {
         get
@@ -109,7 +106,7 @@ public sealed class AssertionCluster : IDisposable
         }
     }
 
-    /// <summary>The topology or somebody's health is another: the next who asks gets a new map.</summary>
+    /// <summary>Invalidates the map after a change of the topology or of a member's health.</summary>
     public void Changed()
     {
         lock (_gate)
@@ -120,9 +117,8 @@ public sealed class AssertionCluster : IDisposable
         MapChanged?.Invoke();
     }
 
-    /// <summary>A map that knows of a change of ranges; the present one if the news does not come in time.</summary>
-    /// <param name="rangesVersion">The change.</param>
-    /// <param name="cancellation">Nobody waits for it any more: it throws.</param>
+    /// <summary>Waits for a map that includes <paramref name="rangesVersion"/>. Returns the current map on timeout, and
+    /// throws if cancelled.</summary>
     public async Task<ClusterMap> MapSinceAsync(ulong rangesVersion, CancellationToken cancellation)
     {
         var began = _time.GetTimestamp();
@@ -134,10 +130,9 @@ public sealed class AssertionCluster : IDisposable
         return Map;
     }
 
-    /// <summary>A map that knows of the change for which members would not answer (<c>stale_route</c>): they told of it, else the news of it is awaited.</summary>
-    /// <param name="old">The map by which they were asked.</param>
-    /// <param name="answers">What they said; others may be among it.</param>
-    /// <param name="cancellation">Nobody waits for it any more: it throws.</param>
+    /// <summary>Gets a newer map after members refused requests routed by <paramref name="old"/> (<c>stale_route</c>).
+    /// Uses the range updates in those replies, or else waits for one. Ignores other replies, and throws if
+    /// cancelled.</summary>
     public Task<ClusterMap> MapAfterAsync(ClusterMap old, IReadOnlyList<PeerAnswer?> answers, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(old);
@@ -148,7 +143,7 @@ public sealed class AssertionCluster : IDisposable
             {
                 lock (_gate)
                 {
-                    // Until the topology changes, which brings the same.
+                    // Applies until the next topology change, which contains the same update.
                     _map = Map.With(news);
                 }
             }
@@ -157,7 +152,7 @@ public sealed class AssertionCluster : IDisposable
         return MapSinceAsync(old.RangesVersion + 1, cancellation);
     }
 
-    /// <summary>Has the cluster agree on a change of ranges; null if that takes longer.</summary>
+    /// <summary>Proposes a range change to the cluster; null on timeout.</summary>
     public async Task<CommandResult?> ProposeAsync(Func<RequestId, TopologyCommand> command, TimeSpan within, CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(within, _time);
@@ -172,7 +167,7 @@ public sealed class AssertionCluster : IDisposable
         }
     }
 
-    /// <summary>Compares this node's ranges with all their living owners, so that it has what any of them had before; false if that takes longer.</summary>
+    /// <summary>Repairs this node's ranges with all live owners to get all they had; false on timeout.</summary>
     public async Task<bool> CatchUpAsync(TimeSpan within, CancellationToken cancellation)
     {
         if (Map.IsAlone || Compare is not { } compare)

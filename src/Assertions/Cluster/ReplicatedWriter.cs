@@ -4,22 +4,22 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Cluster;
 
-/// <summary>What became of a replicated write.</summary>
-/// <param name="Result">What this node's store said; nothing was sent to others unless it took it.</param>
-/// <param name="At">The newest acceptance of it.</param>
-/// <param name="IsEnough">There are as many copies as were asked for. False: it is stored, on fewer nodes, and will reach the others.</param>
+/// <summary>The outcome of a replicated write.</summary>
+/// <param name="Result">The local store's result. Nothing was sent to peers unless it accepted the write.</param>
+/// <param name="At">The write's newest acceptance time.</param>
+/// <param name="IsEnough">False if it is stored on fewer nodes than requested; it will reach the others later.</param>
 public sealed record WriteOutcome(PostResult Result, HybridTime At, bool IsEnough);
 
-/// <summary>Writes into ranges that this node keeps: to its own disk and to the other owners at the same time, until enough have it.</summary>
-/// <param name="service">The store here.</param>
-/// <param name="send">Sends records to a member, to keep for another one if that is named; true once they are durable there.</param>
-/// <param name="time">For deadlines.</param>
+/// <summary>Writes to this node's ranges, on the local disk and the other owners in parallel, until enough copies
+/// exist.</summary>
+/// <remarks><paramref name="send"/> sends records to a member, as hints if it names another member, and yields true
+/// once they are durable there. <paramref name="time"/> is used for deadlines.</remarks>
 public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer, NodeId, IReadOnlyList<Record>, Task<bool>> send, TimeProvider time)
 {
-    /// <summary>Told of each owner that does not get a write because it is dead.</summary>
+    /// <summary>Called for each owner that is not sent a write because it is dead.</summary>
     internal Action<NodeId>? Skipped { get; init; }
 
-    /// <summary>True if the copies that a level asks for can be made now: else nothing should be stored.</summary>
+    /// <summary>Whether the copies that a level requires can be made now. If not, nothing should be stored.</summary>
     public static bool CanReach(ClusterMap map, AckLevel level, RangeWrite write)
     {
         ArgumentNullException.ThrowIfNull(map);
@@ -39,7 +39,7 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
             : 1 + map.Peers.Count(peer => peer is { IsAlive: true, KeepsAssertions: true }) >= AckLevels.CopiesOf(level, Math.Max(1, range.Serving));
     }
 
-    /// <summary>Stores, sends, and completes when every range has its copies, when no more can be had, or when the time is over.</summary>
+    /// <summary>Stores and replicates until every range has its copies, no more are possible, or time is up.</summary>
     public async Task<WriteOutcome> WriteAsync(ClusterMap map, AckLevel level, IReadOnlyList<RangeWrite> writes, TimeSpan within, CancellationToken aborted)
     {
         ArgumentNullException.ThrowIfNull(map);
@@ -89,7 +89,7 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
         return new WriteOutcome(result, at, await copying.AwaitAsync(ended.Token));
     }
 
-    /// <summary>One write on its way to others.</summary>
+    /// <summary>The state of one write that is being replicated.</summary>
     private sealed class Copying
     {
         private readonly ClusterMap _map;
@@ -107,7 +107,7 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
                 write.Counted = CopyCount.For(map, level, write.Range);
             }
 
-            // Whoever is thought dead is not asked: what it misses it gets when it is back.
+            // Peers considered dead are skipped. They catch up when they return.
             foreach (var peer in map.Peers.Where(peer => peer.IsAlive))
             {
                 Send(peer, NodeId.None, [.. writes.Where(write => write.Range?.IsOwnedBy(peer.Id) == true || (write.IsForAll && peer.KeepsAssertions))]);
@@ -116,7 +116,7 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
 
         public bool IsEnough => _writes.All(write => write.IsEnough);
 
-        /// <summary>True once every range has its copies; false when that cannot be any more.</summary>
+        /// <summary>True once every range has its copies; false once that has become impossible.</summary>
         public async Task<bool> AwaitAsync(CancellationToken ended)
         {
             while (true)
@@ -147,7 +147,7 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
             }
         }
 
-        /// <summary>Where the owners that can be reached are too few, any other member keeps a copy for those that are away.</summary>
+        /// <summary>Hinted handoff: if too few owners are reachable, other members hold copies for them.</summary>
         private void AskHolders()
         {
             foreach (var peer in _map.Peers)

@@ -2,15 +2,13 @@ using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Engine;
 
-/// <summary>Which part of an answer is wanted.</summary>
-/// <param name="After">Where the page before ended; null to begin.</param>
-/// <param name="Limit">How many items at most.</param>
-/// <param name="Ended">Nobody waits for it any more: the question throws.</param>
+/// <summary>One page of a query result: at most <paramref name="Limit"/> items after <paramref name="After"/>, the end
+/// of the previous page (null for the first). <paramref name="Ended"/> cancels the query, which then throws.</summary>
 public sealed record PageRequest(ClaimKey? After, int Limit, CancellationToken Ended = default)
 {
-    /// <summary>How much is looked at.</summary>
+    /// <summary>Limits on how much a query examines.</summary>
     public EngineLimits Limits { get; init; } = EngineLimits.Default;
 
-    /// <summary>What the reliability lens resolves with.</summary>
+    /// <summary>The models that the reliability lens uses.</summary>
     internal ModelCatalog Models { get; init; } = ModelCatalog.Empty;
 }

@@ -8,7 +8,7 @@ using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>Every route of the API, from the first request on: until <see cref="Open"/> all but those about health answer that it is starting.</summary>
+/// <summary>Serves all API routes. Until <see cref="Open"/>, all but the health routes reply "starting".</summary>
 public sealed class AssertionApi : IDisposable, IHttpApi
 {
     private readonly Func<ClusterView> _cluster;
@@ -22,9 +22,8 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     private volatile RequestRouting? _routing;
     private volatile IReadOnlyList<Route> _routes;
 
-    /// <summary>Makes the API of a node.</summary>
-    /// <param name="cluster">The cluster as the node sees it; any thread asks.</param>
-    /// <param name="failed">Told of an exception that a request ended in.</param>
+    /// <summary>Creates a node's API. <paramref name="cluster"/> may be called on any thread. <paramref name="failed"/>
+    /// receives the exception that ended a request.</summary>
     public AssertionApi(Func<ClusterView> cluster, Action<Exception> failed)
         : this(cluster, ApiLimits.Default, (_, fault) => failed(fault))
     {
@@ -43,7 +42,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     internal MetricRegistry Metrics { get; } = new();
 
-    /// <summary>Times the queries of clients.</summary>
+    /// <summary>Latencies of client queries.</summary>
     internal Timings Queries { get; init; } = new();
 
     internal Timings Writes { get; init; } = new();
@@ -58,7 +57,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     internal EventStreams Streams => new(_metrics, _stopping.Token);
 
-    /// <summary>Claims stored here; null while recovering, and without assertions.</summary>
+    /// <summary>The number of claims stored here; null during recovery or if assertions are off.</summary>
     internal long? Claims => _service?.Counts.Claims;
 
     /// <summary>Picks the API that answers InfluxQL's <c>/query</c> on this port.</summary>
@@ -67,9 +66,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     /// <summary>The node runs without assertions: only the operational routes are served.</summary>
     internal bool IsOff { get; set; }
 
-    /// <summary>Recovery is over: serve.</summary>
-    /// <param name="service">What is stored here.</param>
-    /// <param name="cluster">What is elsewhere.</param>
+    /// <summary>Starts serving once recovery has finished.</summary>
     public void Open(AssertionService service, AssertionCluster cluster)
     {
         _routes = RouteTable.Of(this, service, cluster, _metrics, _stopping.Token);
@@ -77,7 +74,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
         (_metrics.Service, _metrics.Cluster, _service) = (service, cluster, service);
     }
 
-    /// <summary>Ends what would never end by itself, and is not ready from now on. Requests are answered until the port is closed.</summary>
+    /// <summary>Ends open-ended requests and reports not ready. Others are served until the port closes.</summary>
     public void Stop() => _stopping.Cancel();
 
     /// <inheritdoc/>
@@ -94,7 +91,6 @@ public sealed class AssertionApi : IDisposable, IHttpApi
         : Unready() is [_, ..] reasons ? reasons
         : [.. _cluster().NotReady, .. _routing?.Cluster.NotReady ?? []];
 
-    /// <summary>The cluster now.</summary>
     internal ClusterView Cluster() => _cluster();
 
     bool IHttpApi.IsStopping => _stopping.IsCancellationRequested;
@@ -175,7 +171,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     {
         _requests.Record(context, took);
 
-        // A request that another node passed on is timed there. Feeds, administration and learning are not timed.
+        // A forwarded request is timed on the node that forwarded it. Feeds, administration and learning are not timed.
         if (context.Features.Get<Routed>() is { Route: { } route, Service: not null }
             && route.About is not (About.Node or About.Models)
             && !context.Request.Headers.ContainsKey(Passage.Header))
@@ -184,7 +180,6 @@ public sealed class AssertionApi : IDisposable, IHttpApi
         }
     }
 
-    /// <summary>The problem for a failure that the pipeline reports.</summary>
     internal static Invalid ProblemOf(int status, string detail) => status switch
     {
         StatusCodes.Status408RequestTimeout =>

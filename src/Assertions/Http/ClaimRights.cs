@@ -6,22 +6,22 @@ using Trefoil.Security;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>Checks the right of a request's route for the subjects that it touches.</summary>
+/// <summary>Checks that the user has a route's permission on the subjects that a request touches.</summary>
 internal static class ClaimRights
 {
     public static bool May(Exchange exchange, ReadOnlySpan<byte> subject) =>
         exchange.Identity.User.MayOnClaims(NodeLogins.RightsOf(exchange.Identity.Rule.Need), subject);
 
-    /// <summary>The refusal, unless the user has the right on a subject, or on all below a prefix.</summary>
+    /// <summary>Returns a refusal unless the user has the permission on a subject or a whole prefix.</summary>
     public static Invalid? OnSubject(Exchange exchange, ReadOnlySpan<byte> subject) =>
         May(exchange, subject) ? null : Forbidden(exchange);
 
-    /// <summary>A model tells of all claims of its prefix, so its routes also need the right to read them.</summary>
+    /// <summary>A model reflects all claims under its prefix, so its routes also need read permission.</summary>
     public static Invalid? OnModel(Exchange exchange, ReadOnlySpan<byte> prefix) => OnSubject(exchange, prefix)
         ?? (exchange.Identity.User.MayOnClaims(Rights.Read, prefix) ? null : Forbidden(exchange, Need.ReadClaims));
 
     /// <summary>Checks a read of a subject, prefix or concept.</summary>
-    /// <remarks>One that reaches beyond the user's prefixes is refused, not filtered: its cursor would name others.</remarks>
+    /// <remarks>A read beyond the user's prefixes is refused, not filtered: its cursor would leak subjects.</remarks>
     public static Invalid? OnTarget(Exchange exchange, Route route) => route.About switch
     {
         About.Subjects => OnSubject(exchange, (exchange.Parameter("subject") ?? exchange.Parameter("prefix") ?? default).Span),
@@ -29,7 +29,7 @@ internal static class ClaimRights
         _ => null,
     };
 
-    /// <summary>Checks a request about a claim. One that the user may not read looks as if it did not exist.</summary>
+    /// <summary>Checks a request about a claim. A claim that the user may not read appears not to exist.</summary>
     public static Invalid? OnClaim(Exchange exchange, AssertionId id, ConceptPath? subject)
     {
         if (subject is not { } known || May(exchange, known.Span))
@@ -41,7 +41,7 @@ internal static class ClaimRights
         return exchange.Identity.User.MayOnClaims(Rights.Read, known.Span) ? refusal : AssertionEngine.Unknown(id);
     }
 
-    /// <summary>The same, with the reader that the answer comes from.</summary>
+    /// <summary>Checks a request about a claim, using the reader that the reply comes from.</summary>
     public static Invalid? OnClaim(Exchange exchange, AssertionId id, AssertionReader reader)
     {
         var refusal = May(exchange, []) ? null : OnClaim(exchange, id, reader.Claim(id)?.Subject);
@@ -53,7 +53,7 @@ internal static class ClaimRights
         return refusal;
     }
 
-    /// <summary>Shared caches may keep an answer only while everybody may read everything.</summary>
+    /// <summary>Shared caches may store a reply only while all users may read everything.</summary>
     public static string CacheScope(Exchange exchange) =>
         exchange.Identity.Access.Anonymous.User?.MayOnClaims(Rights.Read, []) == true ? "public" : "private";
 

@@ -8,12 +8,12 @@ using Trefoil.Security;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>Finds claims by their ids, which do not tell the subject: here, else at one owner of each range at once.</summary>
+/// <summary>Finds a claim by id, which hides its subject: locally, else on one owner per range in parallel.</summary>
 internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService service)
 {
     private readonly OwnerCalls _owners = new(cluster);
 
-    /// <summary>Answers what is asked of one claim.</summary>
+    /// <summary>Serves a request about one claim.</summary>
     public async Task AnswerAsync(Exchange exchange, Route route)
     {
         if (exchange.Id(out var id) is not null || IsAnsweredHere(exchange.Map, id, out var subject)
@@ -27,7 +27,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         await (answer is not null ? exchange.PassOnAsync(answer) : problem is not null ? exchange.RefuseAsync(problem) : route.Handle(exchange));
     }
 
-    /// <summary>What a claim is about; null if nobody knows it, or its content is gone. A problem if not everybody could be asked.</summary>
+    /// <summary>A claim's subject; null if unknown or removed. A problem if some range could not be queried.</summary>
     public async Task<(ConceptPath? Subject, Invalid? Problem)> SubjectOfAsync(Exchange exchange, AssertionId id)
     {
         using (var reader = service.Read())
@@ -46,7 +46,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         var (answer, problem) = default((PeerAnswer?, Invalid?));
         if (exchange.Home is { } home)
         {
-            // Made a moment ago, perhaps, and on its way to here.
+            // The claim may have just been written there and not be replicated here yet.
             answer = await cluster.Http.AskAsync(home.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted);
         }
 
@@ -64,14 +64,14 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         return ConceptPath.TryCreate(Utf8Text.Of(json.RootElement.GetProperty("subject").GetString()!), out var subject) is null ? (subject, null) : (null, null);
     }
 
-    /// <summary>The client's, unless it may change claims that it cannot read. Only the subject is used.</summary>
+    /// <summary>The client's, or the node's if it may change claims it cannot read. Only the subject is used.</summary>
     private static StringValues SearchCredentials(Exchange exchange) =>
         exchange.Identity is { User: var user, Access.NodePassword: { } password }
         && user.Claims.Any(grant => !user.MayOnClaims(Rights.Read, grant.Bytes))
             ? Credentials.Basic(User.NodeName, password)
             : exchange.Context.Request.Headers.Authorization;
 
-    /// <summary>Whether this node's answer is the right one. If it is not, the subject is known only where the claim is here too.</summary>
+    /// <summary>Whether this node can answer by itself. The subject is set only if the claim is stored here.</summary>
     private bool IsAnsweredHere(ClusterMap map, AssertionId id, out ConceptPath? subject)
     {
         subject = null;
@@ -85,7 +85,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         return map.Answers(map.RangeOf(claim.Subject.Span));
     }
 
-    /// <summary>The best answer of the owners of all ranges: removed, else found, else not found if every range was asked.</summary>
+    /// <summary>Queries all ranges. Prefers removed over found; not found needs a reply for every range.</summary>
     private async Task<(PeerAnswer? Answer, Invalid? Problem)> AskAllAsync(Exchange exchange, PeerRequest request)
     {
         var failed = new List<Primitives.NodeId>();

@@ -3,7 +3,7 @@ using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>What all routes of server-sent events share: <c>max_feeds</c>, the headers, and when they end.</summary>
+/// <summary>Common handling of server-sent event routes: <c>max_feeds</c>, headers and termination.</summary>
 internal sealed class EventStreams(ApiMetrics metrics, CancellationToken stopping)
 {
     /// <summary>Runs <paramref name="pump"/> until the client leaves or loses its right, or the port closes.</summary>

@@ -11,7 +11,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>One request and its answer.</summary>
+/// <summary>One HTTP request and its response.</summary>
 internal sealed class Exchange(HttpContext context, RequestTarget target)
 {
     private long _began = TimeProvider.System.GetTimestamp();
@@ -29,39 +29,39 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>The client; set before any handler runs.</summary>
     public RequestIdentity Identity { get; set; } = null!;
 
-    /// <summary>Where a session is that has this answer; null before recovery.</summary>
+    /// <summary>Gets the session position that this response represents; null before recovery.</summary>
     public Func<HybridTime>? Visible { get; init; }
 
-    /// <summary>What all bodies together may take.</summary>
+    /// <summary>The memory budget shared by all request bodies.</summary>
     public BodyBudget Bodies { get; init; } = new();
 
     public ApiLimits Limits { get; init; } = ApiLimits.Default;
 
-    /// <summary>The cluster as it was when the request came.</summary>
+    /// <summary>The cluster map as of the request's arrival.</summary>
     public ClusterMap Map { get; set; } = null!;
 
-    /// <summary>What came with it from the node that passed it on; null: a client's own.</summary>
+    /// <summary>The forwarding context; null if the request came directly from a client.</summary>
     public Passage? Passage { get; set; }
 
-    /// <summary>Another node passed it on: it is answered here or not at all.</summary>
+    /// <summary>Whether another node forwarded the request. If so, it is never forwarded again.</summary>
     public bool IsPassedOn => Passage is not null;
 
-    /// <summary>Which subjects are answered for, where several nodes answer together; null: all.</summary>
+    /// <summary>The subjects that this node covers in a scatter-gather query; null for all.</summary>
     public SubjectRule? Only { get; set; }
 
-    /// <summary>Another node, there as far as is known, where the session of a write has its earlier ones: so this one goes there too, where it can. Null: none.</summary>
+    /// <summary>The live peer with this session's earlier writes, preferred for this write too; null if none.</summary>
     public ClusterPeer? Home { get; set; }
 
-    /// <summary>The session token that the answer has instead of this node's, which would not cover what the client has seen; null: none.</summary>
+    /// <summary>A session token to return when this node's would not cover what the client has seen, or null.</summary>
     public string? KeptToken { get; set; }
 
-    /// <summary>The answer has the client's own token: the node that it names is away, so that the next read compares with all others.</summary>
+    /// <summary>Returns the client's own token. Its node is unreachable, so the next read repairs first.</summary>
     public void KeepToken() => KeptToken = context.Request.Headers["X-Trefoil-Min-Hlc"];
 
-    /// <summary>When its client stops waiting, after it came.</summary>
+    /// <summary>The client's timeout, measured from the request's arrival.</summary>
     public TimeSpan Within { get; init; } = RequestDeadline.ForReads;
 
-    /// <summary>What is left of that; not below zero.</summary>
+    /// <summary>The time left until that timeout; never negative.</summary>
     public TimeSpan TimeLeft
     {
         get
@@ -71,10 +71,10 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         }
     }
 
-    /// <summary>What stands in the path for {id} or {path}, undecoded.</summary>
+    /// <summary>The undecoded value of {id} or {path} in the path.</summary>
     public string Variable { get; set; } = "";
 
-    /// <summary>Sets the client. The time of its login counts only if the client has sent a timeout.</summary>
+    /// <summary>Sets the client. Login time counts toward the deadline only if the client sent a timeout.</summary>
     public void Admit(RequestIdentity identity)
     {
         Identity = identity;
@@ -98,12 +98,12 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         return null;
     }
 
-    /// <summary>The assertion that the path names.</summary>
+    /// <summary>Parses the assertion id in the path.</summary>
     public Invalid? Id(out AssertionId id) => AssertionId.TryParse(Variable.AsSpan(), out id)
         ? null
         : new Invalid(RefusalCodes.BadId, "/id", $"an id must be {AssertionId.HexLength} hex digits; found {Variable.Length} characters, or invalid ones");
 
-    /// <summary>Reads the body whole; null, with a problem answered, if it is longer than <paramref name="limit"/> bytes.</summary>
+    /// <summary>Reads the whole body. Over <paramref name="limit"/> bytes, sends a problem and returns null.</summary>
     public async Task<ReadOnlyMemory<byte>?> BodyAsync(int limit, string tooLong)
     {
         var announced = context.Request.ContentLength ?? 0;
@@ -136,10 +136,9 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         }
     }
 
-    /// <summary>The request is over: its body's memory is another's.</summary>
+    /// <summary>Ends the request and releases its body's memory for reuse.</summary>
     public void End() => _body?.Release();
 
-    /// <summary>Answers with a JSON object, whose members <paramref name="write"/> writes.</summary>
     public Task AnswerAsync(int status, Action<Utf8JsonWriter> write) => AnswerAsync(status, "application/json", write);
 
     /// <summary>Answers with a problem (RFC 9457) that has a stable code.</summary>
@@ -148,8 +147,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>As <see cref="RefuseAsync(Invalid)"/>, about the whole request.</summary>
     public Task RefuseAsync(string code, string reason) => RefuseAsync(new Invalid(code, "", reason));
 
-    /// <summary>Refuses what was passed on to a node that does not keep it, and tells the sender of the ranges that have changed.</summary>
-    /// <remarks>The bounds of ranges are subjects, so only other nodes and admins are told.</remarks>
+    /// <summary>Refuses a request forwarded to a non-owner, and returns the changed ranges to the sender.</summary>
+    /// <remarks>Range bounds are subjects, so only other nodes and admins receive them.</remarks>
     public Task RefuseStaleAsync() => !Identity.IsForwarded && !Identity.User.IsAdmin ? RefuseAsync(Moved) : RefuseAsync(
         new Invalid(ProblemCodes.StaleRoute, "", $"this node ({Map.Self}) does not own the range at version {Map.RangesVersion}: reload /v1/cluster/ranges"),
         json => json.WriteString(RangeNews.Member, RangeNews.Write(Map, Passage!.RangesVersion)));
@@ -170,7 +169,6 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         });
     }
 
-    /// <summary>The members of a problem.</summary>
     public static void WriteProblem(Utf8JsonWriter json, Invalid invalid, int status, string title)
     {
         json.WriteString("type", "urn:trefoil:problem:" + invalid.Code);
@@ -185,7 +183,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         json.WriteString("detail", invalid.Reason);
     }
 
-    /// <summary>Answers as another node did.</summary>
+    /// <summary>Relays another node's response.</summary>
     public async Task PassOnAsync(PeerAnswer answer)
     {
         if (answer.IsStaleRoute && !Identity.User.IsAdmin)
@@ -212,10 +210,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         }
     }
 
-    /// <summary>What this node alone would answer, with some of its subjects.</summary>
-    /// <param name="route">The route that is asked.</param>
-    /// <param name="only">Which subjects.</param>
-    /// <param name="instead">Another target than the client's; null: the same.</param>
+    /// <summary>Runs a route locally on the subjects that <paramref name="only"/> selects, and returns the response.
+    /// <paramref name="instead"/>, if not null, replaces the client's request target.</summary>
     public async Task<PeerAnswer> AnswerHereAsync(Route route, SubjectRule only, RequestTarget? instead = null)
     {
         var (inner, body) = (new DefaultHttpContext { RequestAborted = Aborted }, new MemoryStream());
@@ -236,7 +232,6 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         return new PeerAnswer(inner.Response.StatusCode, [.. inner.Response.Headers.Select(header => KeyValuePair.Create(header.Key, header.Value.ToString()))], body.ToArray());
     }
 
-    /// <summary>Answers with bytes of a type.</summary>
     public async Task AnswerAsync(int status, string type, ReadOnlyMemory<byte> bytes)
     {
         WriteToken();
@@ -246,7 +241,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         await context.Response.BodyWriter.WriteAsync(bytes, Aborted);
     }
 
-    /// <summary>Sets the session token: at the end, so that it covers what this request has written.</summary>
+    /// <summary>Sets the session token. Called last, so that the token covers this request's writes.</summary>
     public void WriteToken()
     {
         if (Visible is not null)
@@ -255,7 +250,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         }
     }
 
-    /// <summary>A writer of JSON as all answers are written.</summary>
+    /// <summary>Creates a JSON writer with the options that all responses use.</summary>
     public static Utf8JsonWriter Json(IBufferWriter<byte> buffer) => new(buffer, Plain);
 
     private Task AnswerAsync(int status, string type, Action<Utf8JsonWriter> write)

@@ -8,14 +8,13 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>A place in the tree of concepts whose children are on several nodes.</summary>
-/// <remarks>
-/// A child may be on each of them, in part, so each page is made of all children: up to <see cref="MaxChildren"/> from a node. That is the limit of a place
-/// that is browsed on a node which does not serve everything; beyond it the answer says so and leaves out the last ones.
-/// </remarks>
+/// <summary>Lists a concept whose children are spread over several nodes.</summary>
+/// <remarks>Any node may hold part of a child, so each page is built from all children, up to <see cref="MaxChildren"/>
+/// per node. This limits browsing through a node that does not serve all ranges: beyond it, the response omits the last
+/// children and reports that.</remarks>
 internal sealed class MergedConcepts(AssertionCluster cluster)
 {
-    /// <summary>Children that are asked from one node.</summary>
+    /// <summary>The maximum number of children fetched from one node.</summary>
     public const int MaxChildren = 2000;
 
     private const int PageSize = 200;
@@ -48,7 +47,7 @@ internal sealed class MergedConcepts(AssertionCluster cluster)
         await exchange.RefuseAsync(OwnerCalls.Unreachable("an owner of some of the ranges"));
     }
 
-    /// <summary>All pages of one node; none if it does not answer, or refuses.</summary>
+    /// <summary>Fetches all pages from one node; null if it refuses or does not reply.</summary>
     private async Task<(List<JsonElement>? Pages, PeerAnswer? Refusal)> AskAsync(Exchange exchange, Route route, ClusterMap map, Passage passage, NodeId node)
     {
         var pages = new List<JsonElement>();
@@ -95,7 +94,7 @@ internal sealed class MergedConcepts(AssertionCluster cluster)
             json.WriteString("path", first[0].GetProperty("path").GetString());
             ConceptRoutes.WriteCount(json, new ClaimCount(first.Sum(page => page.GetProperty("claims").GetInt32()), first.Exists(page => page.TryGetProperty("moreClaims", out _))));
 
-            // The place itself is in one range.
+            // The concept itself is in a single range.
             json.WritePropertyName("predicates");
             first.MaxBy(page => page.GetProperty("predicates").GetArrayLength()).GetProperty("predicates").WriteTo(json);
             ConceptRoutes.WriteIf(json, "morePredicates", first.Exists(page => page.TryGetProperty("morePredicates", out _)));
@@ -108,7 +107,8 @@ internal sealed class MergedConcepts(AssertionCluster cluster)
         });
     }
 
-    /// <summary>Where a node with all ranges would come to it: at its own claims, else at those below it, which stand behind siblings like a-b.</summary>
+    /// <summary>A child's position in a single-node scan: at its own claims, or else at those of its descendants, which
+    /// sort after siblings such as a-b.</summary>
     private static Utf8Text PlaceOf(ConceptSummary child) =>
         child.HasOwn || child.Path.Span[^1] == (byte)'/' ? child.Path : Utf8Text.Of(child.Path + "/");
 

@@ -8,13 +8,13 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>Answers questions about many subjects by asking a node for each range, and makes one page of what they say.</summary>
+/// <summary>Scatter-gather for multi-subject queries: asks one node per range and merges the results.</summary>
 internal sealed class MergedReads(AssertionCluster cluster)
 {
-    /// <summary>How often it begins again, because a node did not answer or the ranges have changed.</summary>
+    /// <summary>The maximum number of attempts when a node does not reply or the ranges change.</summary>
     public const int MaxTurns = 3;
 
-    /// <summary>Which subjects this node speaks for in an answer of several.</summary>
+    /// <summary>Selects the subjects that this node covers in a scatter-gather query.</summary>
     public static SubjectRule RuleOf(ClusterMap map, Passage passage)
     {
         var ranges = passage.SpokenFor(map.Self, map.Ranges);
@@ -35,7 +35,7 @@ internal sealed class MergedReads(AssertionCluster cluster)
                 return;
             }
 
-            // Here first: what is wrong with the question is wrong everywhere.
+            // Run locally first: a query that is invalid here is invalid on every node.
             var here = await exchange.AnswerHereAsync(route, RuleOf(map, passage));
             if (here.Status != StatusCodes.Status200OK)
             {

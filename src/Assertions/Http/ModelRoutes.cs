@@ -7,7 +7,7 @@ using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>Learns, lists, shows and forgets the models of the reliability lens.</summary>
+/// <summary>Routes that learn, list, show and delete the models of the reliability lens.</summary>
 internal sealed class ModelRoutes(AssertionService service, AssertionCluster cluster, CancellationToken stopping)
 {
     public const string LearnPath = "/v1/models/learn";
@@ -99,7 +99,7 @@ internal sealed class ModelRoutes(AssertionService service, AssertionCluster clu
 
     private static Invalid CannotLearn(string reason) => new(ProblemCodes.CannotLearn, "?prefix", reason);
 
-    /// <summary>A node that was away must not show a model that has been replaced.</summary>
+    /// <summary>A node that was unreachable must not show a model that has since been replaced.</summary>
     private async Task<Invalid?> CatchUpAsync(Exchange exchange) =>
         exchange.Map.AnswersAlone || await cluster.CatchUpAsync(exchange.TimeLeft, exchange.Aborted) ? null
         : new Invalid(ProblemCodes.NotCaughtUp, "", "this node was unreachable and is catching up: retry in a second");
@@ -146,13 +146,13 @@ internal sealed class ModelRoutes(AssertionService service, AssertionCluster clu
             return (null, refusal);
         }
 
-        // On a thread of its own: it computes for seconds.
+        // Uses a dedicated thread, because the fit takes seconds.
         var model = await Task.Factory.StartNew(
             () => fit.Fit(ended), ended, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return model.Claims > 0 ? (model, null) : (null, CannotLearn("the prefix has no claims that count"));
     }
 
-    /// <summary>Stores a model, or forgets one if it is null.</summary>
+    /// <summary>Stores a model, or deletes the prefix's model if null.</summary>
     private async Task StoreAsync(Exchange exchange, Utf8Text prefix, ReliabilityModel? model)
     {
         var body = model?.Encode() ?? [];

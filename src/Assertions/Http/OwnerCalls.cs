@@ -7,20 +7,17 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>Passes requests on to who can answer them, one after the other within the client's time.</summary>
-/// <remarks>Everything the API does may be sent twice: assertions are named by their content, acts keep their last or first state.</remarks>
+/// <summary>Forwards a request to the owners of its subject, one at a time, within the client's timeout.</summary>
+/// <remarks>Requests are idempotent: assertions are content-addressed; acts keep their last or first state.</remarks>
 internal sealed class OwnerCalls(AssertionCluster cluster)
 {
-    /// <summary>Least time for one owner, while there is any: a slow one does not use up what another needs.</summary>
+    /// <summary>The minimum time per owner, if available. A slow owner must leave time for the next.</summary>
     private static readonly TimeSpan ShortestTurn = TimeSpan.FromSeconds(1);
 
-    /// <summary>Headers of a client that go with its request.</summary>
+    /// <summary>The client headers that are forwarded.</summary>
     private static readonly string[] Passed = ["Accept", "Authorization", "Content-Type", "If-None-Match", "Traceparent", "X-Request-Id"];
 
-    /// <summary>Has an owner of a subject answer. Neither an answer nor a problem: this node is to answer itself.</summary>
-    /// <param name="exchange">The client's.</param>
-    /// <param name="subject">What it is about.</param>
-    /// <param name="body">Of the request; empty for none.</param>
+    /// <summary>Forwards a request to an owner of a subject. Two nulls mean that this node should serve it.</summary>
     public async Task<(PeerAnswer? Answer, Invalid? Problem)> AskAsync(Exchange exchange, ConceptPath subject, ReadOnlyMemory<byte> body = default)
     {
         var map = cluster.Map;
@@ -45,13 +42,12 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
         }
     }
 
-    /// <summary>Where the session of a write has its earlier ones, if that node serves the range.</summary>
+    /// <summary>The peer that has the session's earlier writes, if it serves the range.</summary>
     public static ClusterPeer? HomeOf(Exchange exchange, RangeDescriptor range) => exchange.Home is { } home && range.IsServedBy(home.Id) ? home : null;
 
-    /// <summary>The refusal when nobody who could answer did.</summary>
+    /// <summary>The refusal for when no owner replied.</summary>
     public static Invalid Unreachable(string who) => new(ProblemCodes.OwnersUnreachable, "", $"{who} cannot be reached: retry in a second");
 
-    /// <summary>The client's request as another member gets it.</summary>
     public static PeerRequest RequestOf(Exchange exchange, Passage? passage, ReadOnlyMemory<byte> body = default, string? target = null)
     {
         var request = exchange.Context.Request;
@@ -72,20 +68,20 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
         return new PeerRequest(HttpMethods.IsHead(request.Method) ? HttpMethods.Get : request.Method, target ?? exchange.Target.Raw, headers, body);
     }
 
-    /// <summary>Tells the other member who the client is, and that its request has been counted here.</summary>
+    /// <summary>The header that identifies the client and marks its request as already counted here.</summary>
     public static KeyValuePair<string, string> Forwarding(Exchange exchange) => new(
         RequestIdentity.ForwardedHeader,
         exchange.Identity.Forwarding(
             isCounted: true, vouches: FeatureLevel.Of(exchange.Map.Topology) >= FeatureLevel.Vouchers));
 
-    /// <summary>How long one of several may take.</summary>
+    /// <summary>The timeout for one of several attempts.</summary>
     public static TimeSpan TurnOf(Exchange exchange)
     {
         var (left, half) = (exchange.TimeLeft, exchange.TimeLeft / 2);
         return half > ShortestTurn ? half : left;
     }
 
-    /// <summary>What one of them answers; null if none does, or if all are busy or behind and this node can do it as well.</summary>
+    /// <summary>An owner's response; null if none replies, or all are busy or behind and this node can serve.</summary>
     private async Task<PeerAnswer?> AskAsync(Exchange exchange, ClusterMap map, RangeDescriptor range, ClusterPeer? home, ReadOnlyMemory<byte> body)
     {
         PeerAnswer? last = null;

@@ -5,7 +5,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>Decides where a request is answered: here, by an owner of what it is about, or by several nodes together.</summary>
+/// <summary>Decides where a request is served: locally, on an owner of its subject, or by scatter-gather.</summary>
 internal sealed class RequestRouting(AssertionCluster cluster, AssertionService service)
 {
     private readonly OwnerCalls _owners = new(cluster);
@@ -13,10 +13,8 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     private readonly MergedConcepts _concepts = new(cluster);
     private readonly ClaimSearch _search = new(cluster, service);
 
-    /// <summary>What is elsewhere.</summary>
     public AssertionCluster Cluster => cluster;
 
-    /// <summary>Answers one request.</summary>
     public async Task RunAsync(Exchange exchange, Route route)
     {
         exchange.Map = cluster.Map;
@@ -66,13 +64,13 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
             return;
         }
 
-        // What is no subject is refused as everywhere.
+        // An invalid subject goes to the local handler, which refuses it like any other node.
         var isSubject = ConceptPath.TryCreate(text, out var subject) is null;
         var (answer, problem) = isSubject ? await _owners.AskAsync(exchange, subject) : default;
         await (answer is not null ? exchange.PassOnAsync(answer) : problem is not null ? exchange.RefuseAsync(problem) : route.Handle(exchange));
     }
 
-    /// <summary>Another node passed it on: it is answered with what is here, by the ranges that the other one knows.</summary>
+    /// <summary>Serves a forwarded request from local data, using the sender's version of the ranges.</summary>
     private async Task AnswerPassedAsync(Exchange exchange, Route route, string passed)
     {
         if (Passage.TryRead(passed) is not { } passage)
@@ -85,7 +83,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         exchange.Map = await cluster.MapSinceAsync(passage.RangesVersion, exchange.Aborted);
         if (route.Method == "GET" && !exchange.Map.AnswersAlone)
         {
-            // Whoever asks goes to another owner: what was removed while this node was away must not be seen again.
+            // The sender tries another owner. Data removed while this node was unreachable must not reappear.
             await exchange.RefuseAsync(new Invalid(ProblemCodes.NotCaughtUp, "", $"this node ({service.Self}) was unreachable and is catching up by anti-entropy repair"));
             return;
         }
@@ -109,7 +107,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         await route.Handle(exchange);
     }
 
-    /// <summary>A session sees what it has written: its token names a record, by when and where it was accepted.</summary>
+    /// <summary>Read-your-writes: the session token names a record by its acceptance time and node.</summary>
     private Invalid? Session(Exchange exchange, Route route, out ClusterPeer? elsewhere)
     {
         elsewhere = null;
@@ -140,18 +138,18 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         }
         else
         {
-            // Written here, and the next read compares with everybody, as the token of a node that is away makes it.
+            // Write locally. The kept token names an unreachable node, so the next read repairs with all owners.
             exchange.KeepToken();
         }
 
         return home is not null ? null : NotCaughtUp(min);
     }
 
-    /// <summary>The node that accepted it surely has it. If that one is away, its records are where this node has looked for them since.</summary>
+    /// <summary>Reads through the node that accepted the write or, if it is unreachable, here after repair.</summary>
     private async Task WhereWrittenAsync(Exchange exchange, Route route, ClusterPeer writer)
     {
         SessionToken.TryRead(exchange.Context.Request.Headers["X-Trefoil-Min-Hlc"].ToString(), out var min);
-        // Not as passed on: it looks for owners itself if it is none.
+        // Sent without a forwarding context, so that the node routes it onward if it is not an owner.
         var answer = writer.IsAlive
             ? await cluster.Http.AskAsync(writer.Api, OwnerCalls.RequestOf(exchange, passage: null), OwnerCalls.TurnOf(exchange), exchange.Aborted)
             : null;

@@ -6,10 +6,8 @@ using Trefoil.Assertions.Reliability;
 namespace Trefoil.Assertions.Learning;
 
 /// <summary>Collects claims, and learns from their agreement how reliable each agent is. Not thread-safe.</summary>
-/// <remarks>
-/// A question is a subject and a predicate. Of each agent the latest claim about a question counts, unless it is
-/// retracted or rejected. The model does not depend on the order in which claims are added.
-/// </remarks>
+/// <remarks>A question is a subject and a predicate. Each agent's latest claim on a question counts, unless it is
+/// retracted or rejected. The model does not depend on the order in which claims are added.</remarks>
 internal sealed class ReliabilityFit
 {
     /// <summary>Bounds the memory of a fit, which keeps 48 bytes per claim.</summary>
@@ -17,13 +15,11 @@ internal sealed class ReliabilityFit
 
     private readonly List<Observation> _rows = [];
 
-    // Sorted, not hashed: whoever posts chooses the keys, and could make them collide.
+    // Sorted, not hashed: clients choose the keys and could make them collide.
     private readonly SortedDictionary<AgentKey, int> _agents = [];
 
-    /// <summary>How many claims were kept so far.</summary>
     public int Count => _rows.Count;
 
-    /// <summary>The model of some claims that are in memory already.</summary>
     public static ReliabilityModel Of(IEnumerable<ClaimState> claims)
     {
         var fit = new ReliabilityFit();

@@ -12,22 +12,21 @@ using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Assertions.Rpc;
 
-/// <summary>The five calls that know assertions only. Clients may call them too: what they bring is judged by its content.</summary>
-/// <remarks>
-/// An assertion that is learnt here gets a reading of our own clock, never the sender's time: that would let anybody put a claim before all others.
-/// The members' calls bring the true time later, which is the earlier one and therefore stays.
-/// </remarks>
-/// <param name="service">The store here.</param>
-/// <param name="cluster">Those who keep the rest; null: nobody.</param>
-/// <param name="observe">Takes in when others accepted something.</param>
+/// <summary>The five RPCs that handle only assertions. Clients may call them too, since input is validated by
+/// content.</summary>
+/// <remarks>An assertion received here is stamped with the local clock, never the sender's time, which would let any
+/// caller backdate a claim. Member RPCs deliver the true time later, and it wins because it is earlier.</remarks>
+/// <param name="service">The local store.</param>
+/// <param name="cluster">The other owners; null if there is no cluster.</param>
+/// <param name="observe">Receives the acceptance times of other nodes.</param>
 internal sealed class AssertionCalls(AssertionService service, AssertionCluster? cluster, Action<HybridTime> observe)
 {
-    /// <summary>How long other owners may take, where the caller has no deadline that ends before.</summary>
+    /// <summary>The timeout for other owners, unless the caller's deadline is earlier.</summary>
     private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(10);
 
     private readonly AssertionRoot _root = new(service);
 
-    /// <summary>Stores an assertion where its subject is kept; accepted once most of those who keep it have it.</summary>
+    /// <summary>Stores an assertion on its subject's owners; accepted once a majority of them have it.</summary>
     public async Task<RpcAnswer<GossipResponse>> GossipAsync(GossipRequest request, CancellationToken ended)
     {
         var body = request.AssertionData.Memory;
@@ -69,7 +68,8 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             : new GrpcStatus(GrpcCode.Unavailable, "stored, but not yet on a majority of the owners: retry");
     }
 
-    /// <summary>The answer of the first owner that gives one. Once is enough: an owner that thinks that it is none stores it all the same, and nothing goes in circles.</summary>
+    /// <summary>Returns the first successful reply from an owner. One hop is enough and prevents loops: the receiver
+    /// stores the assertion even if it does not consider itself an owner.</summary>
     private async Task<RpcAnswer<GossipResponse>> PassOnAsync(IReadOnlyList<ClusterPeer> owners, GossipRequest request, CancellationToken ended)
     {
         RpcAnswer<GossipResponse> answer = new GrpcStatus(GrpcCode.Unavailable, "no owner of the subject is reachable");
@@ -180,14 +180,14 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
         return Task.FromResult<RpcAnswer<GetLeavesResponse>>(answer);
     }
 
-    /// <summary>Finds a range; the refusal if there is none of this id. 0: no range is meant.</summary>
+    /// <summary>Finds a range by id, where 0 means no range. Returns an error for an unknown id.</summary>
     internal static GrpcStatus? Find(ulong id, AssertionService service, out RangeDescriptor? range)
     {
         range = id == 0 ? null : service.Ranges.Map.Find(id);
         return id == 0 || range is not null ? null : new GrpcStatus(GrpcCode.NotFound, $"there is no range {id}; 0 is all that the node has");
     }
 
-    /// <summary>Tells the subjects of a range from others; null if all are meant.</summary>
+    /// <summary>A predicate for the subjects in a range; null for all subjects.</summary>
     internal static Func<ReadOnlySpan<byte>, bool>? SubjectsOf(RangeDescriptor? range, AssertionService service)
     {
         var shards = service.Ranges.Map.ShardCount;

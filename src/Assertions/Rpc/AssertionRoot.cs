@@ -3,17 +3,16 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Rpc;
 
-/// <summary>The root over the assertions of a node or of a range, as <c>ExchangeRoots</c> compares it: made when it is asked for, the last one kept until something arrives.</summary>
-/// <remarks>One walk over the index of ids, and one at a time: half a second for a million. Only peers that know nothing else ask for it.</remarks>
+/// <summary>The Merkle root of a node's or range's assertions for <c>ExchangeRoots</c>. Computed on demand, and the
+/// last result is cached until a record arrives.</summary>
+/// <remarks>Scans the id index, one scan at a time: 0.5 s per million. Only for peers with no other method.</remarks>
 internal sealed class AssertionRoot(AssertionService service)
 {
     private Task _turn = Task.CompletedTask; // completes when the last in line is done
     private (ulong Through, RangeDescriptor? Range) _of;
     private (byte[] Root, long Count)? _last;
 
-    /// <summary>The root as of now, and how many assertions it is over.</summary>
-    /// <param name="range">Null: all that the node has.</param>
-    /// <param name="ended">Nobody waits for it any more: it throws.</param>
+    /// <summary>The current root and assertion count of a range (null: the whole node). Throws if cancelled.</summary>
     public async Task<(byte[] Root, long Count)> GetAsync(RangeDescriptor? range, CancellationToken ended)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -10,11 +10,11 @@ using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Assertions.Rpc;
 
-/// <summary>The calls between members: records of every kind, as they are stored.</summary>
+/// <summary>The RPCs between members, which carry records of every kind in their stored form.</summary>
 internal sealed class RecordCalls(
     AssertionService service, Action<HybridTime> observe, Func<NodeId, IReadOnlyList<Record>, Task<bool>>? keep = null, SyncTurns? turns = null)
 {
-    /// <summary>Takes records as other members have them; each is checked, and one that is wrong does not keep back the others.</summary>
+    /// <summary>Stores records from other members. Each is validated; an invalid one does not block the rest.</summary>
     public async Task<RpcAnswer<StoreRecordsResponse>> StoreAsync(StoreRecordsRequest request, CancellationToken ended)
     {
         if (request.Records.Count > CallLimits.Records)
@@ -58,7 +58,7 @@ internal sealed class RecordCalls(
         return answer;
     }
 
-    /// <summary>What is below nodes of a range's tree.</summary>
+    /// <summary>Returns what is below the given nodes of a range's Merkle tree.</summary>
     public async Task<RpcAnswer<SubtreeResponse>> GetSubtreeAsync(SubtreeRequest request, CancellationToken ended)
     {
         if (request.Nodes.Count > SyncLimits.NodesPerRequest)
@@ -83,7 +83,7 @@ internal sealed class RecordCalls(
         };
     }
 
-    /// <summary>Sends the records that are asked for, page by page. No snapshot is held while the connection takes one.</summary>
+    /// <summary>Streams the requested records in pages. No snapshot is held while a page is being sent.</summary>
     public async Task<GrpcStatus> FetchAsync(FetchRecordsRequest request, Func<FetchRecordsResponse, ValueTask> send, CancellationToken ended)
     {
         if (request.Leaves.Count > CallLimits.Records)
@@ -112,11 +112,10 @@ internal sealed class RecordCalls(
         return GrpcStatus.Ok;
     }
 
-    /// <summary>Why a call gets nothing: it asks for more than one may.</summary>
     internal static GrpcStatus TooMany(string what, int count, int most) =>
         new(GrpcCode.InvalidArgument, $"{count} {what}; the limit per call is {most}");
 
-    /// <summary>Why nothing of a call was stored.</summary>
+    /// <summary>The error for a call of which nothing was stored.</summary>
     internal static GrpcStatus NotTaken(PostResult result) => result is PostResult.Full
         ? new GrpcStatus(GrpcCode.ResourceExhausted, "the write queue is full: nothing was stored, retry in a second")
         : new GrpcStatus(GrpcCode.Unavailable, "the server is shutting down: nothing was stored");

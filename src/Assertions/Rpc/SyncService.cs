@@ -5,15 +5,17 @@ using Trefoil.Rpc;
 
 namespace Trefoil.Assertions.Rpc;
 
-/// <summary>What a node answers to others that unite their assertions with its own: every call of <c>sync.proto</c>.</summary>
+/// <summary>The server side of <c>sync.proto</c>, through which peers merge assertions with this node.</summary>
 public static class SyncService
 {
-    /// <summary>The handlers of a server.</summary>
-    /// <param name="service">Where records are kept.</param>
-    /// <param name="cluster">Those who keep the rest; null: nobody.</param>
-    /// <param name="observe">Takes in when others accepted something, so that what is accepted here later stands behind it.</param>
-    /// <param name="keep">Keeps records for a member that is away, true once they are durable, false if there is no room. Null: none are kept.</param>
-    /// <param name="turns">Comparisons of this node, for which those that others begin wait; null: there are none.</param>
+    /// <summary>Creates the RPC handlers.</summary>
+    /// <param name="service">The local store.</param>
+    /// <param name="cluster">The other owners; null if there is no cluster.</param>
+    /// <param name="observe">Receives other nodes' acceptance times, so that later local writes sort after
+    /// them.</param>
+    /// <param name="keep">Stores hints for an unreachable member: true once durable, false if full. Null for
+    /// none.</param>
+    /// <param name="turns">This node's repairs, for which repairs started by peers wait; null for none.</param>
     public static IReadOnlyList<RpcHandler> Handlers(
         AssertionService service, AssertionCluster? cluster, Action<HybridTime> observe, Func<NodeId, IReadOnlyList<Record>, Task<bool>>? keep = null,
         SyncTurns? turns = null)

@@ -9,8 +9,8 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>The store behind the routes: writes go through its pump in the order of their clock readings, reads see what is committed.</summary>
-/// <remarks>Closes what it is given when it is disposed: first the pump, which commits what waits, then the store.</remarks>
+/// <summary>The store behind the routes. Writes are group-committed in clock order; reads see committed data.</summary>
+/// <remarks>Disposal closes the group-commit writer, which commits pending writes, and then the store.</remarks>
 public sealed class AssertionService : IDisposable
 {
     private readonly Lock _gate = new(); // held while the clock is read, which may wait for the disk
@@ -25,12 +25,10 @@ public sealed class AssertionService : IDisposable
     private int _inFlight;
     private long _othersThroughMs = long.MaxValue; // nobody compares: there are none
 
-    /// <summary>Starts the pump.</summary>
-    /// <param name="store">Opened; nobody else writes to it.</param>
-    /// <param name="self">This node.</param>
-    /// <param name="clock">A reading later than all before, also over restarts.</param>
-    /// <param name="time">The wall clock.</param>
-    /// <param name="diskFailed">Told of a failing disk; must end the process.</param>
+    /// <summary>Starts the group-commit writer, which must be the only writer of the open
+    /// <paramref name="store"/>.</summary>
+    /// <remarks><paramref name="clock"/> must be strictly increasing, even across restarts; <paramref name="time"/> is
+    /// the wall clock. <paramref name="diskFailed"/> is called on a disk failure and must end the process.</remarks>
     public AssertionService(AssertionStore store, NodeId self, Func<HybridTime> clock, TimeProvider time, Action<IOException> diskFailed)
     {
         ArgumentNullException.ThrowIfNull(clock);
@@ -47,7 +45,7 @@ public sealed class AssertionService : IDisposable
     /// <summary>The cluster's <see cref="FeatureLevel"/>.</summary>
     internal Func<int> Level { get; init; } = static () => FeatureLevel.Newest;
 
-    /// <summary>While it does, a reading of the clock would not return.</summary>
+    /// <summary>Whether the disk is hung, in which case reading the clock would block.</summary>
     internal Func<bool> DiskHangs { get; init; } = static () => false;
 
     /// <summary>Why the cluster cannot have models; null if it can.</summary>
@@ -55,7 +53,7 @@ public sealed class AssertionService : IDisposable
         ProblemCodes.FeatureLevel, "",
         $"models need feature level {FeatureLevel.Models}: run 'trefoil cluster upgrade'");
 
-    /// <summary>The models that apply. One that this node brought into a cluster of a lower level does not.</summary>
+    /// <summary>The models in effect. One that this node brought into a lower-level cluster is ignored.</summary>
     internal ModelCatalog Models => _store.Models is { All.Count: > 0 } models && ModelProblem is null
         ? models
         : ModelCatalog.Empty;
@@ -64,23 +62,23 @@ public sealed class AssertionService : IDisposable
 
     public TimeProvider Time => _time;
 
-    /// <summary>What nodes compare: the machine's clock, even while <see cref="Time"/> ignores a jump of it.</summary>
+    /// <summary>The machine's clock, which nodes compare, even while <see cref="Time"/> ignores a jump in it.</summary>
     internal TimeProvider WallClock { get; init; }
 
     public AssertionPump Pump => _pump;
 
     public StoreCounts Counts => _store.Counts;
 
-    /// <summary>The records of this node's ranges as trees.</summary>
+    /// <summary>The Merkle trees over the records of this node's ranges.</summary>
     public RangeTrees Ranges => _store.Ranges;
 
-    /// <summary>What this node answers to whoever compares records with it.</summary>
+    /// <summary>Serves anti-entropy requests.</summary>
     public SyncAnswers Answers => _store.Answers;
 
     /// <summary>Newest arrival that readers see.</summary>
     public ulong LastArrival => _store.LastArrival;
 
-    /// <summary>The newest acceptance that every reader made from now on sees, and all of this node before it.</summary>
+    /// <summary>The newest acceptance that all new readers see, along with all earlier ones of this node.</summary>
     public HybridTime Visible
     {
         get
@@ -92,14 +90,14 @@ public sealed class AssertionService : IDisposable
         }
     }
 
-    /// <summary>What was known up to this instant, ms since 1970, is final: here and on the other owners nothing is accepted any more that is older.</summary>
+    /// <summary>History through this time (Unix ms) is final: no owner will accept anything older.</summary>
     public long StableThroughMs => Math.Min(AcceptedThroughMs, OthersThroughMs);
 
-    /// <summary>Up to when all that other owners accepted is here too. Whoever compares with them says so.</summary>
+    /// <summary>The time through which this node has all that other owners accepted. Set by repair.</summary>
     public long OthersThroughMs { get => Interlocked.Read(ref _othersThroughMs); set => Interlocked.Exchange(ref _othersThroughMs, value); }
 
-    /// <summary>All that this node accepted up to this instant is visible: nothing that waits for the disk is older.</summary>
-    /// <remarks>On an idle node that takes a reading of the clock, which keeps all later ones behind it: the wall clock alone may be set back.</remarks>
+    /// <summary>All that this node accepted through this time is visible: no pending write is older.</summary>
+    /// <remarks>An idle node takes a timestamp, so later ones stay higher even if the wall clock goes back.</remarks>
     public long AcceptedThroughMs
     {
         get
@@ -116,15 +114,15 @@ public sealed class AssertionService : IDisposable
         }
     }
 
-    /// <summary>The committed state, for one thread; dispose it.</summary>
-    /// <param name="only">Which subjects its lists and counts show; null: all.</param>
+    /// <summary>Opens a single-threaded reader of the committed state; dispose it. <paramref name="only"/> filters the
+    /// subjects in its lists and counts, unless it is null.</summary>
     public AssertionReader Read(SubjectRule? only = null) => _store.Read(only);
 
-    /// <summary>Completes after the next commit that changes something, and when the service stops. Take it, then look, then wait for it.</summary>
+    /// <summary>Completes after the next commit that changes data, or on stop. Get it, then read, then await.</summary>
     public Task Arrived => Volatile.Read(ref _arrived).Task;
 
-    /// <summary>Has records made with readings of the clock, stores them together, and completes when they are durable and visible.</summary>
-    /// <param name="make">Called at once; readings are in the order in which the pump gets the records.</param>
+    /// <summary>Stores new records together, and completes when they are durable and visible.</summary>
+    /// <param name="make">Called at once. Its timestamps follow the order in which the writer gets the records.</param>
     public async Task<(PostResult Result, HybridTime At)> WriteAsync(Action<Func<HybridTime>, List<Record>> make)
     {
         ArgumentNullException.ThrowIfNull(make);
@@ -159,7 +157,7 @@ public sealed class AssertionService : IDisposable
         }
     }
 
-    /// <summary>Answers for this node what a comparison of records asks of either side.</summary>
+    /// <summary>Serves an anti-entropy request for this node, whichever side started the repair.</summary>
     public async Task<SyncAnswer> AnswerAsync(SyncRequest request)
     {
         if (request is not SyncRequest.StoreRecords store)
@@ -173,7 +171,7 @@ public sealed class AssertionService : IDisposable
             : new SyncAnswer.Refused("This node's write queue is full, or it is stopping.");
     }
 
-    /// <summary>Commits what waits and closes the store.</summary>
+    /// <summary>Commits pending writes and closes the store.</summary>
     public void Dispose()
     {
         _pump.Dispose();

@@ -3,7 +3,7 @@ using Trefoil.Assertions.Model;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>Every <c>code</c> that a problem can have, with its status and title. Published names: they stay.</summary>
+/// <summary>Every problem <c>code</c>, with its status and title. The names are public and must not change.</summary>
 public static class ProblemCodes
 {
     public const string UnknownRoute = "unknown_route";
@@ -82,7 +82,6 @@ public static class ProblemCodes
         .. Own,
     ];
 
-    /// <summary>Status and title of a code.</summary>
     internal static (int Status, string Title) Of(string code)
     {
         foreach (var known in All)

@@ -6,26 +6,25 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
-/// <summary>What a record came to.</summary>
+/// <summary>The effect of storing a record.</summary>
 public enum RecordOutcome
 {
-    /// <summary>The first of its key.</summary>
+    /// <summary>It is the first record with its key.</summary>
     Created,
 
-    /// <summary>It changed what was known under its key.</summary>
+    /// <summary>It changed what was stored under its key.</summary>
     Changed,
 
-    /// <summary>It adds nothing: known already, or older than what is.</summary>
+    /// <summary>It is a duplicate, or older than what is stored.</summary>
     Unchanged,
 }
 
-/// <summary>All records of this node: logged and synced before they are acknowledged, merged, indexed, recovered.</summary>
-/// <remarks>
-/// A synchronous core with one owner: <see cref="Stage"/> any number of records, then <see cref="Commit"/>, which makes them durable with one write and one
-/// sync and then visible; only after that may any of them be acknowledged. An arrival is the LSN of its record, so a replay gives every record
-/// the arrival it had. <see cref="Read"/> may be called on any thread. After an exception of the disk nothing can be staged: the process
-/// ends, and recovers what was acknowledged from the log.
-/// </remarks>
+/// <summary>Merges, indexes and recovers this node's records, and syncs them to the WAL before they are
+/// acknowledged.</summary>
+/// <remarks>A synchronous core with one owner. <see cref="Stage"/> any number of records, then <see cref="Commit"/>
+/// makes them durable, with one write and one sync, and then visible. Only then may they be acknowledged. A record's
+/// arrival number is its LSN, so replay preserves it. <see cref="Read"/> may be called on any thread. After a disk
+/// exception nothing can be staged: the process exits and recovers acknowledged records from the WAL.</remarks>
 public sealed class AssertionStore : IDisposable
 {
     private const byte RecordFormat = 1; // first byte of a record of the log
@@ -48,23 +47,20 @@ public sealed class AssertionStore : IDisposable
     /// <summary>Newest arrival that readers see, which is durable; 0 if there is none.</summary>
     public ulong LastArrival => _ordered.AppliedLsn;
 
-    /// <summary>How much is stored, as of the last commit; any thread may ask.</summary>
+    /// <summary>The stored counts as of the last commit. Thread-safe.</summary>
     public StoreCounts Counts => _staged.Counts;
 
-    /// <summary>The records of this node's ranges as trees, which commits keep up; any thread.</summary>
+    /// <summary>The Merkle trees over this node's ranges, updated by each commit. Thread-safe.</summary>
     public RangeTrees Ranges => _staged.Ranges;
 
-    /// <summary>What this node answers to whoever compares records with it; any thread.</summary>
+    /// <summary>Serves anti-entropy requests. Thread-safe.</summary>
     public SyncAnswers Answers { get; }
 
     /// <summary>The learned models, as of the last commit; any thread.</summary>
     internal ModelCatalog Models => _staged.Models;
 
-    /// <summary>Opens what a log and an ordered store hold: the store is brought up to the log. On success both are this object's.</summary>
-    /// <param name="disk">Where the log is.</param>
-    /// <param name="directory">Of the log, as in <c>wal/assertions</c>.</param>
-    /// <param name="ordered">As it came back from its disk.</param>
-    /// <param name="options">Limits.</param>
+    /// <summary>Opens the WAL in <paramref name="directory"/>, such as <c>wal/assertions</c>, and replays it into the
+    /// sorted store as recovered from disk. On success, the new instance owns both.</summary>
     public static StoreOpenResult Open(IDisk disk, string directory, IOrderedStore ordered, AssertionStoreOptions options)
     {
         ArgumentNullException.ThrowIfNull(ordered);
@@ -109,7 +105,8 @@ public sealed class AssertionStore : IDisposable
         }
     }
 
-    /// <summary>Merges a record in and puts it on its way to the log. It must have been checked (<see cref="RecordRules"/>), and must not change any more.</summary>
+    /// <summary>Merges a record and queues it for the WAL. It must be validated (<see cref="RecordRules"/>) and must
+    /// not change afterwards.</summary>
     public RecordOutcome Stage(Record record)
     {
         ArgumentNullException.ThrowIfNull(record);
@@ -134,7 +131,7 @@ public sealed class AssertionStore : IDisposable
         return outcome;
     }
 
-    /// <summary>Makes everything staged durable, then visible. On return all of it, and whatever was found unchanged, may be acknowledged.</summary>
+    /// <summary>Makes staged records durable, then visible. All may then be acknowledged, unchanged ones too.</summary>
     public void Commit()
     {
         ThrowIfFailed();
@@ -154,11 +151,11 @@ public sealed class AssertionStore : IDisposable
         _failed = false;
     }
 
-    /// <summary>The store as of the last commit, for one thread. Dispose it.</summary>
-    /// <param name="only">Which subjects its lists and counts show; null: all.</param>
+    /// <summary>Opens a single-threaded reader as of the last commit; dispose it. <paramref name="only"/> filters the
+    /// subjects in its lists and counts, unless it is null.</summary>
     public AssertionReader Read(SubjectRule? only = null) => new(_ordered, only);
 
-    /// <summary>Flushes the ordered store and deletes what of the log is behind it. Waits for the disk.</summary>
+    /// <summary>Flushes the sorted store and deletes the part of the WAL that it covers. Blocks on the disk.</summary>
     public void Flush()
     {
         ThrowIfFailed();
@@ -168,14 +165,14 @@ public sealed class AssertionStore : IDisposable
         _failed = false;
     }
 
-    /// <summary>Closes log and ordered store as they are: what was not committed is lost, as by a crash.</summary>
+    /// <summary>Closes the WAL and the sorted store. Uncommitted records are lost, as in a crash.</summary>
     public void Dispose()
     {
         _wal.Dispose();
         _ordered.Dispose();
     }
 
-    /// <summary>A clean end: nothing is left to replay, and damage to any of the log would be told from a torn tail.</summary>
+    /// <summary>Closes cleanly: nothing is left to replay, and WAL damage cannot be taken for a torn tail.</summary>
     public void Close()
     {
         Commit();
@@ -184,7 +181,7 @@ public sealed class AssertionStore : IDisposable
         Dispose();
     }
 
-    /// <summary>Reads a record of the log; null if it is none.</summary>
+    /// <summary>Decodes a WAL record; null if it is invalid.</summary>
     internal static Record? Decode(ReadOnlySpan<byte> bytes)
     {
         var record = bytes.IsEmpty || bytes[0] != RecordFormat ? null : RecordCodec.TryRead(bytes[1..].ToArray());
@@ -204,7 +201,7 @@ public sealed class AssertionStore : IDisposable
 
         if (_ordered.FlushedLsn is var flushed && flushed != _flushed)
         {
-            // Flushes come in turn, so the bytes are those since the last one that was seen.
+            // Flushes are sequential, so the byte count restarts at each one observed.
             (_flushed, _unflushed) = (flushed, 0);
             _wal.DropBefore(flushed + 1);
         }

@@ -6,8 +6,9 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
-/// <summary>The next batch for the ordered store: records merged with what is there, and the indexes that follow from them.</summary>
-/// <remarks>What is staged counts for what is staged later, and is in no reader's sight. The same records in the same order make the same batch, so a replay does.</remarks>
+/// <summary>The next batch for the sorted store: records merged with stored ones, and their index entries.</summary>
+/// <remarks>Staged records affect later staging but are invisible to readers. The same records in the same order give
+/// the same batch, so replay is deterministic.</remarks>
 internal sealed class StagedRecords(IOrderedStore store)
 {
     private readonly RecordLookup _stored = new(store);
@@ -24,20 +25,20 @@ internal sealed class StagedRecords(IOrderedStore store)
     private long _total;
     private long _redactions;
 
-    /// <summary>How much the store holds, without what is staged; any thread may ask.</summary>
+    /// <summary>The stored counts, excluding staged records. Thread-safe.</summary>
     public StoreCounts Counts => Volatile.Read(ref _counts);
 
-    /// <summary>The records of this node's ranges, kept up with every batch.</summary>
+    /// <summary>The Merkle trees over this node's ranges, updated with every batch.</summary>
     public RangeTrees Ranges { get; } = new(store);
 
-    /// <summary>The models, without what is staged; any thread may ask.</summary>
+    /// <summary>The models, excluding staged records. Thread-safe.</summary>
     public ModelCatalog Models => _models;
 
     public bool IsEmpty => _batch.Count == 0;
 
     public int Bytes => _batch.Bytes;
 
-    /// <summary>Starts from what the store holds; returns the format it is in, which must be <see cref="StoreCounts.Format"/>.</summary>
+    /// <summary>Loads the store and returns its format, which must be <see cref="StoreCounts.Format"/>.</summary>
     public byte Load()
     {
         _value.Clear();
@@ -57,11 +58,11 @@ internal sealed class StagedRecords(IOrderedStore store)
         return format;
     }
 
-    /// <summary>Merges a record with what is known and stages what changes, as the arrival of this number.</summary>
+    /// <summary>Merges a record with the known state and stages the changes under this arrival number.</summary>
     public RecordOutcome Add(Record record, ulong arrival) =>
         record is Record.Claim claim ? AddClaim(claim, arrival) : AddAct(record, arrival);
 
-    /// <summary>Applies everything staged, which goes up to this LSN of the log, in one atomic write.</summary>
+    /// <summary>Applies everything staged, up to this LSN, in one atomic write.</summary>
     public void Apply(ulong lsn)
     {
         if (IsEmpty)
@@ -126,7 +127,7 @@ internal sealed class StagedRecords(IOrderedStore store)
         return Arrive(merged, known.Arrival, arrival);
     }
 
-    /// <summary>The first act on an assertion is noted with its claim, and a redaction takes the claim's body. Returns where all its records belong.</summary>
+    /// <summary>Marks a claim on its first act; a redaction drops its body. Returns where its records belong.</summary>
     private ClaimHome Accompany(Record act)
     {
         var redacts = act is Record.Redaction;
@@ -197,7 +198,7 @@ internal sealed class StagedRecords(IOrderedStore store)
         _claims[id] = now;
     }
 
-    /// <summary>Counts and links of a claim that has a body; and its place, if it is there no more.</summary>
+    /// <summary>Updates the counts and links of a claim with a body, and deletes its position on removal.</summary>
     private void Index(Record.Claim? claim, bool present)
     {
         if (claim is null || claim.Body.IsEmpty)

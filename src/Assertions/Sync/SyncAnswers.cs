@@ -4,7 +4,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Sync;
 
-/// <summary>Answers what a <see cref="SyncSession"/> asks, of this node or of a peer: the same. Any thread.</summary>
+/// <summary>Serves the requests of a local or remote <see cref="SyncSession"/> alike. Thread-safe.</summary>
 public sealed class SyncAnswers
 {
     private readonly IOrderedStore _store;
@@ -12,7 +12,8 @@ public sealed class SyncAnswers
 
     internal SyncAnswers(IOrderedStore store, RangeTrees ranges) => (_store, _ranges) = (store, ranges);
 
-    /// <summary>Answers at once, from what is committed. <see cref="SyncRequest.StoreRecords"/> goes the way of all writes: <see cref="ReceivedRecords"/>.</summary>
+    /// <summary>Replies immediately from committed data. <see cref="SyncRequest.StoreRecords"/> takes the normal write
+    /// path instead: see <see cref="ReceivedRecords"/>.</summary>
     public SyncAnswer Answer(SyncRequest request) => request switch
     {
         { Problem: { } problem } => new SyncAnswer.Refused(problem),
@@ -70,7 +71,7 @@ public sealed class SyncAnswers
                 (leaf, listed) = (wanted.Leaf, leaves.List(wanted.Leaf));
             }
 
-            // One that changed since it was listed has another digest: the next pass finds it.
+            // A record that changed since it was listed has a different digest. The next pass finds it.
             var at = listed.FindIndex(record => record.Digest == wanted.Digest);
             if (at >= 0 && leaves.Read(listed[at].Key) is { } record)
             {

@@ -116,7 +116,7 @@ internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBa
         + "standalone cluster, which 'trefoil start' without --sharded makes. It can become sharded once its other "
         + "databases are empty.");
 
-    /// <summary>The digest that all shards' catalogs have, however many there are. If they differ, another one.</summary>
+    /// <summary>The digest shared by all shards' catalogs, whatever their number; another if they differ.</summary>
     private static ModelDigest Common(ModelDigest[] catalogs) => catalogs.Distinct()
         .Select((digest, index) => digest with { Hash = digest.Hash + (uint)index })
         .Aggregate(default(ModelDigest), KeyTally.Sum);
@@ -133,7 +133,6 @@ internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBa
     private Task<bool> IsStandaloneAsync(CancellationToken cancellation) =>
         link.RetryAsync(topology => Task.FromResult(topology.IsStandalone()), cancellation);
 
-    /// <summary>Writes these parts and the catalog.</summary>
     private Task<PartExport[]> ExportAsync(ISnapshotWriter snapshot, SlotRange[] parts, CancellationToken cancellation)
     {
         var silent = new ConcurrentDictionary<NodeId, bool>();
@@ -151,7 +150,7 @@ internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBa
             cancellation);
     }
 
-    /// <summary>Gives <paramref name="fill"/> a sender, and another one if a slot was left half written.</summary>
+    /// <summary>Runs <paramref name="fill"/> with a sender, and retries if a slot was left half written.</summary>
     private async Task<ModelDigest> SendAsync(
         IRestoreSource source, NodeId? shard, Func<SlotSender, Task> fill, CancellationToken cancellation)
     {

@@ -6,7 +6,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>The command's end of <see cref="KeyCallNames"/>.</summary>
+/// <summary>The client side of <see cref="KeyCallNames"/>.</summary>
 internal static class KeyMessages
 {
     public static ByteWriter Request(int capacity = 256)
@@ -16,7 +16,7 @@ internal static class KeyMessages
         return request;
     }
 
-    /// <summary>The answer without its version.</summary>
+    /// <summary>Returns the reply without its version.</summary>
     public static async Task<ReadOnlyMemory<byte>> AskAsync(
         this IClusterLink link, NodeRecord node, string call, ByteWriter request, CancellationToken cancellation)
     {

@@ -7,9 +7,9 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>Counts and hashes the keys in the records of slot copies, however these are ordered and cut.</summary>
-/// <remarks>The entries of the catalog are hashed, but are not counted as keys.</remarks>
-/// <param name="horizonMs">The digest leaves out what expires before; null to count only.</param>
+/// <summary>Counts and hashes the keys in slot-copy records, regardless of how these are ordered and split.</summary>
+/// <remarks>Catalog entries are hashed but not counted as keys.</remarks>
+/// <param name="horizonMs">The digest omits keys that expire before this time; null to count only.</param>
 internal sealed class KeyTally(long? horizonMs)
 {
     private readonly ByteWriter _key = new();

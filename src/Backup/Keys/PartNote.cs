@@ -6,21 +6,17 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>A run of a part's records.</summary>
-/// <param name="Records">How many.</param>
-/// <param name="Section">Whose slots they are; null if the copy broke off, and they count for nothing.</param>
-/// <param name="IsServed">
-/// They are what clients saw: the owner's keys, or those that were moved on to an importer. Other runs are only the
-/// starting point for a shard's archived changes.
-/// </param>
+/// <summary>A run of consecutive records in a part.</summary>
+/// <param name="Records">The number of records.</param>
+/// <param name="Section">The slots that they belong to; null if the copy was interrupted and they are ignored.</param>
+/// <param name="IsServed">Whether clients saw this data: the owner's keys, or those already moved to an importer. Other
+/// runs are only the base for a shard's archived changes.</param>
 internal sealed record PartRun(long Records, SlotSection? Section, bool IsServed);
 
-/// <summary>The format of a part, which has 256 slots, the catalog, or one further database.</summary>
-/// <remarks>
-/// A record is a version (1) and a WAL record of a plain <c>SlotCopy</c>. The note is a
-/// version (1) and for each run: the number of records (varint), a kind (0 broken off, 1 other, 2 served) and, unless
-/// it broke off, a <see cref="SlotSection"/>.
-/// </remarks>
+/// <summary>The format of a part, which holds 256 slots, the catalog, or one additional database.</summary>
+/// <remarks>A record is a version (1) and a WAL record of a plain <c>SlotCopy</c>. The note is a version (1) and for
+/// each run: the number of records (varint), a kind (0 interrupted, 1 other, 2 served) and, unless interrupted, a
+/// <see cref="SlotSection"/>.</remarks>
 internal static class PartNote
 {
     public const byte Version = 1;

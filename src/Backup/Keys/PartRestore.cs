@@ -7,14 +7,12 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>Takes the next record of a table. Its bytes are valid until the task ends.</summary>
+/// <summary>Receives the next record of a table. The bytes are valid until the task completes.</summary>
 internal delegate ValueTask RecordTaker(int table, ReadOnlyMemory<byte> record);
 
-/// <summary>Makes the tables of one part as they were at the restore point, and passes on their records.</summary>
-/// <remarks>
-/// A slot without changes passes through. Any other is built in memory, one at a time, where nothing expires: the
-/// log says when a key did.
-/// </remarks>
+/// <summary>Rebuilds the tables of one part as of the restore point, and emits their records.</summary>
+/// <remarks>An unchanged slot passes through. Others are built in memory, one at a time, with expiry disabled: the log
+/// records when each key expired.</remarks>
 internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, RecordTaker take)
 {
     private const int SpillBytes = 4 << 20;
@@ -22,7 +20,7 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, Recor
     private readonly Lazy<Keyspace> _keys = new(() => new Keyspace());
     private readonly Lazy<Keyspace> _imported = new(() => new Keyspace());
 
-    /// <summary>The keys of a further database go to their hash slots: it is database 0 of a sharded cluster.</summary>
+    /// <summary>Spreads an additional database's keys over their hash slots, as a sharded database 0.</summary>
     public bool Spreads { get; init; }
 
     public async Task RunAsync(PlannedPart part, CancellationToken cancellation)

@@ -7,17 +7,15 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>One shard's share of a slot: its copy in the backup, and its changes between two places.</summary>
+/// <summary>One shard's share of a slot: its copy in the backup, and its changes between two positions.</summary>
 internal readonly record struct SlotSource(int Shard, PartRun? Run, long From = 0, long To = long.MaxValue);
 
-/// <summary>A part's tables, and what the backup has of them: nothing if it is from a cluster without them.</summary>
+/// <summary>A part's tables and their backup data, which is absent if the source cluster lacked them.</summary>
 internal sealed record PlannedPart(SnapshotPart? Stored, SlotRange Tables, List<PartRun> Runs);
 
-/// <summary>Says which records make each slot at the restore point.</summary>
-/// <remarks>
-/// Each shard's log is replayed on that shard's own copy, so a migration's records need no special meaning. A slot is
-/// then what its newest owner had, and the keys that <c>MIGRATE</c> had moved on from there.
-/// </remarks>
+/// <summary>Determines which records make up each slot at the restore point.</summary>
+/// <remarks>Each shard's log is replayed on that shard's own copy, so migration records need no special handling. A
+/// slot then consists of its newest owner's keys and those that <c>MIGRATE</c> had moved from there.</remarks>
 internal sealed class RestorePlan(IRestoreSource source) : IDisposable
 {
     private const int SpillBytes = 16 << 20;
@@ -25,14 +23,14 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
     private readonly Dictionary<NodeId, ShardHistory> _shards = [];
     private long _order;
 
-    /// <summary>The parts that hold keys: those of the slots, and then those of the further databases.</summary>
+    /// <summary>The parts that hold keys: the slots first, then the additional databases.</summary>
     public List<PlannedPart> Parts { get; } = [];
 
     public PlannedPart Catalog { get; private set; } = null!;
 
     public SlotSpill Changes { get; } = new(Path.Combine(source.Scratch, "key-changes"), SpillBytes);
 
-    /// <summary>By table. Of two sources with the same key, the first counts.</summary>
+    /// <summary>Indexed by table. If two sources have the same key, the first wins.</summary>
     public SlotSource[][] Sources { get; } = new SlotSource[Tables.Count][];
 
     public async Task ReadAsync(CancellationToken cancellation)
@@ -87,7 +85,7 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
         return new PlannedPart(part, tables, runs);
     }
 
-    /// <summary>Those of all shards that own slots, in the order of their first slots.</summary>
+    /// <summary>The catalogs of all shards that own slots, ordered by first slot.</summary>
     private SlotSource[] Catalogs() =>
     [
         .. Sources.Take(HashSlot.Count).SelectMany(sources => sources.Take(1)).Select(owner => owner.Shard).Distinct()

@@ -15,7 +15,7 @@ internal struct ShardSlot
     /// <summary>The newest topology in which the shard is known to own the slot; 0 if there is none.</summary>
     public ulong OwnedVersion { get; set; }
 
-    /// <summary>Records before this place among the changes were flushed.</summary>
+    /// <summary>Changes before this position were flushed.</summary>
     public long From { get; set; }
 
     /// <summary>The records that make the slot as it was when the shard lost it, before it deleted the keys.</summary>
@@ -26,19 +26,19 @@ internal struct ShardSlot
         || epoch > section.Epoch || (epoch == section.Epoch && lsn > section.Positions[slot - section.First]);
 }
 
-/// <summary>Follows one shard from the backup to the restore point, and sorts the records that it needs by slot.</summary>
+/// <summary>Replays one shard's history from backup to restore point, grouping the needed records by slot.</summary>
 internal sealed class ShardHistory(int number)
 {
     private bool _isPast;
 
-    /// <summary>The end of the log that the backup itself has. The archive has the same records again.</summary>
+    /// <summary>The end of the log within the backup itself. The archive repeats those records.</summary>
     private LogPosition _backupEnd;
 
     public int Number => number;
 
     public ShardSlot[] Slots { get; } = new ShardSlot[Tables.Count];
 
-    /// <summary>A time around the restore point in which the archive does not say what the shard held.</summary>
+    /// <summary>An interval around the restore point for which the archive lacks the shard's state.</summary>
     public (long FromMs, long ToMs)? Unknown { get; private set; }
 
     public void Start(PartRun run)
@@ -54,11 +54,9 @@ internal sealed class ShardHistory(int number)
         }
     }
 
-    /// <summary>Takes the rest of a <see cref="ChangeRecord"/>, after its shard.</summary>
-    /// <param name="reader">The record.</param>
-    /// <param name="untilMs">The restore point; null for the backup's own log, which is taken whole.</param>
-    /// <param name="spill">Takes the WAL records.</param>
-    /// <param name="order">Counts the WAL records of all shards.</param>
+    /// <summary>Processes the rest of a <see cref="ChangeRecord"/>, after its shard field, and spills its WAL records.
+    /// <paramref name="untilMs"/> is the restore point, or null for the backup's own log, which is applied in full.
+    /// <paramref name="order"/> counts the WAL records of all shards.</summary>
     public void Follow(ref ByteReader reader, long? untilMs, SlotSpill spill, ref long order)
     {
         var (epoch, lsn, timeMs) = (reader.Varint(), reader.Varint(), 0L);
@@ -124,7 +122,7 @@ internal sealed class ShardHistory(int number)
     {
         if (EpochRecord.TryRead(record, out _, out var begun))
         {
-            // Epoch 0 only marks a copy as unlike all others.
+            // Epoch 0 only marks a copy as different from all others.
             epoch = begun == 0 ? epoch : begun;
             return;
         }

@@ -4,11 +4,11 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>A WAL record, the number of its shard, and its place among all changes (0: it is from the backup).</summary>
+/// <summary>A WAL record, its shard number, and its position among all changes (0 if from the backup).</summary>
 internal readonly record struct SpilledRecord(int Shard, long Order, ReadOnlyMemory<byte> Bytes);
 
-/// <summary>Sorts records by slot, in memory while they are few and then in a file.</summary>
-/// <remarks>One thread adds; afterwards any may read.</remarks>
+/// <summary>Groups records by slot, in memory at first and then in a file.</summary>
+/// <remarks>One thread adds; afterwards any thread may read.</remarks>
 internal sealed class SlotSpill(string path, int memoryBytes) : IDisposable
 {
     private readonly ByteWriter?[] _buffers = new ByteWriter?[Tables.Count];
@@ -33,7 +33,7 @@ internal sealed class SlotSpill(string path, int memoryBytes) : IDisposable
         }
     }
 
-    /// <summary>In the order in which they were added.</summary>
+    /// <summary>Returns a slot's records in insertion order.</summary>
     public IEnumerable<SpilledRecord> Read(int slot)
     {
         foreach (var block in (_extents[slot] ?? []).Select(Load).Append(_buffers[slot]?.WrittenMemory ?? default))

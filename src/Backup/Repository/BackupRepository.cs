@@ -3,10 +3,8 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Repository;
 
-/// <summary>Reads and writes the checked objects of a store, and waits out its outages. Thread-safe.</summary>
-/// <param name="store">Stays the caller's to dispose.</param>
-/// <param name="time">The clock.</param>
-/// <param name="say">Gets a sentence for each event that the user should know of, one at a time.</param>
+/// <summary>Reads and writes verified objects in a store, and retries during outages. Thread-safe. The caller disposes
+/// <paramref name="store"/>. <paramref name="say"/> receives messages for the user, one at a time.</summary>
 internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Action<string>? say = null)
 {
     /// <summary>How many objects are read or deleted at once.</summary>
@@ -44,7 +42,7 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
     public Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         RetryAsync(() => store.CreateAsync(name, content, cancellation), cancellation);
 
-    /// <summary>False if the name has other content. An attempt whose answer was lost may have stored this one.</summary>
+    /// <summary>False if the name has different content. An attempt with a lost reply may have stored ours.</summary>
     public async Task<bool> ClaimAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         await CreateAsync(name, content, cancellation)
         || (await RetryAsync(() => store.ReadAsync(name, cancellation), cancellation) is { } found
@@ -71,7 +69,7 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
             .Select(stored => Layout.IdOf(stored.Name)).OfType<string>().Order(StringComparer.Ordinal),
     ];
 
-    /// <summary>As <see cref="BackupIdsAsync"/>, but refuses a repository without backups or without this one.</summary>
+    /// <summary>As <see cref="BackupIdsAsync"/>, but fails if there are no backups or this one is missing.</summary>
     public async Task<List<string>> RequireBackupsAsync(string? id, CancellationToken cancellation)
     {
         var ids = await BackupIdsAsync(cancellation);
@@ -163,7 +161,7 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
             }
             catch (BackupFailure failure) when (failure.IsTransient)
             {
-                // Not transient any more, or a model would take it for a node's failure and start again.
+                // Reported as permanent, or a data model would mistake it for a node failure and start over.
                 if (time.GetElapsedTime(began) >= (_hasAnswered ? Patience : FirstPatience))
                 {
                     throw new BackupFailure(failure.Message, failure);

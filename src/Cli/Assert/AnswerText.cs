@@ -5,13 +5,12 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>Answers of lenses as text. Pure.</summary>
+/// <summary>Formats lens results as text. Pure.</summary>
 internal static class AnswerText
 {
-    /// <summary>The columns of <see cref="Rows"/>.</summary>
     public static readonly string[] Head = ["SUBJECT", "PREDICATE", "VALUE", "CONFIDENCE", "TIER", "CLAIMS", "CONFLICT", "NOTE", "ID"];
 
-    /// <summary>A row per answer, and below it one per group of equal values, tier or claim if the lens shows those.</summary>
+    /// <summary>One row per result, then one per value group, tier or claim if the lens returns those.</summary>
     public static IEnumerable<string[]> Rows(JsonElement answer)
     {
         var rows = Below(answer).ToList();
@@ -35,7 +34,7 @@ internal static class AnswerText
         }
     }
 
-    /// <summary>One claim and what stands about it.</summary>
+    /// <summary>Formats one claim and its status.</summary>
     public static string Claim(JsonElement claim)
     {
         var made = claim.Member("assertion");
@@ -59,21 +58,19 @@ internal static class AnswerText
         return text.ToString();
     }
 
-    /// <summary>Milliseconds since 1970 as a date and time of the world; what is none as it is.</summary>
+    /// <summary>Formats Unix milliseconds as a UTC timestamp. Other input is returned unchanged.</summary>
     public static string Date(string ms) =>
         long.TryParse(ms, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number is > -62_135_596_800_000 and < 253_402_300_800_000
             ? DateTimeOffset.FromUnixTimeMilliseconds(number).ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture)
             : ms;
 
-    /// <summary>A share from 0 to 1 as a percentage; empty if it is none.</summary>
+    /// <summary>Formats a fraction from 0 to 1 as a percentage; empty for invalid input.</summary>
     public static string Percent(string share) =>
         decimal.TryParse(share, CultureInfo.InvariantCulture, out var part) && Math.Abs(part) <= 1
             ? string.Create(CultureInfo.InvariantCulture, $"{100 * part:0.0} %")
             : "";
 
-    /// <summary>
-    /// What an answer comes to: its estimate if it averages numbers, else its winner's value, else null.
-    /// </summary>
+    /// <summary>A result's value: its estimate if it averages numbers, else its winner's value, else null.</summary>
     public static string? Result(JsonElement answer, JsonElement winner) =>
         answer.Said("estimate") is { Length: > 0 } estimate ? Screen.Safe(estimate)
         : winner.Member("assertion") is { ValueKind: JsonValueKind.Object } made ? Screen.Value(made.Member("object"))

@@ -7,7 +7,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>Asks a node's HTTP API. What it refuses, and that it cannot be reached, are failures with a text for people.</summary>
+/// <summary>A client for a node's HTTP API. Refusals and connection errors become readable failures.</summary>
 internal sealed class AssertClient : IDisposable
 {
     private static readonly RetrySchedule WhenBusy =
@@ -25,10 +25,10 @@ internal sealed class AssertClient : IDisposable
 
     public TimeProvider Time { get; }
 
-    /// <summary>How long a node may take for one answer.</summary>
+    /// <summary>The timeout for one request.</summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The query of a URL, without parameters that are null.</summary>
+    /// <summary>Builds a query string, omitting null parameters.</summary>
     public static string Query(IEnumerable<(string Name, string? Value)> parameters)
     {
         var given = parameters.Where(p => p.Value is not null).Select(p => $"{p.Name}={Uri.EscapeDataString(p.Value!)}").ToList();
@@ -37,7 +37,7 @@ internal sealed class AssertClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Asks for a JSON object.</summary>
+    /// <summary>Sends a request whose response is a JSON object.</summary>
     public async Task<(JsonElement Answer, CliFailure? Failure)> AskAsync(string target, byte[]? body, CancellationToken cancellation)
     {
         var (bytes, failure) = await SendAsync(target, body, "application/json", cancellation);
@@ -46,7 +46,7 @@ internal sealed class AssertClient : IDisposable
             : (default, Strange("something that is not a JSON object"));
     }
 
-    /// <summary>Posts <paramref name="body"/>, or gets if it is null; returns the body of the answer.</summary>
+    /// <summary>Sends a POST with <paramref name="body"/>, or a GET if it is null; returns the response body.</summary>
     public async Task<(byte[] Answer, CliFailure? Failure)> SendAsync(string target, byte[]? body, string type, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
@@ -81,7 +81,8 @@ internal sealed class AssertClient : IDisposable
         }
     }
 
-    /// <summary>Opens the feed of arrivals after <paramref name="since"/>; the caller disposes the response. A failure may pass if the node is away, or has no room.</summary>
+    /// <summary>Opens the feed of arrivals after <paramref name="since"/>; the caller disposes the response.
+    /// <c>MayPass</c> marks a transient failure: the node is unreachable or at capacity.</summary>
     public async Task<(HttpResponseMessage? Feed, CliFailure? Failure, bool MayPass)> OpenFeedAsync(ulong since, string? prefix, CancellationToken cancellation)
     {
         var target = "/v1/feed" + Query([("since", $"{since}"), ("prefix", prefix)]);
@@ -108,7 +109,6 @@ internal sealed class AssertClient : IDisposable
         }
     }
 
-    /// <summary>The number of the newest arrival.</summary>
     public async Task<(ulong Arrival, CliFailure? Failure)> LastArrivalAsync(CancellationToken cancellation)
     {
         var (answer, failure) = await AskAsync("/v1/cluster/status", null, cancellation);
@@ -117,11 +117,11 @@ internal sealed class AssertClient : IDisposable
             : (0, Strange("a status without lastArrival"));
     }
 
-    /// <summary>The failure of an answer that no node would give.</summary>
+    /// <summary>The failure for a response that no Trefoil node would send.</summary>
     public CliFailure Strange(string what) =>
         CliFailure.Failed($"{Shown} answered {what}: is it the api_port of a trefoil node?");
 
-    /// <summary>True if nobody is there any more. That a host which is switched off took no connection in time comes as a cancellation.</summary>
+    /// <summary>Whether this is a connection failure. A connect timeout surfaces as a cancellation.</summary>
     private static bool IsOfTheConnection(Exception error) =>
         error is HttpRequestException or IOException or OperationCanceledException { InnerException: TimeoutException };
 

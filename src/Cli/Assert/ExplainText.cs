@@ -5,7 +5,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>Why a lens answered as it did: each choice, what made the difference, and between which claims. Pure.</summary>
+/// <summary>Explains a lens result: each choice, what decided it, and between which claims. Pure.</summary>
 internal static class ExplainText
 {
     public static string Of(JsonElement answer)

@@ -6,10 +6,8 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>One event of a feed.</summary>
-/// <param name="Arrival">Its number on the node; 0 for the sign that nothing has arrived for a while.</param>
-/// <param name="Kind">claim, vote, retraction and so on.</param>
-/// <param name="Data">The record.</param>
+/// <summary>One event of a feed. <paramref name="Arrival"/> is its number on the node, or 0 for an idle heartbeat.
+/// <paramref name="Kind"/> is claim, vote, retraction and so on, and <paramref name="Data"/> is the record.</summary>
 internal sealed record FeedEvent(ulong Arrival, string Kind, JsonElement Data)
 {
     public static readonly FeedEvent Idle = new(0, "", default);
@@ -39,7 +37,7 @@ internal static class FeedReader
                     data = value;
                     break;
                 case [""] when ulong.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var arrival) && data.Length > 0:
-                    // An event that was cut off has no empty line behind it: it is read again after reconnecting.
+                    // A truncated event has no empty line after it, and is read again after reconnecting.
                     yield return new FeedEvent(arrival, kind, Members.Parse(Encoding.UTF8.GetBytes(data)));
                     (id, kind, data) = ("", "", "");
                     break;

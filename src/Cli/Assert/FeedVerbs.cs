@@ -3,16 +3,16 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>export and watch: what arrived, and what arrives.</summary>
+/// <summary>The export and watch verbs, which print past and new arrivals.</summary>
 internal static class FeedVerbs
 {
-    /// <summary>Between two attempts to open the feed again.</summary>
+    /// <summary>The delay between attempts to reopen the feed.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
-    /// <summary>A node says something every 15 seconds: one that is silent for longer is gone.</summary>
+    /// <summary>A node sends something every 15 seconds, so a longer silence means that it is gone.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(45);
 
-    /// <summary>Prints every claim of the node as it was made, in the order of arrival: a file that import reads.</summary>
+    /// <summary>Prints all of the node's claims as submitted, in arrival order, in a format import reads.</summary>
     public static async Task<CliFailure?> ExportAsync(
         AssertClient client, string? prefix, bool withRetracted, bool asTable, TextWriter output, TextWriter error,
         CancellationToken cancellation)
@@ -23,8 +23,8 @@ internal static class FeedVerbs
             return failure;
         }
 
-        // Claims come before what happened to them, so they are read twice rather than all kept in memory.
-        // What happened to a claim does not name its subject: that tells only of all what is not exported.
+        // Claims precede the acts on them, so the feed is read twice instead of being held in memory. Acts do not name
+        // their subject, so those that are not exported can be counted only if there is no prefix.
         var (retracted, others, claims, left) = (new HashSet<string>(StringComparer.Ordinal), 0L, 0L, 0L);
         var rows = new List<string[]>();
         failure = await UpToAsync(client, prefix, last, record =>
@@ -71,7 +71,7 @@ internal static class FeedVerbs
         return failure;
     }
 
-    /// <summary>Prints a line per arrival, and goes on where it stopped when the connection is lost.</summary>
+    /// <summary>Prints one line per arrival, and resumes from its position after a lost connection.</summary>
     public static async Task<CliFailure?> WatchAsync(
         AssertClient client, string? prefix, ulong? since, long limit, bool json, TextWriter output, TextWriter error, CancellationToken cancellation)
     {
@@ -89,7 +89,7 @@ internal static class FeedVerbs
             (wasOpen, isSaid) = (wasOpen || end.WasOpen, isSaid && !end.WasOpen);
             failure = end.Failure;
 
-            // What has never been there is an answer: the wrong node, or one that is down. What was there comes back.
+            // Retry only if the feed was open before. Otherwise the node is the wrong one or down, which is an error.
             if (failure is not null && end.MayPass && wasOpen)
             {
                 await (isSaid ? Task.CompletedTask : error.WriteLineAsync($"{failure.Message} Reconnecting from position {after} every {Pause.TotalSeconds:0} s."));
@@ -101,7 +101,6 @@ internal static class FeedVerbs
         return failure;
     }
 
-    /// <summary>An arrival in a line.</summary>
     public static string Line(FeedEvent record)
     {
         var (data, made) = (record.Data, record.Data.Member("assertion"));
@@ -123,8 +122,8 @@ internal static class FeedVerbs
             return null;
         }
 
-        // Filtered here, not by the node, which would be silent about a last arrival that does not match. When nothing comes any more, the last
-        // one has been redacted.
+        // Filtered here, since the node would not send a last arrival that does not match. If the feed goes idle first,
+        // the last arrival has been redacted.
         var end = await FollowAsync(client, null, 0, async record =>
         {
             if (IsUnder(record, prefix))
@@ -144,7 +143,7 @@ internal static class FeedVerbs
             || (subject.StartsWith(prefix, StringComparison.Ordinal) && (prefix[^1] == '/' || subject[prefix.Length] == '/'));
     }
 
-    /// <summary>Takes events, and signs that nothing comes, until one of the two wants no more, or the feed ends.</summary>
+    /// <summary>Handles events and idle heartbeats until either callback returns false or the feed ends.</summary>
     private static async Task<FeedEnd> FollowAsync(
         AssertClient client, string? prefix, ulong after, Func<FeedEvent, Task<bool>> take, Func<bool> idle, CancellationToken cancellation)
     {
@@ -186,9 +185,8 @@ internal static class FeedVerbs
         FeedEnd Lost(string why) => new(CliFailure.Unreachable(why), MayPass: true, wasOpen);
     }
 
-    /// <summary>How a feed ended.</summary>
-    /// <param name="Failure">Why; null if it was not wanted any longer.</param>
-    /// <param name="MayPass">True if it may be open again later.</param>
-    /// <param name="WasOpen">True if it was open, whether or not something came.</param>
+    /// <summary>How a feed ended. <paramref name="Failure"/> is null if the reader stopped it.
+    /// <paramref name="MayPass"/> means that reopening may succeed, and <paramref name="WasOpen"/> that it was open,
+    /// even if no event arrived.</summary>
     private sealed record FeedEnd(CliFailure? Failure, bool MayPass, bool WasOpen);
 }

@@ -8,14 +8,14 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>Posts lines in batches and keeps count.</summary>
-/// <remarks>A batch is on disk when it is answered. What was posted before is known and not stored twice, so an import that broke off is run again.</remarks>
+/// <summary>Posts lines in batches and counts the results.</summary>
+/// <remarks>An acknowledged batch is on disk. Duplicates are ignored, so an interrupted import can be rerun.</remarks>
 internal sealed class ImportRun(AssertClient client, InputReport report)
 {
-    /// <summary>Lines of a batch: a node takes 10 000.</summary>
+    /// <summary>Lines per batch. A node accepts 10 000.</summary>
     public const int BatchLines = 2000;
 
-    /// <summary>Bytes of a batch, not counting its last line: a node takes 16 MiB.</summary>
+    /// <summary>Bytes per batch, excluding its last line. A node accepts 16 MiB.</summary>
     public const int BatchBytes = 4 << 20;
 
     private readonly List<long> _numbers = [];
@@ -23,17 +23,17 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
     private readonly SimilarNames _names = new(report);
     private long _bytes;
 
-    /// <summary>Signs the claims; null: they are sent as they are.</summary>
+    /// <summary>Signs the claims; if null, they are sent unchanged.</summary>
     public SigningKey? Key { get; init; }
 
-    /// <summary>Gets the valid claims in place of the node; null sends them.</summary>
+    /// <summary>If set, receives the valid claims instead of the node.</summary>
     public TextWriter? DryRun { get; init; }
 
     public long Created { get; private set; }
 
     public long Known { get; private set; }
 
-    /// <summary>Known already, and retracted: posting it again does not bring it back.</summary>
+    /// <summary>Claims that were already stored and retracted. Posting them again does not restore them.</summary>
     public long Retracted { get; private set; }
 
     public override string ToString() => DryRun is not null ? $"{Created} to store, {report.Refused} refused"
@@ -55,7 +55,7 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
         }
         catch (IOException)
         {
-            // So that everything before the line in the message is stored.
+            // Send first, so that everything before the line named in the message is stored.
             if (await SendAsync(cancellation) is { } failure)
             {
                 return failure;

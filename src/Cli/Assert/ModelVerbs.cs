@@ -6,7 +6,7 @@ namespace Trefoil.Cli.Assert;
 /// <summary>learn, models and forget.</summary>
 internal sealed class ModelVerbs(AssertClient client, bool json, TextWriter output)
 {
-    /// <summary>A little longer than a node takes before it gives up.</summary>
+    /// <summary>Slightly longer than the node's own timeout.</summary>
     private static readonly TimeSpan LearningPatience = TimeSpan.FromMinutes(6);
 
     private static readonly string[] AgentHead = ["AGENT", "ACCURACY", "PRECISION", "CLAIMS"];

@@ -19,7 +19,7 @@ internal static class PutVerb
         return null;
     }
 
-    /// <summary>Reads one claim from a stream; null, and the problem, if that fails.</summary>
+    /// <summary>Reads one claim from a stream. On failure, returns null and the reason.</summary>
     public static (byte[]? Json, string Problem) Read(Stream stream)
     {
         try

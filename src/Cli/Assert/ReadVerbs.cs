@@ -7,7 +7,6 @@ namespace Trefoil.Cli.Assert;
 /// <summary>get, query and explain.</summary>
 internal static class ReadVerbs
 {
-    /// <summary>Answers asked for at once.</summary>
     private const int PageSize = 100;
 
     public static async Task<CliFailure?> GetAsync(AssertClient client, string id, bool json, TextWriter output, CancellationToken cancellation)

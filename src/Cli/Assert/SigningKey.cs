@@ -64,8 +64,8 @@ internal sealed class SigningKey
     /// <summary>The signature in hex.</summary>
     public string Sign(byte[] message) => Convert.ToHexStringLower(Ed25519.Sign(_seed, message));
 
-    /// <summary>Signs a claim in JSON, as its agent if it names none.</summary>
-    /// <returns>The claim unchanged if it is invalid or names another agent: the node decides on those.</returns>
+    /// <summary>Signs a JSON claim, and sets this key as its agent if it has none.</summary>
+    /// <returns>The claim unchanged if it is invalid or names another agent; the node handles those cases.</returns>
     public byte[] SignClaim(byte[] json)
     {
         if (AssertionJson.TryRead(json, out var posted) is not null

@@ -3,10 +3,9 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Backup;
 
-/// <summary>What a verb prints at its end, in both forms, and why it failed if it did.</summary>
-/// <param name="Text">Whole lines, safe for a terminal.</param>
-/// <param name="Fields">Writes the fields of its JSON object; null if it prints nothing.</param>
-/// <param name="Failure">Null for success.</param>
+/// <summary>The final output of a verb. <paramref name="Text"/> is whole lines, safe for a terminal.
+/// <paramref name="Fields"/> writes the JSON fields, or is null if nothing is printed. <paramref name="Failure"/> is
+/// null on success.</summary>
 internal sealed record BackupOutcome(string Text, Action<Utf8JsonWriter>? Fields, CliFailure? Failure = null)
 {
     public static BackupOutcome Of(CliFailure failure) => new("", null, failure);

@@ -5,7 +5,7 @@ using Trefoil.Cli.Progress;
 
 namespace Trefoil.Cli.Backup;
 
-/// <summary>The steps of a backup, restore or verification, which follow each other.</summary>
+/// <summary>Shows the sequential steps of a backup, restore or verification.</summary>
 internal sealed class BackupProgress(ProgressDisplay display)
 {
     private readonly Dictionary<string, ProgressStep> _steps = [];

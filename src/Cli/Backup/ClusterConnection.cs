@@ -15,7 +15,7 @@ internal sealed class ClusterConnection : IDisposable
 {
     public const string TopologyPath = "/v1/backup/cluster/topology";
 
-    /// <summary>For one call, which moves a few MiB. A silent node is then given up for another.</summary>
+    /// <summary>The timeout for one call, which moves a few MiB. After it, another node is tried.</summary>
     private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(45);
 
     private readonly AssertClient _probe;

@@ -12,8 +12,8 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Backup;
 
-/// <summary>Restores into temporary local nodes, and removes them however that ends.</summary>
-/// <remarks>They hold real data, so their directory and their ports are closed to other users of the machine.</remarks>
+/// <summary>Restores into temporary local nodes, and always removes them afterwards.</summary>
+/// <remarks>They hold real data, so their directory and ports are closed to other users of the machine.</remarks>
 internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider time)
 {
     private const string Prefix = "trefoil-drill-";
@@ -22,7 +22,7 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
 
     private ServerAccess Access => new(new() { Password = () => _password });
 
-    /// <summary>Works in a new directory below <paramref name="parent"/>, or below the system's temporary one.</summary>
+    /// <summary>Runs in a new directory under <paramref name="parent"/>, or under the temporary directory.</summary>
     public async Task<BackupOutcome> RunAsync(string? parent, RestoreOptions options, CancellationToken cancellation)
     {
         await session.Repository.RequireBackupsAsync(options.BackupId, cancellation);
@@ -81,7 +81,7 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
                 ("requirepass", TomlText.Quote(_password)), ("secret", TomlText.Quote(_password)),
                 ("replication_mode", TomlText.Quote("quorum")),
 
-                // A backup does not say which limits its nodes had.
+                // A backup does not record the limits that its nodes had.
                 ("max_series_per_database", "0"), ("max_values_per_tag", "0"), ("max_fields_per_measurement", "30000"),
             ]);
         }
@@ -98,7 +98,7 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
                 return BackupOutcome.Of(failure);
             }
 
-            // The disaster is assumed to happen when the restore looks at what the repository has.
+            // The disaster is assumed to happen when the restore reads the repository's contents.
             var disasterMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             var result = await RestoreRun.RunAsync(session.Repository, connection.Cluster, options, cancellation);
             return RunOutcomes.OfDrill(
@@ -110,7 +110,7 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
             var logs = cluster.Nodes.Where(node => node.RunningPid is null)
                 .Select(node => $"\nNode {node.Index} has stopped. The end of its log:\n{node.LogTail()}");
 
-            // Without the advice to resume the restore.
+            // Drop the advice to resume the restore.
             var cause = failure.InnerException as BackupFailure ?? failure;
             throw new BackupFailure($"the drill failed, and its nodes are removed: {cause.Message}{string.Concat(logs)}");
         }
@@ -126,7 +126,7 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
 
     private static Uri ApiOf(NodeDirectory node) => new UriBuilder("http", LocalCluster.Host, node.Ports.Api).Uri;
 
-    /// <summary>Null once every node is ready and all data has its copies, so that nothing moves during the restore.</summary>
+    /// <summary>Null once all nodes are ready and fully replicated, so that no data moves during the restore.</summary>
     private async Task<CliFailure?> MissingAsync(LocalCluster cluster, CancellationToken cancellation)
     {
         var copies = Math.Min(nodes, PlacementSettings.Copies);

@@ -7,7 +7,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Bench;
 
-/// <summary><c>trefoil bench</c>: its options, and the question before it writes claims.</summary>
+/// <summary><c>trefoil bench</c>: its options, and the confirmation prompt before it writes claims.</summary>
 internal sealed class BenchCommand(TimeProvider time, Terminal terminal)
 {
     private const string Keys = "keys", Assertions = "assertions", TimeSeries = "timeseries";
@@ -69,7 +69,7 @@ internal sealed class BenchCommand(TimeProvider time, Terminal terminal)
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
         await output.WriteAsync(parsed.WantsJson() ? report.Json(isInterrupted) : report.Table());
 
-        // A model that nobody named may be switched off, or closed to this user.
+        // A model that was not requested by name may be disabled, or closed to this user.
         var fatal = isNamed || report.Rows.Count == 0 ? report.Skipped.Take(1).ToList() : [];
         foreach (var line in report.Skipped.Except(fatal).Select(skip => $"Skipped {skip.Model}: {skip.Reason.Message}")
             .Concat(report.LeftBehind))

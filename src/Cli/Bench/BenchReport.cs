@@ -22,7 +22,7 @@ internal sealed class BenchReport(BenchPlan plan)
     /// <summary>Models that did not run, with the reason.</summary>
     public List<(string Model, CliFailure Reason)> Skipped { get; } = [];
 
-    /// <summary>Sentences about data that was not deleted.</summary>
+    /// <summary>Messages about data that was not deleted.</summary>
     public List<string> LeftBehind { get; } = [];
 
     public string Table() => Rows.Count == 0 ? "" : TextTable.Format(

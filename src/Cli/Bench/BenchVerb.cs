@@ -3,11 +3,8 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Bench;
 
-/// <summary>Runs the models one after another: prepare, measure, clean up.</summary>
-/// <param name="plan">The load.</param>
-/// <param name="error">For notes and progress.</param>
-/// <param name="showsProgress">Whether stderr is a terminal.</param>
-/// <param name="time">The clock.</param>
+/// <summary>Runs the models one after another: prepare, measure, clean up. Notes and progress go to
+/// <paramref name="error"/>. <paramref name="showsProgress"/> is true if stderr is a terminal.</summary>
 internal sealed class BenchVerb(BenchPlan plan, TextWriter error, bool showsProgress, TimeProvider time)
 {
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(250);

@@ -9,7 +9,7 @@ internal sealed class HttpTargets(ServerAccess access, Uri? given, TimeProvider 
 {
     private static readonly TimeSpan OtherNodes = TimeSpan.FromSeconds(5);
 
-    /// <summary>The named node must pass <paramref name="probe"/>; the others are left out if they do not.</summary>
+    /// <summary>The named node must pass <paramref name="probe"/>; other nodes that fail it are skipped.</summary>
     public async Task<CliFailure?> ConnectAsync<T>(
         HttpPort port, List<T> clients, Func<Uri, T> create, Func<T, CancellationToken, Task<CliFailure?>> probe,
         CancellationToken cancellation)

@@ -17,7 +17,6 @@ internal interface IWorkload : IAsyncDisposable
     /// <returns>Null, or what went wrong.</returns>
     Task<string?> RequestAsync(int client, long number, bool isRead, CancellationToken cancellation);
 
-    /// <summary>Deletes what the run wrote.</summary>
-    /// <returns>Null, or a sentence about what stays.</returns>
+    /// <summary>Deletes what the run wrote. Returns null, or a message about what remains.</summary>
     Task<string?> CleanUpAsync(CancellationToken cancellation);
 }

@@ -72,7 +72,7 @@ internal sealed class KeyWorkload(BenchPlan plan, ServerAccess access, TimeProvi
         var stays = $"Keys under {_prefix} could not be deleted. They expire within an hour.";
         try
         {
-            // A cancelled SET may still be on its way, so each client's connections are drained first.
+            // A cancelled SET may still be in flight, so each client's connections are drained first.
             await Task.WhenAll(_clients.SelectMany(client => client.Map.Nodes.Append(access.Node).Select(client.OpenTo))
                 .OfType<RespConnection>()
                 .Select(connection => connection.SendAsync(new RespCommand("PING"), cancellation)));

@@ -5,7 +5,7 @@ using Trefoil.Cli.TimeSeries;
 
 namespace Trefoil.Cli.Bench;
 
-/// <summary>Batches of points, and queries of one series' newest points. They expire, in case the run is killed.</summary>
+/// <summary>Point batches, and queries for a series' newest points. Points expire in case the run is killed.</summary>
 internal sealed class PointWorkload(BenchPlan plan, ServerAccess access, HttpTargets targets, TimeProvider time) : IWorkload
 {
     private readonly List<TsClient> _clients = [];

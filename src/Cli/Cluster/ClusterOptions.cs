@@ -6,7 +6,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster;
 
-/// <summary>Options that the subcommands share, and what turns them into a session.</summary>
+/// <summary>The options that the subcommands share, and the code that builds a session from them.</summary>
 internal sealed class ClusterOptions(TimeProvider time, Terminal terminal)
 {
     public delegate Task<CliFailure?> Work(ParseResult parsed, ClusterSession session, CancellationToken cancellation);
@@ -22,14 +22,14 @@ internal sealed class ClusterOptions(TimeProvider time, Terminal terminal)
     public static Argument<HostPort[]> Addresses(string name, string description) =>
         new(name) { Description = description, HelpName = "host:port", CustomParser = result => [.. result.Tokens.Select(token => ConnectionOptions.ParseAddress(result, token.Value))], Arity = ArgumentArity.OneOrMore };
 
-    /// <summary>A subcommand that only looks.</summary>
+    /// <summary>Creates a read-only subcommand.</summary>
     public Command Looking(string name, string description, Func<ClusterSession, CancellationToken, Task<CliFailure?>> work) =>
         Make(name, description, [], (_, session, cancellation) => work(session, cancellation), dryRun: null, hasSeed: true);
 
     public Command Looking(string name, string description, IReadOnlyList<Symbol> own, Work work) =>
         Make(name, description, own, work, dryRun: null, hasSeed: true);
 
-    /// <summary>A subcommand that changes something, or with --dry-run says what it would.</summary>
+    /// <summary>Creates a subcommand that changes the cluster, or with --dry-run prints what it would do.</summary>
     public Command Changing(string name, string description, IReadOnlyList<Symbol> own, Work work, bool hasSeed = true) =>
         Make(name, description, own, work, new Option<bool>("--dry-run") { Description = "Print the plan without changing anything." }, hasSeed);
 

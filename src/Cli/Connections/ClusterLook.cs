@@ -4,10 +4,10 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Connections;
 
-/// <summary>Asks one node who the others are, then all of them, and composes a picture.</summary>
+/// <summary>Gets the member list from one node, queries all members, and builds a cluster view.</summary>
 internal static class ClusterLook
 {
-    /// <summary>A picture; a failure only if <paramref name="seed"/> itself does not answer.</summary>
+    /// <summary>Gets a view. Fails only if <paramref name="seed"/> itself does not reply.</summary>
     public static async Task<(ClusterView? View, CliFailure? Failure)> AtAsync(NodeCalls calls, HostPort seed, CancellationToken cancellation)
     {
         var (first, failure) = await AskAsync(calls, seed, Timeouts.Reply, cancellation);
@@ -40,7 +40,6 @@ internal static class ClusterLook
         return (ClusterView.From(reports, failures), null);
     }
 
-    /// <summary>One node's words.</summary>
     public static Task<(NodeReport? Report, CliFailure? Failure)> AskAsync(
         NodeCalls calls, HostPort node, CancellationToken cancellation) =>
         AskAsync(calls, node, calls.LookPatience, cancellation);

@@ -9,7 +9,7 @@ internal static class CommandWords
 {
     public const string Unbalanced = "a quote is not closed, or is not followed by a space.";
 
-    /// <summary>Splits by the quoting rules of redis-cli, which are those of inline commands; null for bad quotes.</summary>
+    /// <summary>Splits by the quoting rules of redis-cli and inline commands; null for invalid quoting.</summary>
     public static RespCommand? Split(ReadOnlySpan<byte> line)
     {
         var parser = new CommandParser();
@@ -19,7 +19,7 @@ internal static class CommandWords
                 .Select(word => new ReadOnlyMemory<byte>(parser.Line, word.Start, word.Length))]);
     }
 
-    /// <summary>A word in lower case; empty if there are fewer.</summary>
+    /// <summary>The word at an index, in lower case; empty if the index is out of range.</summary>
     public static string Word(this RespCommand command, int index) =>
         index < command.Arguments.Count ? Encoding.UTF8.GetString(command.Arguments[index].Span).ToLowerInvariant() : "";
 }

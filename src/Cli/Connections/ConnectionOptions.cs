@@ -30,10 +30,8 @@ internal sealed class ConnectionOptions
     private readonly Option<string> _passwordFile = Text(
         "--password-file", "FILE", $"Your password or token. Default: ${Variable}, or ${RedisVariable}.");
 
-    /// <summary>Adds the options to <paramref name="command"/>, and runs <paramref name="work"/> if they are valid.</summary>
-    /// <param name="command">The verb.</param>
-    /// <param name="work">What it does.</param>
-    /// <param name="hasNode">False for a verb whose arguments name all its nodes.</param>
+    /// <summary>Adds the options to <paramref name="command"/>, and runs <paramref name="work"/> if they are valid.
+    /// <paramref name="hasNode"/> is false for a verb whose arguments name all its nodes.</summary>
     public static void Does(
         Command command, Func<ParseResult, ServerAccess, CancellationToken, Task<CliFailure?>> work, bool hasNode = true)
     {

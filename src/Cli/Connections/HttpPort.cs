@@ -13,7 +13,7 @@ internal sealed record HttpPort(string Setting, string Field, string DefaultUrl)
 
     public static HttpPort LineProtocol { get; } = new("line_protocol_port", "line-port", "http://127.0.0.1:8086");
 
-    /// <summary>As <see cref="ConnectionOptions.Does"/>, with <c>--url</c>; the work also gets the port's URL.</summary>
+    /// <summary>As <see cref="ConnectionOptions.Does"/>, but adds <c>--url</c> and passes on the port's URL.</summary>
     public void Does(
         Command command, TimeProvider time,
         Func<ParseResult, ServerAccess, Uri, CancellationToken, Task<CliFailure?>> work)

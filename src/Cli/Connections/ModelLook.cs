@@ -6,10 +6,10 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Cli.Connections;
 
-/// <summary>Asks for what CLUSTER NODES does not show: who owns claims and points, and the state of the stores.</summary>
+/// <summary>Fetches what CLUSTER NODES omits: the owners of claims and points, and the state of the stores.</summary>
 internal static class ModelLook
 {
-    /// <summary>Completes a picture. A static cluster has no ranges, so its picture stays as it is.</summary>
+    /// <summary>Completes a view. A static cluster has no ranges, so its view is unchanged.</summary>
     public static async Task<(ClusterView? View, CliFailure? Failure)> CompleteAsync(
         NodeCalls calls, ClusterView view, CancellationToken cancellation)
     {
@@ -35,7 +35,7 @@ internal static class ModelLook
         return (view with { Topology = topology, Members = members }, null);
     }
 
-    /// <summary>The cluster file in force on a node; null if it has none, is too old to say, or the user is no admin.</summary>
+    /// <summary>A node's active cluster file; null if it has none, it is too old, or the user is no admin.</summary>
     public static async Task<ClusterFile?> FileAsync(NodeCalls calls, HostPort node, CancellationToken cancellation) =>
         await calls.LookAsync(node, cancellation, "TREFOIL.TOPOLOGY", "FILE")
             is { IsError: false, Items: [{ Text: { } text }, { Text: { } self }, { Text: { } states }] }

@@ -6,9 +6,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Connections;
 
-/// <summary>One connection to each node that is spoken to. Never throws for what a network does: that is an error reply.</summary>
-/// <param name="time">For deadlines.</param>
-/// <param name="access">TLS and credentials.</param>
+/// <summary>Keeps one connection per node. Network failures become error replies, never exceptions.</summary>
 internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsyncDisposable
 {
     /// <summary>A change waits for a majority, perhaps through an election, before it is answered.</summary>
@@ -16,10 +14,10 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
 
     private static readonly RetrySchedule Insists = RetrySchedule.Times(3);
 
-    /// <summary>In a hurry, all questions together get the first, and a late one still gets the second.</summary>
+    /// <summary>In hurried mode: the time budget for all queries, and the minimum timeout for a late one.</summary>
     private static readonly TimeSpan HurriedTotal = TimeSpan.FromSeconds(3), HurriedLeast = TimeSpan.FromSeconds(1);
 
-    /// <summary>Begins the error reply of a node that was never asked.</summary>
+    /// <summary>The error code for a command that was never sent.</summary>
     public const string UnreachableCode = "UNREACHABLE";
 
     private const string LostCode = "CONNECTIONLOST";
@@ -30,19 +28,19 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
 
     public TimeProvider Time => time;
 
-    /// <summary>How long the reply to a question that is asked now may take.</summary>
+    /// <summary>The timeout for a query that is sent now.</summary>
     public TimeSpan LookPatience => _hurriedAt is not { } began ? Timeouts.Reply
         : HurriedTotal - time.GetElapsedTime(began) is var left && left > HurriedLeast ? left
         : HurriedLeast;
 
-    /// <summary>For verbs that only report: they name a node that hangs, and do not wait for it.</summary>
+    /// <summary>Shortens timeouts for read-only verbs, which report a hung node instead of waiting for it.</summary>
     public void Hurry() => _hurriedAt = time.GetTimestamp();
 
     /// <summary>Sends a change; an error reply if it was refused or not answered in time.</summary>
     public Task<RespReply> ChangeAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
         SendAsync(node, ToChange, command, cancellation);
 
-    /// <summary>Sends a change that is safe to repeat, and repeats it if the node ran out of time to commit it.</summary>
+    /// <summary>Sends an idempotent change, and retries if the node timed out committing it.</summary>
     public async Task<RespReply> InsistAsync(HostPort node, string[] command, CancellationToken cancellation)
     {
         var reply = await ChangeAsync(node, cancellation, command);
@@ -61,11 +59,10 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
             error == Refusals.OutcomeUnknown || error.Contains("with this node in time", StringComparison.Ordinal);
     }
 
-    /// <summary>Sends a question.</summary>
     public Task<RespReply> LookAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
         LookAsync(node, LookPatience, command, cancellation);
 
-    /// <summary>Sends a question. It changes nothing, so a lost reply only means that the node is unreachable.</summary>
+    /// <summary>Sends a read-only query, so a lost reply only means that the node is unreachable.</summary>
     public async Task<RespReply> LookAsync(
         HostPort node, TimeSpan patience, string[] command, CancellationToken cancellation)
     {
@@ -75,7 +72,7 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
             : reply;
     }
 
-    /// <summary>What an error reply to <paramref name="command"/> is to the caller of this program; null if it is none.</summary>
+    /// <summary>Converts an error reply to a CLI failure; null for any other reply.</summary>
     public static CliFailure? FailureOf(RespReply reply, HostPort node, params IEnumerable<string> command)
     {
         if (!reply.IsError)
@@ -95,14 +92,13 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
                 : CliFailure.Failed($"{node} refused {string.Join(' ', command)}: {text}");
     }
 
-    /// <summary>True for an error that says so; not for a reply that never came, nor for a change that nobody confirmed in time.</summary>
+    /// <summary>True for a definite refusal; false for a lost reply or a change not confirmed in time.</summary>
     public static bool SurelyDidNothing(RespReply reply) =>
         reply.IsError && !reply.Text!.StartsWith(LostCode, StringComparison.Ordinal) && !IsOpen(reply.Text);
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _connections.DisposeAsync();
 
-    /// <summary>Every error after which a change can yet take effect has these words.</summary>
+    /// <summary>Every error after which a change can still take effect contains these words.</summary>
     private static bool IsOpen(string error) => error.Contains(" may still ", StringComparison.Ordinal);
 
     private async Task<RespReply> SendAsync(HostPort node, TimeSpan patience, string[] command, CancellationToken cancellation)
@@ -120,7 +116,7 @@ internal sealed class NodeCalls(TimeProvider time, ServerAccess access) : IAsync
 
             var reply = await connection.SendAsync(new RespCommand(command), either.Token);
 
-            // The client library's own codes name the node again.
+            // The client library's errors repeat the node's address, so remove it.
             return reply.IsError && (reply.Text!.StartsWith(UnreachableCode, StringComparison.Ordinal) || reply.Text.StartsWith(LostCode, StringComparison.Ordinal))
                 ? RespReply.Error(reply.Text.Replace($" {node}: ", " ", StringComparison.Ordinal))
                 : reply;

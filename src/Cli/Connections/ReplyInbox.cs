@@ -4,7 +4,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Connections;
 
-/// <summary>Everything that one connection receives, in order; null stands for its end.</summary>
+/// <summary>Everything that one connection receives, in order; null marks the end of the connection.</summary>
 internal sealed class ReplyInbox : IReplyReceiver
 {
     private readonly Channel<RespReply?> _replies = Channel.CreateBounded<RespReply?>(1024);
@@ -17,7 +17,7 @@ internal sealed class ReplyInbox : IReplyReceiver
             : reader.TryRead(out var read) ? read
             : RespReply.Error($"ERR the reply cannot be shown: {reader.Failure}");
 
-        // The process has no other connection to hold up, and a slow reader of MONITOR must not fill its memory.
+        // Blocking is safe, as the process has no other connection. A slow MONITOR reader must not fill memory.
         while (!_replies.Writer.TryWrite(parsed) && _replies.Writer.WaitToWriteAsync().AsTask().Result)
         {
         }

@@ -5,7 +5,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Connections;
 
-/// <summary>One connection that moves from node to node and takes its login and settings along.</summary>
+/// <summary>A connection that moves between nodes and keeps its login and settings.</summary>
 internal sealed class RoamingConnection(HostPort seed, ClusterClientOptions options, TimeProvider time) : IAsyncDisposable
 {
     private readonly OrderedDictionary<string, RespCommand> _setup = [];
@@ -14,7 +14,7 @@ internal sealed class RoamingConnection(HostPort seed, ClusterClientOptions opti
     private ReplyInbox _inbox = new();
     private bool _hasConnected;
 
-    /// <summary>Whether to ask each node for the others, which a session needs to survive a failover.</summary>
+    /// <summary>Whether to discover other nodes from each node, which a session needs to survive a failover.</summary>
     public bool LearnsNodes { get; init; }
 
     /// <summary>The node of the current or last connection.</summary>
@@ -28,7 +28,7 @@ internal sealed class RoamingConnection(HostPort seed, ClusterClientOptions opti
     /// <summary>Replaces the connection. After a failure there is none, and <see cref="Node"/> is unchanged.</summary>
     public async Task<CliFailure?> ConnectAsync(HostPort node, CancellationToken cancellation)
     {
-        // Once a node has answered, a dead one must leave time to try the others.
+        // After the first connection, use a shorter timeout so that a dead node leaves time to try others.
         var how = _hasConnected ? options with { ConnectTimeout = options.ConnectTimeout / 3 } : options;
         await CloseAsync();
         (_connection, var why) = await RespConnection.OpenAsync(node, how, time, _inbox = new(), cancellation);
@@ -73,7 +73,7 @@ internal sealed class RoamingConnection(HostPort seed, ClusterClientOptions opti
         return first;
     }
 
-    /// <summary>Notes a successful command if it set something that a new connection needs too.</summary>
+    /// <summary>Records a successful command if it set state that a new connection needs too.</summary>
     public async Task RememberAsync(RespCommand command, CancellationToken cancellation)
     {
         var kind = (command.Word(0), command.Word(1)) switch

@@ -19,7 +19,6 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
 
     private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Plaintext, without credentials.</summary>
     public static ServerAccess Plain { get; } = new(new ClusterClientOptions());
 
     public static HostPort DefaultNode { get; } = new("127.0.0.1", 6379);
@@ -30,7 +29,7 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
     /// <summary>The RESP address to start from.</summary>
     public HostPort Node => NamedNode ?? DefaultNode;
 
-    /// <summary>The failure for a RESP error or a connection error about TLS or rights; null for any other.</summary>
+    /// <summary>The failure for a RESP or connection error about TLS or permissions; null for any other.</summary>
     public static CliFailure? Explain(object server, string error)
     {
         bool Starts(string text) => error.StartsWith(text, StringComparison.Ordinal);
@@ -71,7 +70,7 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
     {
         var dialer = (Options with { UseTls = Options.UseTls || server.Scheme == "https" }).Dialer;
 
-        // A node is reached directly, as everything else that belongs to a cluster: a proxy in the environment is meant for the web.
+        // Connect directly, like all cluster traffic. A proxy in the environment is meant for the web.
         var http = new HttpClient(new SocketsHttpHandler
         {
             ConnectTimeout = ConnectPatience,
@@ -85,7 +84,7 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
         };
         if (Options.Password() is { Length: > 0 } password)
         {
-            // An empty name stands for the default user, or for the owner of a token.
+            // An empty name means the default user, or the owner of a token.
             http.DefaultRequestHeaders.Authorization =
                 new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Options.User}:{password}")));
         }

@@ -3,19 +3,15 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary>One moment of the cluster, as its most up-to-date node tells it.</summary>
-/// <param name="Answering">Per process, in order: whether it answered.</param>
-/// <param name="Ids">Per process, in order: its id, once it was heard.</param>
-/// <param name="Members">Everybody in the topology, by id.</param>
-/// <param name="Leader">Id of the Raft leader; empty if there is none.</param>
-/// <param name="Term">Raft's term.</param>
-/// <param name="Voters">Ids of Raft's voters, sorted.</param>
-/// <param name="StateOk">cluster_state is ok.</param>
+/// <summary>A snapshot of the cluster, according to its most up-to-date node.</summary>
+/// <remarks><c>Answering</c> and <c>Ids</c> have one entry per process, in order; an id is known once the process has
+/// replied. <c>Members</c> is the whole topology, by id. <c>Leader</c> (empty if none), <c>Term</c> and <c>Voters</c>
+/// (sorted ids) describe Raft. <c>StateOk</c> means that cluster_state is ok.</remarks>
 internal sealed record ClusterPicture(
     IReadOnlyList<bool> Answering, IReadOnlyList<string> Ids, IReadOnlyDictionary<string, MemberPicture> Members,
     string Leader, string Term, IReadOnlyList<string> Voters, bool StateOk)
 {
-    /// <summary>Composes a picture; where nobody answers, what <paramref name="before"/> showed is kept.</summary>
+    /// <summary>Builds a snapshot. If no node replies, the state in <paramref name="before"/> is kept.</summary>
     public static ClusterPicture From(IReadOnlyList<NodeView?> views, ClusterPicture? before)
     {
         var ids = views.Select((v, i) => v?.Id ?? before?.Ids[i] ?? "").ToList();
@@ -35,7 +31,7 @@ internal sealed record ClusterPicture(
             [.. best.Voters.Order(StringComparer.Ordinal)], best.StateOk);
     }
 
-    /// <summary>"node 2" for one of the demo's processes, the address for anybody else.</summary>
+    /// <summary>"node 2" for one of the demo's processes, or the address for any other node.</summary>
     public string NameOf(string id)
     {
         var index = Ids.ToList().IndexOf(id);

@@ -4,12 +4,11 @@ using Trefoil.Cli.Local;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary>Asks the nodes again and again and prints what changed.</summary>
+/// <summary>Polls the nodes and prints what changed.</summary>
 internal static class ClusterWatch
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Runs until cancelled.</summary>
     public static async Task FollowAsync(LocalCluster cluster, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
         ClusterPicture? before = null;

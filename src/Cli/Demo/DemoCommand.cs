@@ -3,7 +3,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary><c>trefoil demo</c>: a cluster to look at, gone when the command ends.</summary>
+/// <summary><c>trefoil demo</c>: a temporary cluster that is removed when the command ends.</summary>
 internal static class DemoCommand
 {
     private const int DefaultNodes = 3;

@@ -6,7 +6,7 @@ using Trefoil.Client;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary>The life of a demo: start, load, show, check or follow, stop.</summary>
+/// <summary>The demo's lifecycle: start, load, show, check or follow, stop.</summary>
 internal static class DemoRun
 {
     public static async Task<CliFailure?> RunAsync(int nodes, bool check, TextWriter output, TimeProvider time, CancellationToken cancellation)

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary>The Redis behaviour that <c>demo --check</c> tests. Each step can be repeated and returns its problem.</summary>
+/// <summary>The Redis checks of <c>demo --check</c>. Each step is repeatable and returns its problem.</summary>
 internal sealed class KeyChecks(
     ClusterClient client, IReadOnlyList<HostPort> nodes, TimeProvider time, CancellationToken cancellation)
 {

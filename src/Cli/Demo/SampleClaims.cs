@@ -4,13 +4,12 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary>Two dozen claims by sources of every class that contradict each other, and one question answered through several lenses.</summary>
+/// <summary>Two dozen conflicting claims from all source classes, and one query through several lenses.</summary>
 internal static class SampleClaims
 {
     /// <summary>A prefix under which no claim has expired, so that a query counts them all.</summary>
     public const string Topic = "drug/";
 
-    /// <summary>What the demo asks about.</summary>
     private const string Subject = "drug/aspirin";
     private const string Predicate = "prevents-first-heart-attack";
 
@@ -18,7 +17,7 @@ internal static class SampleClaims
 
     public static int CountOnTopic => Encoding.UTF8.GetString(Claims()).AsSpan().Count($"\"subject\":\"{Topic}");
 
-    /// <summary>Posts the claims to a node and prints what each lens makes of them.</summary>
+    /// <summary>Posts the claims to a node and prints the result of each lens.</summary>
     public static async Task<CliFailure?> ShowAsync(int apiPort, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
         using var client = new AssertClient(new Uri($"http://127.0.0.1:{apiPort}"), time);

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary>A few hundred keys of every type there is, spread over all slots.</summary>
+/// <summary>A few hundred keys of every type, spread over all slots.</summary>
 internal static class SampleData
 {
     private const int Users = 150;
@@ -29,7 +29,7 @@ internal static class SampleData
 
     private static IEnumerable<string[]> Commands()
     {
-        // A fixed seed: every demo holds the same data, so that what a page about it says stays true.
+        // A fixed seed gives every demo the same data, so the documentation's examples stay true.
         var random = new Prng(2026);
         for (var i = 1; i <= Users; i++)
         {

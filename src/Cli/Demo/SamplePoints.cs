@@ -7,10 +7,9 @@ using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary>An hour of readings of three greenhouses, and their course.</summary>
+/// <summary>An hour of readings from three greenhouses, and their trend.</summary>
 internal static class SamplePoints
 {
-    /// <summary>Where the demo's points are.</summary>
     public const string Database = "demo";
 
     private const int Points = 360;
@@ -19,7 +18,7 @@ internal static class SamplePoints
 
     public static int Count => Points * Houses.Length;
 
-    /// <summary>Writes the readings of the hour before <paramref name="end"/> and prints their course.</summary>
+    /// <summary>Writes the readings for the hour before <paramref name="end"/> and prints their trend.</summary>
     public static async Task<CliFailure?> ShowAsync(
         int port, DateTimeOffset end, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
@@ -55,7 +54,7 @@ internal static class SamplePoints
         return [series.Member("tags").Said("house"), Text(means.Min()), Text(means.Max()), Sparkline.Of(means)];
     }
 
-    /// <summary>From a fixed seed: the same course in every demo, whenever it runs.</summary>
+    /// <summary>Uses a fixed seed, so every demo shows the same trend whenever it runs.</summary>
     private static ReadOnlyMemory<byte> Readings(long now)
     {
         var random = new Prng(2026);

@@ -6,7 +6,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Demo;
 
-/// <summary><c>demo --check</c>: all three data models through every node, before and after losing the primary.</summary>
+/// <summary><c>demo --check</c>: tests all three models on every node, before and after losing the primary.</summary>
 internal sealed class SelfTest(
     LocalCluster cluster, ClusterClient client, TextWriter output, TimeProvider time, CancellationToken cancellation)
 {

@@ -4,7 +4,7 @@ using Trefoil.Security;
 
 namespace Trefoil.Cli.Input;
 
-/// <summary>A file of data or stdin, read as UTF-8. Reading throws an <see cref="IOException"/> that names the cause.</summary>
+/// <summary>A data file or stdin, read as UTF-8. Reads throw an <see cref="IOException"/> with the cause.</summary>
 internal sealed class InputFile(string name, Stream bytes, Encoding? encoding = null) : IDisposable
 {
     public const string NotUtf8 = $"{TextFile.NotUtf8}: pass --encoding windows-1252, or save it as UTF-8";
@@ -29,7 +29,7 @@ internal sealed class InputFile(string name, Stream bytes, Encoding? encoding = 
 
     public Stream Text => Decoded;
 
-    /// <summary>The beginning, from which the format is detected. Ask before reading <see cref="Text"/>.</summary>
+    /// <summary>The first bytes, for format detection. Get this before reading <see cref="Text"/>.</summary>
     public string Head => _head ??= Encoding.UTF8.GetString(Decoded.Peek(HeadBytes));
 
     private PeekStream Decoded => _text ??= TextFile.Decode(_bytes, _isSpooled ? Encoding.UTF8 : encoding, _isSpooled);
@@ -52,7 +52,7 @@ internal sealed class InputFile(string name, Stream bytes, Encoding? encoding = 
         }
     }
 
-    /// <summary>The text from its beginning, for a reader that makes several passes. A pipe is first copied to disk.</summary>
+    /// <summary>Restarts the text, for a reader that makes several passes. A pipe is first copied to disk.</summary>
     public Stream Rewind()
     {
         if (!_bytes.CanSeek)

@@ -7,7 +7,7 @@ using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.Input;
 
-/// <summary>How the cells of a CSV file are spelled. What is null is detected.</summary>
+/// <summary>The format of a CSV file's cells. Settings that are null are auto-detected.</summary>
 internal sealed record CsvSettings
 {
     public char? Delimiter { get; init; }
@@ -23,9 +23,8 @@ internal sealed record CsvSettings
     public string[] Ignored { get; init; } = [];
 }
 
-/// <summary>The options that verbs which load a file of data share.</summary>
-/// <param name="native">The value of <c>--format</c> for what is not CSV.</param>
-/// <param name="precision">The help text of <c>--precision</c>.</param>
+/// <summary>Options shared by the verbs that load a data file. <paramref name="native"/> is the <c>--format</c> value
+/// of the non-CSV format, and <paramref name="precision"/> the help text of <c>--precision</c>.</summary>
 internal sealed partial class InputOptions(string native, string precision)
 {
     private readonly Option<string?> _format = ParsedOption.Of(
@@ -70,10 +69,8 @@ internal sealed partial class InputOptions(string native, string precision)
     public (InputFile? File, CliFailure? Failure) Open(ParseResult parsed, string verb, string path) =>
         InputFile.Open(verb, path, parsed.GetValue(_encoding));
 
-    /// <summary>Whether to read CSV. Options for CSV with a file in the other format are an error.</summary>
-    /// <param name="parsed">The command line.</param>
-    /// <param name="detect">What the content says; null if it does not say.</param>
-    /// <param name="own">The verb's further options for CSV.</param>
+    /// <summary>Whether to read CSV. CSV options, including the verb's <paramref name="own"/>, are an error with the
+    /// other format. <paramref name="detect"/> inspects the content and returns null if it is inconclusive.</summary>
     public bool IsCsv(ParseResult parsed, Func<bool?> detect, IEnumerable<Option> own)
     {
         var given = Csv.Concat(own).FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false });

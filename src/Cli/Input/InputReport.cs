@@ -5,13 +5,13 @@ using Trefoil.Cli.Progress;
 
 namespace Trefoil.Cli.Input;
 
-/// <summary>Shows on stderr the progress through a file, its refused lines and warnings.</summary>
+/// <summary>Reports a file's progress, rejected lines and warnings on stderr.</summary>
 internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider time)
 {
-    /// <summary>Messages kept for JSON output, or to be printed below the bar. Further ones are counted.</summary>
+    /// <summary>Maximum messages kept for JSON output or to print below the bar. The rest are counted.</summary>
     public const int MostKept = 1000;
 
-    /// <summary>Different warnings shown. Further ones are counted.</summary>
+    /// <summary>Maximum distinct warnings shown. The rest are counted.</summary>
     public const int MostWarnings = 20;
 
     private const int ShownChars = 100;
@@ -28,7 +28,7 @@ internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider
     /// <summary>The first <see cref="MostKept"/> refusals.</summary>
     public List<string> Refusals { get; } = [];
 
-    /// <summary>A value in quotes, cut if it is long.</summary>
+    /// <summary>Quotes a value, truncating a long one.</summary>
     public static string Quote(string value) => $"'{(value.Length <= ShownChars ? value : value[..ShownChars] + "...")}'";
 
     /// <summary>Ends the reading of a file that is ambiguous or cannot be read further.</summary>
@@ -64,7 +64,7 @@ internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider
         _step!, _display.HasBars ? file.Position : 0, file.Length,
         _step!.Bar is { } bar ? $"{bar.Percentage:0} % {bar.RemainingTime:hh\\:mm\\:ss}" : "", $"{Say.Bytes(bytes)} written");
 
-    /// <summary>Runs the work, under a progress bar if one can be drawn, and turns a read error into a failure.</summary>
+    /// <summary>Runs the work, with a progress bar if possible. A read error becomes a failure.</summary>
     public async Task<CliFailure?> RunAsync(string label, bool mayDraw, Func<Task<CliFailure?>> work)
     {
         try

@@ -11,7 +11,7 @@ internal sealed class Spool(string directory, int fileBytes = 64 << 20) : IDispo
     private long _writeAt;
     private long _readAt;
 
-    /// <summary>A file that only this user can read, and that is gone when the process ends in any way.</summary>
+    /// <summary>Creates a file that only this user can read and that is deleted however the process ends.</summary>
     public static FileStream CreateFile(string directory)
     {
         var path = Path.Combine(directory, "trefoil-import-" + Path.GetRandomFileName());

@@ -24,7 +24,7 @@ internal sealed class CommandCatalog
 
     public bool IsEmpty => _entries.Count == 0;
 
-    /// <summary>The words that the last word of <paramref name="line"/> may become, in lower case.</summary>
+    /// <summary>Lower-case completions for the last word of <paramref name="line"/>.</summary>
     public IReadOnlyList<string> Complete(string line)
     {
         var typed = string.Join(' ', Words(line + "|"))[..^1];
@@ -36,7 +36,7 @@ internal sealed class CommandCatalog
             .Select(name => name[start..]).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>The arguments that may follow <paramref name="line"/>, with a space before them if it needs one.</summary>
+    /// <summary>The arguments that may follow the line, with a leading space if one is needed.</summary>
     public string Hint(string line)
     {
         var words = CommandWords.Split(System.Text.Encoding.UTF8.GetBytes(line)) is { } command
@@ -48,7 +48,7 @@ internal sealed class CommandCatalog
             return "";
         }
 
-        // Past the first optional argument, positions say nothing: only its keyword shows that one was given.
+        // After the first optional argument, position is ambiguous: only a keyword identifies an argument.
         var known = Math.Min(
             words.Length - named, entry.Arguments.TakeWhile(argument => argument is not ['[', ..]).Count());
         var given = words.Skip(named + known).Select(word => word.ToUpperInvariant()).ToList();

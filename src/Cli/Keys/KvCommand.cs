@@ -48,7 +48,7 @@ internal static class KvCommand
                 : parsed.WantsTable() || terminal.CanDraw ? ReplyFormat.Table
                 : ReplyFormat.Raw;
 
-            // RESP3 tells maps from arrays, which JSON can show.
+            // RESP3 distinguishes maps from arrays, which JSON can show.
             var options = access.Options with
             {
                 Protocol = format == ReplyFormat.Json ? 3 : 2,
@@ -81,8 +81,8 @@ internal static class KvCommand
         return command;
     }
 
-    /// <summary>Only the first word can be a verb: <c>kv get import</c> reads a key. Returns what is to be parsed.</summary>
-    /// <remarks>A verb is moved before the options, so that they are its own and none is silently ignored.</remarks>
+    /// <summary>Returns the arguments to parse. Only the first word can be a verb: <c>kv get import</c> reads a key. A
+    /// verb is moved before the options, so that they bind to it and none is silently ignored.</summary>
     public static IReadOnlyList<string> SettleVerb(Command kv, IReadOnlyList<string> arguments)
     {
         var at = 1;
@@ -106,7 +106,7 @@ internal static class KvCommand
         return arguments;
     }
 
-    /// <summary>Arguments may begin with a dash, but a misspelt --node must not send a command to the wrong node.</summary>
+    /// <summary>Arguments may start with a dash, but a misspelt --node must not misroute a command.</summary>
     private static CliFailure? MistypedOption(ParseResult parsed)
     {
         var known = parsed.CommandResult.Command.Options.Select(option => option.Name).ToList();
@@ -135,7 +135,7 @@ internal static class KvCommand
             : CliFailure.Failed(""));
     }
 
-    /// <summary>Goes on after an error reply, but not after a command that may not have run: the next may rely on it.</summary>
+    /// <summary>Continues after an error reply. Stops if a command may not have run: the next may need it.</summary>
     private static async Task<CliFailure?> LinesAsync(
         KvSession session, ReplyPrinter printer, CancellationToken cancellation)
     {

@@ -6,8 +6,8 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys;
 
-/// <summary>Runs a user's commands on whichever node serves them, and prints the replies.</summary>
-/// <remarks>A command is sent again only after a reply that says that it did not run.</remarks>
+/// <summary>Runs a user's commands on the node that serves them, and prints the replies.</summary>
+/// <remarks>A command is resent only after a reply that shows it did not run.</remarks>
 internal sealed class KvSession(RoamingConnection link, ReplyPrinter printer, TimeProvider time)
 {
     private static readonly RedirectPolicy Policy =
@@ -22,7 +22,7 @@ internal sealed class KvSession(RoamingConnection link, ReplyPrinter printer, Ti
 
     public bool IsInTransaction => _transaction.IsOpen;
 
-    /// <returns>The text of an error reply, which is printed already, or the reason why no reply came.</returns>
+    /// <returns>The text of an error reply (already printed), or the reason that no reply arrived.</returns>
     public async Task<(string? Error, CliFailure? Failure)> RunAsync(RespCommand command, CancellationToken cancellation)
     {
         var isStreaming = false;
@@ -181,7 +181,7 @@ internal sealed class KvSession(RoamingConnection link, ReplyPrinter printer, Ti
         return null;
     }
 
-    /// <summary>A command such as FLUSHALL or SHUTDOWN is meant for the node in the prompt, and goes to no other.</summary>
+    /// <summary>Commands such as FLUSHALL or SHUTDOWN go only to the node shown in the prompt.</summary>
     private async Task<CliFailure?> ReconnectAsync(RespCommand command, bool isRouted, CancellationToken cancellation)
     {
         var before = link.Node;
@@ -224,7 +224,7 @@ internal sealed class KvSession(RoamingConnection link, ReplyPrinter printer, Ti
             $"the connection to {link.Node} was lost before the reply. The command may have run, and was not repeated.");
     }
 
-    /// <summary>No node has this transaction any more, so its other commands must not be sent: they would run at once.</summary>
+    /// <summary>The transaction is lost, so its remaining commands are not sent: they would run at once.</summary>
     private async Task<RespReply> RefuseAsync(RespCommand command, string doom)
     {
         await link.CloseAsync();

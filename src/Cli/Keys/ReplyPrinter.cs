@@ -5,7 +5,6 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys;
 
-/// <summary>How replies are printed.</summary>
 internal enum ReplyFormat
 {
     /// <summary>Typed, numbered and escaped, for people.</summary>
@@ -37,12 +36,12 @@ internal sealed class ReplyPrinter(ReplyFormat format, Stream output, TextWriter
         });
     }
 
-    /// <summary>Text that is fit for a terminal already.</summary>
+    /// <summary>Writes text that is already safe for a terminal.</summary>
     public void Write(string text) => output.Write(Encoding.UTF8.GetBytes(text));
 
     public void Note(string line) => error.WriteLine(Screen.Safe(line));
 
-    /// <summary>A note that only people need.</summary>
+    /// <summary>Prints a note meant only for human readers.</summary>
     public void Hint(string line)
     {
         if (format == ReplyFormat.Table)

@@ -18,15 +18,15 @@ internal sealed class Transaction
     /// <summary>Why the open or next transaction must not run; null if it may.</summary>
     public string? Doom { get; set; }
 
-    /// <summary>The connection is gone, and with it what the node knew.</summary>
-    /// <param name="isRedirect">The queue will be sent again to another node.</param>
+    /// <summary>Records a lost connection, which discards the node's transaction state.</summary>
+    /// <param name="isRedirect">The queue will be resent to another node.</param>
     public void Disconnected(bool isRedirect) => Doom ??=
         _isWatching ? "its WATCH ended with an earlier connection"
         : IsOpen && !isRedirect ? "its connection was lost"
         : _hasError ? "one of its commands was refused"
         : null;
 
-    /// <summary>The last queued SELECT that succeeded, if this is the reply to EXEC. Call it before <see cref="Saw"/>.</summary>
+    /// <summary>For an EXEC reply, the last queued SELECT that succeeded. Call before <see cref="Saw"/>.</summary>
     public RespCommand? SelectRunBy(RespCommand command, RespReply reply) => command.Word(0) != "exec" ? null
         : Queued.Skip(1).Zip(reply.Items ?? []).LastOrDefault(ran => ran.First.Word(0) == "select" && !ran.Second.IsError).First;
 

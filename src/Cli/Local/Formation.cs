@@ -5,10 +5,11 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary>Makes one cluster of lone nodes, in the order of <c>redis-cli --cluster create</c>. What an earlier, interrupted call has done is not done again.</summary>
+/// <summary>Forms a cluster from separate nodes, in the order of <c>redis-cli --cluster create</c>. Skips the steps
+/// that an interrupted call completed.</summary>
 internal static class Formation
 {
-    /// <summary>Each primary claims its share of the slots, then all but the first node are told at once to meet the first.</summary>
+    /// <summary>Assigns each primary its slots, then has all other nodes MEET the first concurrently.</summary>
     public static async Task<CliFailure?> FormAsync(LocalCluster cluster, CancellationToken cancellation)
     {
         var shares = Shares.Even(cluster.Plan.Primaries);
@@ -34,7 +35,7 @@ internal static class Formation
             ?? await cluster.ReadyAsync(Readiness.MissingToForm, cancellation);
     }
 
-    /// <summary>Commits settings of the whole cluster through its first node, and returns when every shard acts by them.</summary>
+    /// <summary>Commits cluster-wide settings via the first node and waits until every shard applies them.</summary>
     public static async Task<CliFailure?> SetAsync(LocalCluster cluster, IReadOnlyList<(string Key, string Value)> settings, CancellationToken cancellation)
     {
         foreach (var (key, value) in settings)
@@ -48,7 +49,7 @@ internal static class Formation
         return settings.Count == 0 ? null : await cluster.ReadyAsync(seen => Readiness.MissingSettings(seen, settings), cancellation);
     }
 
-    /// <summary>Tells each replica its primary, and returns when all of them have its data.</summary>
+    /// <summary>Assigns each replica its primary, and waits until all replicas are in sync.</summary>
     public static async Task<CliFailure?> AttachAsync(LocalCluster cluster, CancellationToken cancellation)
     {
         var plan = cluster.Plan;

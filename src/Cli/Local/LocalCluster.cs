@@ -7,7 +7,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary>Starts, forms, looks at and stops the processes of one local directory.</summary>
+/// <summary>Starts, forms, inspects and stops the processes of one local directory.</summary>
 /// <remarks>Attached nodes stop when this process ends; the others outlive it.</remarks>
 internal sealed class LocalCluster(LocalDirectory directory, bool attached, TimeProvider time)
 {
@@ -30,8 +30,8 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
 
     public static HostPort RespOf(NodeDirectory node) => new(Host, node.Ports.Resp);
 
-    /// <summary>Starts those of <paramref name="nodes"/> that do not run and returns when each answers PING.</summary>
-    /// <remarks>If one fails, or the wait is cancelled, those that this call started are stopped again: nothing is left half up.</remarks>
+    /// <summary>Starts the given nodes that are not running, and waits until each answers PING.</summary>
+    /// <remarks>On failure or cancellation, stops the nodes that this call started.</remarks>
     public async Task<CliFailure?> StartAsync(IReadOnlyList<NodeDirectory> nodes, CancellationToken cancellation)
     {
         var started = new List<NodeDirectory>();
@@ -77,7 +77,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
             await AskAllAsync(cancellation) is var all && all.Views is { } views ? missing(views) : all.Failure;
     }
 
-    /// <summary>Asks every node; the text names the first that does not answer.</summary>
+    /// <summary>Queries every node. The failure names the first one that does not reply.</summary>
     public async Task<(IReadOnlyList<NodeView>? Views, string? Failure)> AskAllAsync(CancellationToken cancellation)
     {
         var answers = await Task.WhenAll(
@@ -88,7 +88,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
             : (null, $"node {silent + 1} ({RespOf(Nodes[silent])}) does not answer: {answers[silent].Failure}");
     }
 
-    /// <summary>SIGTERM, and SIGKILL for who has not stopped by the deadline; returns the nodes that needed it.</summary>
+    /// <summary>Sends SIGTERM, then SIGKILL at the deadline. Returns the nodes that needed SIGKILL.</summary>
     public async Task<IReadOnlyList<NodeDirectory>> StopAsync(IReadOnlyList<NodeDirectory> nodes, CancellationToken cancellation)
     {
         var running = nodes.Where(n => n.RunningPid is { } pid && Signals.Terminate(pid)).ToList();
@@ -96,7 +96,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         return await KillAsync(running, cancellation);
     }
 
-    /// <summary>SIGKILL; returns the nodes that ran until then.</summary>
+    /// <summary>Sends SIGKILL. Returns the nodes that were running.</summary>
     public async Task<IReadOnlyList<NodeDirectory>> KillAsync(IReadOnlyList<NodeDirectory> nodes, CancellationToken cancellation)
     {
         var killed = nodes.Where(n => n.RunningPid is { } pid && Signals.KillNow(pid)).ToList();
@@ -120,7 +120,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         {
             var answered = await PingAsync(node, process, cancellation);
 
-            // Looked at after the PING: another server on this port may have answered for a node that could not bind it.
+            // Checked after the PING: if the node could not bind the port, another server may have replied.
             if (process?.HasExited == true)
             {
                 return new CliFailure(process.ExitCode == ExitCodes.Usage ? ExitCodes.Usage : ExitCodes.Failed,
@@ -158,7 +158,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         }
     }
 
-    /// <summary>A connection that the node answers itself, also in the demo's standalone cluster.</summary>
+    /// <summary>Opens a connection that the node serves itself, even in the demo's standalone cluster.</summary>
     public static async Task<(RespConnection? Connection, string? Failure)> ConnectAsync(
         HostPort node, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
     {
@@ -172,7 +172,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         return opened;
     }
 
-    /// <summary>Sends one command to one node; what it refuses is the failure.</summary>
+    /// <summary>Sends one command to one node. An error reply becomes the failure.</summary>
     public async Task<CliFailure?> TellAsync(NodeDirectory node, CancellationToken cancellation, params string[] command)
     {
         await using var calls = new NodeCalls(time, ServerAccess.Plain);

@@ -3,7 +3,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary><c>trefoil local</c>: its subcommands and their options.</summary>
+/// <summary>Defines <c>trefoil local</c>, its subcommands and their options.</summary>
 internal static class LocalCommand
 {
     public static Command Build(TimeProvider time) =>

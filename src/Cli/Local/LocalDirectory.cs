@@ -4,13 +4,13 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary>The directory of a local cluster: node directories and local.toml, which says how they belong together.</summary>
-/// <param name="Path">Absolute.</param>
-/// <param name="Nodes">How many node directories there are, 1 to 99.</param>
-/// <param name="Replicas">Replicas per primary when it is formed, 0 or more.</param>
-/// <param name="BasePort">Every node's ports follow from it; see <see cref="NodePorts"/>.</param>
-/// <param name="Alone">The nodes were started to know no one: readiness asks only that each answers.</param>
-/// <param name="Formed">The cluster was formed once; from then on its topology lives in the nodes, not here.</param>
+/// <summary>The directory of a local cluster: the node directories, and local.toml, which describes them.</summary>
+/// <param name="Path">An absolute path.</param>
+/// <param name="Nodes">The number of node directories, 1 to 99.</param>
+/// <param name="Replicas">Replicas per primary at formation, 0 or more.</param>
+/// <param name="BasePort">The base of every node's ports; see <see cref="NodePorts"/>.</param>
+/// <param name="Alone">The nodes were started without peers, so each is ready once it replies.</param>
+/// <param name="Formed">The cluster has been formed. From then on the nodes store its topology.</param>
 internal sealed record LocalDirectory(string Path, int Nodes, int Replicas, int BasePort, bool Alone, bool Formed)
 {
     private const string FileName = "local.toml";
@@ -19,7 +19,7 @@ internal sealed record LocalDirectory(string Path, int Nodes, int Replicas, int 
     public IReadOnlyList<NodeDirectory> NodeDirectories { get; } =
         [.. Enumerable.Range(1, Nodes).Select(i => new NodeDirectory(Path, i, BasePort))];
 
-    /// <summary>Reads what is at <paramref name="path"/>: a local cluster, or null when it is absent or empty.</summary>
+    /// <summary>Reads the local cluster at the path; null if the directory is missing or empty.</summary>
     public static (LocalDirectory? Found, CliFailure? Failure) Read(string path)
     {
         path = System.IO.Path.GetFullPath(path);
@@ -76,7 +76,7 @@ internal sealed record LocalDirectory(string Path, int Nodes, int Replicas, int 
         File.Move(file + ".new", file, overwrite: true);
     }
 
-    /// <summary>Keeps a second command off this directory while the first works on it; null if somebody holds it.</summary>
+    /// <summary>Locks the directory against concurrent commands; null if it is already locked.</summary>
     public static FileStream? TryLock(string path)
     {
         try

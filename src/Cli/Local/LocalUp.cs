@@ -4,10 +4,10 @@ using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary>What <c>local up</c> was asked for.</summary>
+/// <summary>The arguments of <c>local up</c>.</summary>
 internal sealed record LocalUpRequest(int? Nodes, int? Replicas, bool Alone, string Directory, int? BasePort, IReadOnlyList<string> Settings);
 
-/// <summary><c>trefoil local up</c>: from an empty directory to a cluster that is ready, or the same nodes again.</summary>
+/// <summary><c>trefoil local up</c>: creates a ready cluster, or starts an existing one's nodes again.</summary>
 internal static class LocalUp
 {
     private const int DefaultNodes = 3;
@@ -145,10 +145,10 @@ internal static class LocalUp
         return null;
     }
 
-    /// <summary>What <c>--set</c> asked for: lines of every node's TOML, and settings of the cluster. A key can be both.</summary>
+    /// <summary>The <c>--set</c> values: node TOML entries and cluster settings. A key can be both.</summary>
     private sealed record Settings(List<(string Key, string Value)> Nodes, List<(string Key, string Value)> Cluster)
     {
-        /// <summary>What is wrong with the text; null if it was added.</summary>
+        /// <summary>Adds a setting. Returns the error, or null on success.</summary>
         public string? Add(string text)
         {
             if (TomlLines.ParseSetting(text, out var problem) is not { } setting)

@@ -5,7 +5,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary>What <c>trefoil local</c> does to a cluster that exists: status, down, kill, restart.</summary>
+/// <summary>The <c>trefoil local</c> verbs for an existing cluster: status, down, kill, restart.</summary>
 internal static class LocalVerbs
 {
     private static readonly string[] Head = ["NODE", "PID", "STATE", "RESP", "SLOTS", "KEYS", "NODES", "RAFT", "TOPOLOGY", "ID"];
@@ -72,7 +72,7 @@ internal static class LocalVerbs
     private static CliFailure NoSuchNode(LocalCluster cluster, int index) =>
         CliFailure.Usage($"there is no node {index}; this cluster has nodes 1 to {cluster.Nodes.Count}.");
 
-    /// <summary>The table's columns as fields: numbers where they are numbers, and null where the table has a dash.</summary>
+    /// <summary>The table as JSON. Numeric cells become numbers, and dashes become null.</summary>
     private static string Json(IEnumerable<string[]> rows) => JsonText.Object(json => json.Objects("nodes", rows, row =>
     {
         foreach (var (name, cell) in Head.Select(name => name.ToLowerInvariant()).Zip(row))

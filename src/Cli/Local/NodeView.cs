@@ -5,13 +5,8 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary>What one node said about itself and its cluster, all asked in one round trip.</summary>
-/// <param name="Id">40 hex digits.</param>
-/// <param name="Keys">What DBSIZE answered.</param>
-/// <param name="ClusterInfo">Fields of CLUSTER INFO.</param>
-/// <param name="Raft">Fields of the Raft section of INFO.</param>
-/// <param name="Replication">Fields of the replication section of INFO.</param>
-/// <param name="Nodes">Its CLUSTER NODES.</param>
+/// <summary>One node's view of itself and its cluster, fetched in one round trip: its id (40 hex digits), DBSIZE,
+/// CLUSTER INFO, the Raft and replication sections of INFO, and CLUSTER NODES.</summary>
 internal sealed record NodeView(
     string Id, long Keys, IReadOnlyDictionary<string, string> ClusterInfo, IReadOnlyDictionary<string, string> Raft,
     IReadOnlyDictionary<string, string> Replication, IReadOnlyList<NodeLine> Nodes)
@@ -31,17 +26,17 @@ internal sealed record NodeView(
 
     public bool IsReplica => Replication.GetValueOrDefault("role") == "slave";
 
-    /// <summary>It is a replica that follows its primary, and no copy of the data is on its way to it.</summary>
+    /// <summary>Whether it is a replica that follows its primary, with no full sync in progress.</summary>
     public bool IsSynced => IsReplica && Replication.GetValueOrDefault("master_link_status") == "up"
         && Replication.GetValueOrDefault("master_sync_in_progress", "0") == "0";
 
-    /// <summary>Members of its shard that count and can be promoted, itself included; null if it does not say.</summary>
+    /// <summary>The size of its shard's in-sync replica set, itself included; null if not reported.</summary>
     public int? ReplicaSetSize => Replication.ContainsKey("replica_set_size") ? (int)Replication.Number("replica_set_size") : null;
 
-    /// <summary>Number of slots this node says it owns itself.</summary>
+    /// <summary>The number of slots that this node reports as its own.</summary>
     public int OwnSlots => Nodes.Where(line => line.IsMyself).Sum(line => SlotRanges.Count(line.Ranges));
 
-    /// <summary>Asks the node; the text says why there is no answer.</summary>
+    /// <summary>Queries the node. Returns its view, or the reason that there is none.</summary>
     public static async Task<(NodeView? View, string? Failure)> AskAsync(
         HostPort node, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
     {

@@ -1,8 +1,8 @@
 namespace Trefoil.Cli.Output;
 
-/// <summary>Why a command could not do its work: what, where and what to do about it, in one sentence or a few lines.</summary>
-/// <param name="ExitCode">What the process exits with; see <see cref="ExitCodes"/>.</param>
-/// <param name="Message">Printed on stderr after <c>trefoil: </c>; empty if the verb has shown the error itself.</param>
+/// <summary>Why a command failed: what went wrong, where, and the remedy, in a few lines at most.</summary>
+/// <param name="ExitCode">The process's exit code; see <see cref="ExitCodes"/>.</param>
+/// <param name="Message">Printed on stderr after <c>trefoil: </c>; empty if the verb already showed the error.</param>
 internal sealed record CliFailure(int ExitCode, string Message)
 {
     /// <summary>The message is in the log already, and is not printed again.</summary>

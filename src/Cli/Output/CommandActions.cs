@@ -4,7 +4,7 @@ namespace Trefoil.Cli.Output;
 
 internal static class CommandActions
 {
-    /// <summary>Lets a command's work end in a failure or null, and turns that into text on stderr and an exit code.</summary>
+    /// <summary>Sets a command's action. A returned failure becomes text on stderr and an exit code.</summary>
     public static void Does(this Command command, Func<ParseResult, CancellationToken, Task<CliFailure?>> work) =>
         command.SetAction(async (parsed, cancellation) =>
         {

@@ -1,6 +1,6 @@
 namespace Trefoil.Cli.Output;
 
-/// <summary>What the process exits with. Scripts depend on these: never renumber.</summary>
+/// <summary>Process exit codes. Scripts depend on them: never renumber.</summary>
 internal static class ExitCodes
 {
     public const int Ok = 0;

@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace Trefoil.Cli.Output;
 
-/// <summary>Members of JSON objects that may be absent: a node of another version has more or fewer.</summary>
+/// <summary>Reads JSON members that may be absent, since nodes of other versions send different ones.</summary>
 internal static class Members
 {
     /// <summary>The value; undefined if it is not JSON, or has a string that is not Unicode.</summary>
@@ -36,7 +36,7 @@ internal static class Members
         var other => other.GetRawText(),
     };
 
-    /// <summary>The elements of an array; none if there is none.</summary>
+    /// <summary>The elements of an array member; empty if it is missing.</summary>
     public static IEnumerable<JsonElement> Each(this JsonElement json, string name) =>
         json.Member(name) is { ValueKind: JsonValueKind.Array } array ? array.EnumerateArray() : [];
 }

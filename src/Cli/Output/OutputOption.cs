@@ -24,6 +24,6 @@ internal static class OutputOption
 
     public static bool WantsJson(this ParseResult parsed) => parsed.GetValue<string>(Name) == "json";
 
-    /// <summary>True only if a table was asked for by name, for verbs that print something else by default.</summary>
+    /// <summary>True only if a table was requested explicitly, for verbs with another default format.</summary>
     public static bool WantsTable(this ParseResult parsed) => parsed.GetValue<string>(Name) is "table" or "text";
 }

@@ -3,13 +3,13 @@ using System.Text.Json;
 
 namespace Trefoil.Cli.Output;
 
-/// <summary>What strangers wrote, fit for a terminal: it neither moves the cursor nor fills the screen.</summary>
+/// <summary>Sanitizes untrusted text for a terminal, so it cannot move the cursor or fill the screen.</summary>
 internal static class Screen
 {
     /// <summary>Longest value shown in a table, in characters.</summary>
     public const int MaxValue = 48;
 
-    /// <summary>Text without control characters, which are shown by number, nor any that turn the direction of writing.</summary>
+    /// <summary>Escapes control characters and characters that change the text direction.</summary>
     public static string Safe(string text)
     {
         if (!text.Any(IsUnsafe))

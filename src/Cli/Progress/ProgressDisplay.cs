@@ -5,10 +5,8 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Progress;
 
-/// <summary>Shows progress: a bar per step on a terminal, within 80 columns, or else a line every few seconds.</summary>
-/// <param name="lines">Takes messages, and the progress if there is no terminal.</param>
-/// <param name="console">Null if there is no terminal.</param>
-/// <param name="time">The clock.</param>
+/// <summary>Shows progress as a bar per step within 80 columns. Without a terminal, <paramref name="console"/> is null
+/// and a line goes to <paramref name="lines"/> every few seconds. That writer also receives messages.</summary>
 internal sealed class ProgressDisplay(TextWriter lines, IAnsiConsole? console, TimeProvider time)
 {
     private const int BarWidth = 20;
@@ -36,7 +34,7 @@ internal sealed class ProgressDisplay(TextWriter lines, IAnsiConsole? console, T
     /// <summary>Adds a step, inside <see cref="RunAsync"/>.</summary>
     public ProgressStep Begin(string name) => new(_context?.AddTask(Screen.Safe(name))) { PrintedAt = time.GetTimestamp() };
 
-    /// <summary>Moves a step's bar, or prints <paramref name="line"/> if the step has printed none for a while.</summary>
+    /// <summary>Advances a step's bar, or prints the line if the step has printed none recently.</summary>
     /// <remarks>A <paramref name="total"/> of 0 is unknown. A milestone is always printed.</remarks>
     public void Show(ProgressStep step, long done, long total, string state, string? line, bool isMilestone = false)
     {

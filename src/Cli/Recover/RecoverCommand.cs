@@ -4,7 +4,7 @@ using Trefoil.Node.Recovery;
 
 namespace Trefoil.Cli.Recover;
 
-/// <summary><c>trefoil cluster recover</c>: when the majority of the voters is gone for good.</summary>
+/// <summary><c>trefoil cluster recover</c>: recovers from the permanent loss of a majority of voters.</summary>
 internal static class RecoverCommand
 {
     private static readonly Option<bool> Unsafe = new("--unsafe")

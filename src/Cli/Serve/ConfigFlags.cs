@@ -6,7 +6,7 @@ using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Serve;
 
-/// <summary>A table of configuration keys as flags of a command, with the file they can also stand in.</summary>
+/// <summary>Exposes configuration keys as a command's flags, along with the file that can also set them.</summary>
 internal sealed class ConfigFlags
 {
     /// <summary>The settings that <c>--help</c> shows.</summary>
@@ -21,7 +21,6 @@ internal sealed class ConfigFlags
     private readonly List<Option<string?>> _flags;
     private readonly Option<string?> _file;
 
-    /// <summary>Adds the flags to <paramref name="command"/>.</summary>
     public ConfigFlags(Command command, IReadOnlyList<ConfigKey> keys, NodeConfig? defaults = null)
     {
         (_keys, _defaults) = (keys, defaults ?? new NodeConfig());
@@ -39,7 +38,7 @@ internal sealed class ConfigFlags
         _flags.ForEach(command.Options.Add);
     }
 
-    /// <summary>Runs a server with file, environment and flags together, or says what is wrong with them.</summary>
+    /// <summary>Runs a server with the merged file, environment and flag settings, or reports their errors.</summary>
     public async Task<CliFailure?> RunAsync(
         ParseResult parsed, Func<NodeConfig, Task<CliFailure?>> run, CancellationToken cancellation)
     {

@@ -6,7 +6,7 @@ using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Serve;
 
-/// <summary><c>trefoil health</c>: asks the local server's <c>/readyz</c>, for images that have no HTTP client.</summary>
+/// <summary><c>trefoil health</c>: checks the local <c>/readyz</c>, for images without an HTTP client.</summary>
 internal static class HealthCommand
 {
     private const int MaxAnswerBytes = 64 << 10;
@@ -51,7 +51,7 @@ internal static class HealthCommand
         return new($"{(config.Security.CertsDir.Length > 0 ? "https" : "http")}://{new IPEndPoint(address, port)}/readyz");
     }
 
-    /// <summary>A server that does not answer is a failure with code 1 too: Docker defines no other.</summary>
+    /// <summary>An unreachable server also gives exit code 1, the only failure code that Docker defines.</summary>
     private static async Task<CliFailure?> AskAsync(Uri url, TextWriter output, CancellationToken cancellation)
     {
         using var handler = new HttpClientHandler

@@ -15,13 +15,13 @@ internal sealed class JsonLog() : ConsoleFormatter(FormatterName)
 {
     public const string Format = "json";
 
-    /// <summary>The built-in formatter has the name "json", and would win.</summary>
+    /// <summary>The built-in formatter is named "json" and would take precedence.</summary>
     public const string FormatterName = "trefoil-json";
 
     /// <summary>Control characters are still escaped.</summary>
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>Logs why a server does not start, in place of the text on stderr.</summary>
+    /// <summary>Logs a startup failure instead of printing it on stderr.</summary>
     public static CliFailure Report(CliFailure failure, TextWriter output)
     {
         KeyValuePair<string, object?>[] fields = [new("ExitCode", failure.ExitCode)];

@@ -7,7 +7,7 @@ using Trefoil.Node.Lifetime;
 
 namespace Trefoil.Cli.Serve;
 
-/// <summary>The life of a node's process: start, log to stdout, wait, stop in good order.</summary>
+/// <summary>The lifecycle of a node's process: start, log to stdout, wait, shut down gracefully.</summary>
 internal static class ServeRun
 {
     /// <summary>Runs a server. A signal stops it with exit code 0, during its start too.</summary>
@@ -36,7 +36,7 @@ internal static class ServeRun
             return new CliFailure(failure!.ExitCode, failure.Message);
         }
 
-        // Keys make so little garbage that the first collection would come under load, with all of the start to copy.
+        // Key commands allocate so little that the first GC would run under load and copy all startup objects.
         GC.Collect(1);
         GC.Collect(1);
 
@@ -57,7 +57,7 @@ internal static class ServeRun
         await using var registration = cancellation.Register(() => asked.TrySetResult());
         if (stopWithStdin)
         {
-            // A thread of its own: reading a pipe blocks, and the thread pool belongs to the clients.
+            // Use a dedicated thread: reading a pipe blocks, and the thread pool serves clients.
             new Thread(() =>
             {
                 using var stdin = Console.OpenStandardInput();

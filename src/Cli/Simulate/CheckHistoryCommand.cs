@@ -7,7 +7,8 @@ using Trefoil.Simulator.Linearizability;
 
 namespace Trefoil.Cli.Simulate;
 
-/// <summary><c>trefoil sim check-history</c>: holds the checker of linearizability to histories whose verdicts are known, or judges new ones.</summary>
+/// <summary><c>trefoil sim check-history</c>: tests the linearizability checker against histories with known verdicts,
+/// or checks new histories.</summary>
 internal static class CheckHistoryCommand
 {
     private const string VerdictFile = "verdicts.csv";
@@ -44,7 +45,7 @@ internal static class CheckHistoryCommand
         }
     }
 
-    /// <summary>What is known; null when nobody wrote it down. Every history must then have its verdict, and every verdict its history.</summary>
+    /// <summary>Reads the known verdicts; null without a verdict file. They must match the histories 1:1.</summary>
     private static CliFailure? ReadVerdicts(string folder, string[] files, out SortedDictionary<string, bool>? known)
     {
         known = null;

@@ -5,10 +5,10 @@ using Trefoil.Simulator.Scenarios;
 
 namespace Trefoil.Cli.Simulate;
 
-/// <summary>Finds the scenario that <c>--scenario</c> names, and lists those there are.</summary>
+/// <summary>Resolves <c>--scenario</c> and lists the available scenarios.</summary>
 internal static class ScenarioOption
 {
-    /// <summary>An embedded one by its name, or a file by its path; null with what is wrong.</summary>
+    /// <summary>Finds an embedded scenario by name or a file by path. Returns null on failure.</summary>
     public static Scenario? Find(string name, out CliFailure? failure)
     {
         failure = null;
@@ -42,7 +42,7 @@ internal static class ScenarioOption
         return null;
     }
 
-    /// <summary><c>trefoil sim scenarios</c>.</summary>
+    /// <summary>Builds <c>trefoil sim scenarios</c>.</summary>
     public static Command BuildList()
     {
         var command = new Command("scenarios", "List the built-in scenarios.");

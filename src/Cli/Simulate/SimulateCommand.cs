@@ -8,13 +8,13 @@ using Trefoil.Simulator.Scenarios;
 
 namespace Trefoil.Cli.Simulate;
 
-/// <summary><c>trefoil sim</c>: runs seeds of the simulator and says what happened in them.</summary>
+/// <summary><c>trefoil sim</c>: runs simulator seeds and reports the results.</summary>
 internal static class SimulateCommand
 {
     private const int DefaultSeeds = 500;
     private const int MostThreads = 256;
 
-    // A run that must have seen everything has at least so many seeds.
+    // Only a run with at least this many seeds must cover every expected event.
     private const int EnoughSeeds = 100;
 
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(30);
@@ -72,7 +72,6 @@ internal static class SimulateCommand
     /// <summary>The version with the commit it was built from.</summary>
     public static string Version => typeof(SimulateCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
 
-    /// <summary>The command.</summary>
     public static Command Build()
     {
         var command = new Command("sim", "Simulate clusters on virtual time, with faults; every seed replays exactly.")

@@ -9,20 +9,19 @@ using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries;
 
-/// <summary>Sends the steps of a file to a node, creates their databases and policies, and counts the points.</summary>
-/// <param name="client">The node.</param>
-/// <param name="report">Gets what the node refuses.</param>
-/// <param name="dryRun">Gets the steps in place of the node; null sends them.</param>
+/// <summary>Sends the steps of a file to a node, creates their databases and policies, and counts the points.
+/// Rejections go to <paramref name="report"/>. A non-null <paramref name="dryRun"/> gets the steps instead of the
+/// node.</summary>
 internal sealed partial class PointSender(TsClient client, InputReport report, TextWriter? dryRun)
 {
     private (string Database, string Policy)? _target;
 
     public long Stored { get; private set; }
 
-    /// <summary>Of line protocol that was sent.</summary>
+    /// <summary>Bytes of line protocol sent.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Those that points were sent to.</summary>
+    /// <summary>The databases that points were sent to.</summary>
     public SortedSet<string> Databases { get; } = new(StringComparer.Ordinal);
 
     public async Task<CliFailure?> SendAsync(IEnumerable<FileStep> steps, CancellationToken cancellation)
@@ -47,7 +46,7 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
 
     private async Task<CliFailure?> RunAsync(FileStatement statement, CancellationToken cancellation)
     {
-        // A file of data must not be able to drop data or make users.
+        // A data file must not be able to drop data or create users.
         if (!Definition().IsMatch(statement.Text))
         {
             report.Refuse(statement.Line, $"{InputReport.Quote(statement.Text)} is not run: a DDL line creates or alters one "
@@ -63,7 +62,7 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
 
         var (answer, failure) = await client.QueryAsync(statement.Text, "", cancellation);
 
-        // influx_inspect writes this form once for each policy, and all but the first conflict. The policy is created on use.
+        // influx_inspect writes this form per policy, and all but the first conflict. The policy is created on use.
         if (failure is null && ErrorOf(answer) is { Length: > 0 } error && !WithName().IsMatch(statement.Text))
         {
             failure = CliFailure.Failed(error);
@@ -135,7 +134,7 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
         return failure ?? (ErrorOf(answer) is { Length: > 0 } error ? CliFailure.Failed(Screen.Safe(error)) : null);
     }
 
-    /// <summary>A node names the first few refused points by their lines in the request, and counts them all.</summary>
+    /// <summary>A node reports the first few rejected points by request line, and a count of all of them.</summary>
     private void Tell(string? refused, PointPart part)
     {
         if (refused is null)

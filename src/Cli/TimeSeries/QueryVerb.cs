@@ -4,10 +4,10 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.TimeSeries;
 
-/// <summary>query: answers as tables.</summary>
+/// <summary>query: prints query results as tables.</summary>
 internal static class QueryVerb
 {
-    /// <summary>Fewer rows have no course to show.</summary>
+    /// <summary>The minimum number of values for a sparkline.</summary>
     private const int LeastForCourse = 4;
 
     public static async Task<CliFailure?> RunAsync(TsClient client, string query, string database, bool json, TextWriter output, CancellationToken cancellation)
@@ -41,7 +41,7 @@ internal static class QueryVerb
     public static IEnumerable<string[]> RowsOf(JsonElement series) =>
         series.Each("values").Select(row => row.EnumerateArray().Select(Shown).ToArray());
 
-    /// <summary>A series: its name and tags, its rows, and a line for each column of numbers.</summary>
+    /// <summary>Formats a series: its name and tags, its rows, and a sparkline per numeric column.</summary>
     internal static string Text(JsonElement series)
     {
         var columns = series.Each("columns").Select(column => Screen.Safe(column.GetString()!)).ToList();

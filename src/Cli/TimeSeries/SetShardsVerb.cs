@@ -67,7 +67,7 @@ internal static class SetShardsVerb
 
         return failure;
 
-        // Another call may have changed the same shards since, so the nodes are compared with the node that was told.
+        // Another call may have changed these shards since, so compare with the node that received the change.
         string? Lag(ClusterView seen)
         {
             var told = seen.Reports.FirstOrDefault(report => report.Asked == session.Seed)?.ShardStates ?? wanted;

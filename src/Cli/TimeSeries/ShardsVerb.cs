@@ -8,7 +8,7 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Cli.TimeSeries;
 
-/// <summary>shards: the owners and states of the shards, as one node has them.</summary>
+/// <summary>shards: shows one node's view of the shards' owners and states.</summary>
 internal static class ShardsVerb
 {
     public static async Task<CliFailure?> RunAsync(ClusterSession session, CancellationToken cancellation)

@@ -6,7 +6,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.TimeSeries;
 
-/// <summary>Speaks to a node as clients of InfluxDB do. What it refuses, and that it cannot be reached, are failures with a text for people.</summary>
+/// <summary>An InfluxDB-compatible client for one node. Errors become failures with readable messages.</summary>
 internal sealed class TsClient : IDisposable
 {
     private static readonly RetrySchedule WhenBusy =
@@ -22,7 +22,7 @@ internal sealed class TsClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Asks in InfluxQL; times in the answer are text.</summary>
+    /// <summary>Runs an InfluxQL query. Times in the result are strings.</summary>
     public async Task<(JsonElement Answer, CliFailure? Failure)> QueryAsync(string query, string database, CancellationToken cancellation)
     {
         using var form = new FormUrlEncodedContent([new("q", query), new("db", database)]);
@@ -33,10 +33,7 @@ internal sealed class TsClient : IDisposable
             : (default, Strange);
     }
 
-    /// <summary>Writes points; what was not taken, or null.</summary>
-    /// <param name="target">With its parameters.</param>
-    /// <param name="points">Line protocol.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>Writes line protocol to a target that includes its parameters. Returns any rejection.</summary>
     public async Task<(string? Refused, CliFailure? Failure)> WriteAsync(string target, ReadOnlyMemory<byte> points, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
@@ -48,7 +45,7 @@ internal sealed class TsClient : IDisposable
                 return (null, failure);
             }
 
-            // Points that are written twice are the same points.
+            // Writing points is idempotent, so a retry is safe.
             if (status < HttpStatusCode.InternalServerError || !WhenBusy.MayRetry(attempt))
             {
                 var error = ErrorOf(answer, status);

@@ -6,7 +6,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.TimeSeries;
 
-/// <summary><c>trefoil ts</c>: its subcommands and their options.</summary>
+/// <summary>Defines <c>trefoil ts</c>, its subcommands and their options.</summary>
 internal static class TsCommand
 {
     private delegate Task<CliFailure?> Work(ParseResult parsed, TsClient client, CancellationToken cancellation);

@@ -7,7 +7,7 @@ using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries;
 
-/// <summary>write: a file of points.</summary>
+/// <summary>write: loads a file of points.</summary>
 internal sealed class WriteVerb(Option<string> database, Terminal terminal)
 {
     private readonly Argument<string> _file = new("file") { Description = "Line protocol, an InfluxDB export or CSV, also in gzip; '-' is stdin." };
@@ -59,7 +59,7 @@ internal sealed class WriteVerb(Option<string> database, Terminal terminal)
         json.Strings("databases", sender.Databases);
     });
 
-    /// <summary>Null for text that is neither: its lines are then refused one by one as line protocol.</summary>
+    /// <summary>Null if the text is in neither format. Each line is then rejected as bad line protocol.</summary>
     private static bool? IsCsv(InputFile file, Lazy<CsvFile> csv) =>
         PointFile.Recognizes(file.Head) ? false
         : file.Head.AsSpan().TrimStart() is ['[' or '{', .. var rest] && rest.TrimStart() is ['{' or '"' or '[' or ']', ..]

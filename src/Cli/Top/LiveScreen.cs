@@ -14,7 +14,7 @@ internal sealed class LiveScreen(TextWriter output, Terminal terminal, TimeProvi
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan KeyInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A node takes a second when another one is frozen.</summary>
+    /// <summary>A node takes a second to reply when another node is frozen.</summary>
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(4);
 
     private readonly bool _hasColor = string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
@@ -24,7 +24,7 @@ internal sealed class LiveScreen(TextWriter output, Terminal terminal, TimeProvi
         ? AnsiConsole.Profile.Capabilities.Ansi
         : Environment.GetEnvironmentVariable("TERM") != "dumb";
 
-    /// <summary>A terminal that does not tell its size reports zeros.</summary>
+    /// <summary>A terminal of unknown size reports zeros.</summary>
     public static (int Width, int Height) Size =>
         (Console.WindowWidth is > 0 and var width ? width : 80, Console.WindowHeight is > 0 and var height ? height : 24);
 
@@ -87,7 +87,7 @@ internal sealed class LiveScreen(TextWriter output, Terminal terminal, TimeProvi
         return false;
     }
 
-    /// <summary>Each line is erased before it is written: erasing after it would take the last column of a full one.</summary>
+    /// <summary>Erases each line before writing it. Erasing afterwards would clip a full-width line.</summary>
     private string Frame(Shown shown, int width, int height) => "\e[H" + string.Join("\r\n",
         TopText.Of(shown.Overview, width, height, time.LocalTimeZone, shown.Failure)
             .Concat(Enumerable.Repeat(new TopLine(""), height)).Take(height)

@@ -9,7 +9,7 @@ internal static class NodeTable
 {
     private const int ShortestName = 8;
 
-    /// <summary>In the order shown. Columns of rank 0 always appear; the highest rank is the first to go.</summary>
+    /// <summary>In display order. Rank 0 always appears, and the highest rank is dropped first.</summary>
     private static readonly Column[] Columns =
     [
         new("NODE", 0, node => node.Address, IsText: true),
@@ -34,7 +34,7 @@ internal static class NodeTable
         new("VERSION", 9, node => node.Version),
     ];
 
-    /// <summary>A heading and the nodes. If there are more than <paramref name="rows"/>, those in trouble come first.</summary>
+    /// <summary>A heading and the nodes. If they do not all fit, unhealthy nodes come first.</summary>
     public static IEnumerable<TopLine> Of(IReadOnlyList<NodeRow> all, int width, int rows)
     {
         var nodes = all.Count <= rows ? all : [.. all.OrderBy(node => ToneOf(node) == Tone.Plain).Take(rows - 1)];

@@ -12,7 +12,7 @@ internal sealed class OverviewSource(Uri given, ServerAccess access, TimeProvide
     private readonly Queue<Uri> _others = [];
     private AssertClient _client = new(given, time, access);
 
-    /// <summary>The last overview as it was sent, with fields that this release does not know.</summary>
+    /// <summary>The last overview as received, including fields unknown to this release.</summary>
     public byte[] Json { get; private set; } = [];
 
     public async Task<(ClusterOverview? Overview, CliFailure? Failure)> AskAsync(TimeSpan patience, CancellationToken cancellation)

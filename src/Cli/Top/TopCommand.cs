@@ -5,7 +5,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Top;
 
-/// <summary><c>trefoil top</c>: the overview in a terminal.</summary>
+/// <summary><c>trefoil top</c>: shows the cluster overview in a terminal.</summary>
 internal static class TopCommand
 {
     /// <summary>The width of the text for a file or a pipe.</summary>

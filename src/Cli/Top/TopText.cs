@@ -24,11 +24,8 @@ internal static class TopText
 
     private static readonly TopLine Gap = new("");
 
-    /// <param name="overview">What to show.</param>
-    /// <param name="width">Columns.</param>
-    /// <param name="height">Rows; null for output that scrolls, where long lines are wrapped and not cut.</param>
-    /// <param name="zone">For times of day.</param>
-    /// <param name="failure">Why there is no newer overview.</param>
+    /// <summary>A null <paramref name="height"/> means scrolling output, where long lines wrap instead of being cut.
+    /// <paramref name="failure"/> is the reason that there is no newer overview.</summary>
     public static IReadOnlyList<TopLine> Of(ClusterOverview overview, int width, int? height, TimeZoneInfo zone, string? failure = null)
     {
         var (cluster, safety) = (overview.Cluster, overview.Safety);

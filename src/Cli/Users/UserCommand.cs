@@ -177,7 +177,7 @@ internal sealed class UserCommand(ClusterOptions shared)
         });
     }
 
-    /// <summary>Rules to apply (null removes the user), the words for the result, and a secret to show.</summary>
+    /// <summary>Rules to apply (null removes the user), the result message, and a secret to show.</summary>
     private sealed record Edit(string[]? Rules, string Done, (string Kind, string Value)? Secret = null)
     {
         public CliFailure? Failure { get; private init; }

@@ -38,11 +38,8 @@ internal sealed class UserStore(ClusterSession session, string? file)
             : ([], CliFailure.Failed($"{file ?? $"the users of {session.Seed}"}, {problem}"));
     }
 
-    /// <summary>Applies rules to a user, or removes it if they are null.</summary>
-    /// <param name="users">What <see cref="ReadAsync"/> returned.</param>
-    /// <param name="name">The user.</param>
-    /// <param name="rules">ACL rules.</param>
-    /// <param name="cancellation">Ends the wait.</param>
+    /// <summary>Applies ACL rules to a user, or removes the user if they are null. <paramref name="users"/> is the
+    /// result of <see cref="ReadAsync"/>.</summary>
     public async Task<CliFailure?> WriteAsync(
         IReadOnlyList<User> users, string name, string[]? rules, CancellationToken cancellation)
     {

@@ -82,7 +82,7 @@ internal sealed class PlacementLayout
 
     private bool Stays(NodeRecord node) => !Topology.IsDraining(node.Id) && !Topology.IsStandby(node.Id);
 
-    /// <summary>The best come first. Placement adds nodes and slots to the best, so the order is stable.</summary>
+    /// <summary>Best first. Placement adds nodes and slots to the best shards, so the order is stable.</summary>
     private IEnumerable<ShardRecord> Ranked(IEnumerable<ShardRecord> shards) => shards
         .OrderByDescending(shard => Math.Min(PlacementSettings.Copies, Topology.MembersOf(shard).Count(Stays)))
         .ThenByDescending(shard => Topology.SlotCountOf(shard.Primary))

@@ -5,7 +5,7 @@ using Trefoil.Security;
 
 namespace Trefoil.Gateway.Http;
 
-/// <summary>What a gateway, which has no users, learns about credentials from the nodes' answers.</summary>
+/// <summary>Remembers the nodes' verdicts on credentials, since a gateway has no users of its own.</summary>
 internal sealed class GatewayLogins(TimeProvider time)
 {
     private const int MaxAccepted = 10_000;
@@ -13,7 +13,7 @@ internal sealed class GatewayLogins(TimeProvider time)
     private readonly LoginThrottle _throttle = new(burst: 10, TimeSpan.FromSeconds(3), time);
     private readonly ConcurrentDictionary<string, string> _accepted = []; // user names, by the credentials' digests
 
-    /// <summary>The gateway's <see cref="Authenticator"/>. It refuses only a client with too many failed logins.</summary>
+    /// <summary>The gateway's authenticator. It rejects only a client with too many failed logins.</summary>
     public ValueTask<Denial?> CheckAsync(HttpContext context, RequestIdentity identity)
     {
         var isInflux = identity.Rule.IsInflux;
@@ -35,7 +35,7 @@ internal sealed class GatewayLogins(TimeProvider time)
         return new(Denial.TooManyLogins);
     }
 
-    /// <summary>Notes the status of a node's answer, and the user that it names, if any.</summary>
+    /// <summary>Records the status of a node's response, and the user that it names, if any.</summary>
     public void Learn(RequestIdentity identity, int status, string? user)
     {
         if (identity.Unchecked is not { } given)

@@ -11,10 +11,10 @@ using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Gateway.Http;
 
-/// <summary>The HTTP port of a gateway: health and limits are its own affair, everything else a node's.</summary>
+/// <summary>A gateway's HTTP port. It handles health and limits itself and forwards the rest to nodes.</summary>
 public sealed class HttpGateway : IAsyncDisposable, IHttpApi
 {
-    /// <summary>The default longest body for the HTTP API: a batch of the largest size plus 1 MiB.</summary>
+    /// <summary>The default body size limit of the HTTP API: the maximum batch size plus 1 MiB.</summary>
     public const int MostBodyBytes = 17 << 20;
 
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromMinutes(5);
@@ -53,15 +53,10 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         _metricsCheck = new([_assertions, _timeSeries], cluster, options.IsGuarded);
     }
 
-    /// <summary>Listens on <paramref name="endpoint"/>.</summary>
-    /// <param name="endpoint">Where.</param>
-    /// <param name="cluster">As it is known now; any thread asks. The same object while nothing has changed.</param>
-    /// <param name="options">Who may do what.</param>
-    /// <param name="moreMetrics">Text for <c>/metrics</c> besides its own.</param>
-    /// <param name="log">Told of requests that failed.</param>
-    /// <param name="time">For time-outs.</param>
-    /// <param name="random">For choices and ids.</param>
-    /// <exception cref="IOException">The address is in use or not ours.</exception>
+    /// <summary>Listens on <paramref name="endpoint"/> and logs failed requests. <paramref name="cluster"/> is called
+    /// from any thread for the current view, and must return the same object until that changes.
+    /// <paramref name="moreMetrics"/> supplies additional text for <c>/metrics</c>.</summary>
+    /// <exception cref="IOException">The address is in use or not local.</exception>
     public static async Task<HttpGateway> StartAsync(
         IPEndPoint endpoint, Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
     {
@@ -70,7 +65,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         ArgumentNullException.ThrowIfNull(time);
         var gateway = new HttpGateway(cluster, options, moreMetrics, log, time, random);
 
-        // Nothing here blocks, so a request stays on the thread that read it: each change of threads is a tenth of what a gateway adds.
+        // Nothing blocks, so requests run on the reading thread. Each thread switch is 10% of a gateway's overhead.
         var host = HttpPipeline.For(
             gateway, endpoint, options.Limits,
             new() { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false });
@@ -192,7 +187,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
             timeout = seconds < LongestTimeout.TotalSeconds ? TimeSpan.FromSeconds(seconds) : LongestTimeout;
         }
 
-        // With the gateway's proof, a client's own Passage header would pass for a node's.
+        // With the gateway's proof attached, a client's own Passage header would be trusted as a node's.
         var (headers, response) = (context.Request.Headers, context.Response);
         headers.Remove("X-Trefoil-Passed");
         headers[RequestIdentity.ForwardedHeader] = identity.Forwarding(identity.IsCounted);

@@ -4,10 +4,9 @@ using Trefoil.Http;
 
 namespace Trefoil.Gateway.Http;
 
-/// <summary>Asks a node whether a client may read metrics.</summary>
-/// <param name="forwarders">The nodes' ports, in the order to try them.</param>
-/// <param name="cluster">The cluster as it is known now.</param>
-/// <param name="isGuarded">The gateway's own settings show that the cluster may need credentials.</param>
+/// <summary>Asks a node whether a client may read metrics, trying <paramref name="forwarders"/> in order.
+/// <paramref name="isGuarded"/> is true if the gateway's own settings show that the cluster may need
+/// credentials.</summary>
 internal sealed class MetricsCheck(Forwarder[] forwarders, Func<SeenCluster> cluster, Func<bool> isGuarded)
 {
     private const int MaxRemembered = 1000;
@@ -18,8 +17,8 @@ internal sealed class MetricsCheck(Forwarder[] forwarders, Func<SeenCluster> clu
     private readonly ConcurrentDictionary<string, bool> _allowed = []; // by the credentials' digests
     private volatile bool _wasRefused;
 
-    /// <summary>200, 401, 403 or 429 as a node answers; 503 if none does and the client is not known.</summary>
-    /// <remarks>Metrics matter most while the nodes are down, so a client's last verdict holds until one answers.</remarks>
+    /// <summary>Returns a node's 200, 401, 403 or 429; 503 if no node responds and the client is unknown.</summary>
+    /// <remarks>Metrics matter most during an outage, so a client's last verdict holds until a node responds.</remarks>
     public async Task<int> AskAsync(HttpRequest request, RequestIdentity identity)
     {
         var (seen, key) = (cluster(), identity.Unchecked?.Digest ?? "");

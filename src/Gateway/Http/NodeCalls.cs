@@ -7,23 +7,20 @@ using Trefoil.Security;
 
 namespace Trefoil.Gateway.Http;
 
-/// <summary>The answer to a probe: status and body, or no status and why.</summary>
+/// <summary>The result of a probe: status and body, or a null status and the reason.</summary>
 internal readonly record struct ProbeResult(HostPort Node, int? Status, string Text)
 {
     /// <summary>No connection could be opened.</summary>
     public bool IsClosed { get; init; }
 }
 
-/// <summary>Requests to nodes: which node, how it went, and a second one beside a slow read.</summary>
-/// <param name="probe">A path that a node answers at once, whatever else it does.</param>
-/// <param name="random">For choices and pauses.</param>
-/// <param name="deadlines">The clock.</param>
-/// <param name="tls">Null for plaintext.</param>
+/// <summary>Sends requests to nodes: selects the node, tracks outcomes and hedges slow reads. <paramref name="probe"/>
+/// is a path that even a busy node answers at once. <paramref name="tls"/> is null for plaintext.</summary>
 internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, TlsDialer? tls) : IDisposable
 {
     private static readonly RetrySchedule Pauses = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(500));
 
-    /// <summary>A node that is there answers something easy in this time.</summary>
+    /// <summary>The time in which a live node answers a trivial request.</summary>
     public static readonly TimeSpan ForProbe = TimeSpan.FromSeconds(1);
 
     private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
@@ -52,7 +49,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
 
     public long Hedged => Interlocked.Read(ref _hedged);
 
-    /// <summary>Nodes that are left alone now.</summary>
+    /// <summary>The number of nodes whose circuit breaker is open.</summary>
     public int Open
     {
         get
@@ -76,7 +73,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         }
     }
 
-    /// <summary>Forgets nodes that are gone, and notes who is thought dead.</summary>
+    /// <summary>Forgets removed nodes, and records which ones are considered dead.</summary>
     public void Keep(IReadOnlyCollection<HostPort> nodes, IReadOnlyCollection<HostPort> dead)
     {
         lock (_lock)
@@ -85,7 +82,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         }
     }
 
-    /// <summary>Counts a request towards what may be done beyond it.</summary>
+    /// <summary>Credits one request to the retry and hedging budgets.</summary>
     public void Begin()
     {
         lock (_lock)
@@ -95,7 +92,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         }
     }
 
-    /// <summary>The pause before another attempt; null if there have been too many lately.</summary>
+    /// <summary>The backoff before the next attempt; null if the retry budget is spent.</summary>
     public TimeSpan? TryRetry(int failures)
     {
         lock (_lock)
@@ -110,7 +107,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         }
     }
 
-    /// <summary>For when nobody else is left: they may be there all the same.</summary>
+    /// <summary>A last resort: a node that is considered dead may still be reachable.</summary>
     public HostPort? ChooseDead(IReadOnlyList<HostPort> among)
     {
         lock (_lock)
@@ -127,7 +124,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         }
     }
 
-    /// <summary>Asks a node, and if it takes longer than reads usually do one more; the first that answers counts.</summary>
+    /// <summary>A hedged read: tries a second node if the first is unusually slow. The first response wins.</summary>
     public async Task<Attempt> AskReadAsync(HostPort node, Func<IReadOnlyList<HostPort>> others, NodeRequest request, TimeSpan most)
     {
         var first = new Attempt(node, request.Gone);
@@ -166,19 +163,18 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         return winner;
     }
 
-    /// <summary>Asks one node; returns with the head of its answer.</summary>
-    /// <param name="node">Who is asked.</param>
-    /// <param name="request">What.</param>
-    /// <param name="most">From the end of the request until the answer begins; more is the node's failure.</param>
+    /// <summary>Sends a request to one node and returns once the response headers arrive. <paramref name="most"/>
+    /// limits the time from the end of the request to the start of the response; exceeding it is a node
+    /// failure.</summary>
     public Task<Attempt> AskAsync(HostPort node, NodeRequest request, TimeSpan most) => AskAsync(new Attempt(node, request.Gone), request, most);
 
-    /// <summary>Until the returned object is disposed, the attempt ends if its node is there no more.</summary>
+    /// <summary>Ends the attempt if its node stops answering probes, until the result is disposed.</summary>
     public SilenceWatch Watch(Attempt attempt) => new(deadlines, () => IsThereAsync(attempt.Node), attempt.BeLate);
 
-    /// <summary>Asks a node for a path that it answers at once.</summary>
+    /// <summary>Requests a path that the node answers at once.</summary>
     public Task<ProbeResult> ProbeAsync(HostPort node, string path) => ProbeAsync(node, path, [], ForProbe);
 
-    /// <summary>Asks a node for a path, and gives up after <paramref name="most"/>.</summary>
+    /// <summary>Requests a path, with a timeout of <paramref name="most"/>.</summary>
     public async Task<ProbeResult> ProbeAsync(
         HostPort node, string path, KeyValuePair<string, string>[] headers, TimeSpan most)
     {
@@ -198,7 +194,6 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
     private async Task<Attempt> AskAsync(Attempt attempt, NodeRequest request, TimeSpan most)
@@ -236,7 +231,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         return attempt;
     }
 
-    /// <summary>Whatever it says: who is frozen or cut off says nothing.</summary>
+    /// <summary>Any status counts, since a frozen or partitioned node does not respond at all.</summary>
     private async Task<bool> IsThereAsync(HostPort node) => (await ProbeAsync(node, probe)).Status is not null;
 
     private void Note(HostPort node, Action<Circuit> what)

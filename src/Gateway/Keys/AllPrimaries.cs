@@ -7,12 +7,11 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
 
-/// <summary>Commands about all keys: asked of every primary, answered as one.</summary>
-/// <param name="cluster">The primaries.</param>
-/// <param name="chance">A number at random.</param>
+/// <summary>Sends keyspace-wide commands to every primary and merges the replies. <paramref name="chance"/> is a random
+/// number.</summary>
 internal sealed class AllPrimaries(ClusterClient cluster, ulong chance)
 {
-    /// <summary>Runs of slots that one SCAN may go through without finding a key.</summary>
+    /// <summary>The maximum number of slot runs that one SCAN visits without finding a key.</summary>
     private const int MostRuns = 64;
 
     private const int CursorShift = 32; // a node's cursor is (slot, place in it)
@@ -52,7 +51,7 @@ internal sealed class AllPrimaries(ClusterClient cluster, ulong chance)
         return joined.Written.ToArray();
     }
 
-    /// <summary>Of a node at random, or of the next that has any. Nodes count alike, however many keys they have.</summary>
+    /// <summary>A key of a random node, or of the next non-empty one. Nodes are not weighted by key count.</summary>
     private async Task<byte[]> RandomKeyAsync(RespCommand command, CancellationToken cancellation)
     {
         var replies = await cluster.ForwardToAllAsync(command, cancellation);
@@ -60,10 +59,9 @@ internal sealed class AllPrimaries(ClusterClient cluster, ulong chance)
         return full.Length == 0 ? replies[0] : full[chance % (ulong)full.Length];
     }
 
-    /// <summary>
-    /// Walks the slots in order, each asked of whoever owns it then: a key that is there from the first call to the last is found, though its slot moves.
-    /// A node goes on to its own next slot, so of what it returns only the keys of the run that was asked for are taken.
-    /// </summary>
+    /// <summary>Scans the slots in order, each at its current owner, so a key that exists throughout is found even if
+    /// its slot moves. A node continues into its next slot, so only keys of the requested run of slots are
+    /// kept.</summary>
     private async Task<byte[]> ScanAsync(RespCommand command, CancellationToken cancellation)
     {
         if (!ulong.TryParse(Encoding.ASCII.GetString(command.Arguments[1].Span), NumberStyles.None, CultureInfo.InvariantCulture, out var cursor)

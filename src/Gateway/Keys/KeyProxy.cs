@@ -10,13 +10,13 @@ using Trefoil.Security;
 
 namespace Trefoil.Gateway.Keys;
 
-/// <summary>A port for Redis clients that know nothing of clusters: to them it is one server with all keys.</summary>
+/// <summary>A port for Redis clients without cluster support. It presents the cluster as a single server.</summary>
 public sealed class KeyProxy : IAsyncDisposable
 {
-    /// <summary>A node that has not answered for so long is taken for frozen, and its connections are ended.</summary>
+    /// <summary>A node that is silent for this long is considered frozen, and its connections are closed.</summary>
     public static readonly TimeSpan MostSilence = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a command waits for a slot whose primary is gone: an election and some.</summary>
+    /// <summary>How long a command waits for a slot without a primary: an election plus a margin.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>With one more reply of the largest size, a buffer this full still fits in an array.</summary>
@@ -52,45 +52,39 @@ public sealed class KeyProxy : IAsyncDisposable
         _tending = TendAsync(time);
     }
 
-    /// <summary>Where it listens.</summary>
+    /// <summary>The listening address.</summary>
     public IPEndPoint EndPoint => (IPEndPoint)_listener.LocalEndPoint!;
 
-    /// <summary>Clients now.</summary>
+    /// <summary>The number of connected clients.</summary>
     public int Clients => _sessions.Count;
 
-    /// <summary>Clients so far.</summary>
+    /// <summary>The total number of client connections so far.</summary>
     public int Connections => Volatile.Read(ref _connections);
 
-    /// <summary>Commands of clients that have gone.</summary>
+    /// <summary>The number of commands sent by clients that have disconnected.</summary>
     public long Commands => Interlocked.Read(ref _commands);
 
-    /// <summary>Redirects and the like that clients did not see.</summary>
+    /// <summary>The number of redirects followed on behalf of clients.</summary>
     public long Redirects => Logins.Own.RedirectsFollowed;
 
-    /// <summary>Connected to all nodes that serve slots, a second ago at most.</summary>
+    /// <summary>Whether it was connected to every slot-serving node at the last check, made once a second.</summary>
     public bool IsReady => Volatile.Read(ref _isReady);
 
     internal NodeLogins Logins { get; }
 
-    /// <summary>Empty until a node has shown its topology. Until then the cluster is taken for sharded.</summary>
+    /// <summary>Empty until a node has sent its topology. Until then the cluster is assumed to be sharded.</summary>
     internal SeenCluster Seen => _topology?.Seen ?? SeenCluster.Empty;
 
-    /// <summary>For time-outs.</summary>
     internal TimeProvider Time { get; }
 
-    /// <summary>Bytes of one client's commands, or of its replies, that may wait.</summary>
+    /// <summary>The maximum buffered bytes of one client's commands, or of its replies.</summary>
     internal long BufferLimit { get; }
 
     internal RoutingPolicies Policies { get; } = new();
 
-    /// <summary>Opens the port; null, and why not.</summary>
-    /// <param name="endpoint">To listen on.</param>
-    /// <param name="seeds">RESP ports of some nodes.</param>
-    /// <param name="password">What nodes ask for; asked of clients too.</param>
-    /// <param name="mostClients">One more is told so and closed.</param>
-    /// <param name="time">For time-outs.</param>
-    /// <param name="random">For RANDOMKEY and the like.</param>
-    /// <param name="failure">Why the port cannot be used.</param>
+    /// <summary>Opens the port, or returns null and the reason. <paramref name="seeds"/> are RESP addresses of some
+    /// nodes. <paramref name="password"/> is the nodes' password, which clients must supply too. A client beyond
+    /// <paramref name="mostClients"/> gets an error and is disconnected.</summary>
     public static KeyProxy? Listen(
         IPEndPoint endpoint, IReadOnlyList<HostPort> seeds, Func<string> password, int mostClients, TimeProvider time,
         Prng random, out string failure) =>
@@ -136,10 +130,10 @@ public sealed class KeyProxy : IAsyncDisposable
         _stop.Dispose();
     }
 
-    /// <summary>The primary or the mode may have changed: asks for the topology, and has new clients wait.</summary>
+    /// <summary>Refreshes the topology after a possible change of primary or mode. New clients wait for it.</summary>
     internal Task RefreshAsync() => _refreshing = _topology?.RefreshAsync() ?? Task.CompletedTask;
 
-    /// <summary>Ends when a new client can be told apart as one of a standalone or of a sharded cluster.</summary>
+    /// <summary>Completes once it is known whether a new client faces a standalone or a sharded cluster.</summary>
     internal Task ModeKnownAsync() =>
         Seen is { Topology.AssignedSlots: 0, IsStandalone: false } ? RefreshAsync() : _refreshing;
 
@@ -187,7 +181,7 @@ public sealed class KeyProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
         {
-            // The client went away, or this gateway does.
+            // The client disconnected, or the gateway is stopping.
         }
         finally
         {
@@ -200,7 +194,7 @@ public sealed class KeyProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>Once a second: the map if there is none, connections to nodes that have none, an end to those of frozen nodes.</summary>
+    /// <summary>Every second: fetches a missing map, opens missing connections and closes frozen ones.</summary>
     private async Task TendAsync(TimeProvider time)
     {
         using var timer = new PeriodicTimer(Round, time);

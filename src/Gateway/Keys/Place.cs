@@ -4,12 +4,12 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
 
-/// <summary>A place in the order in which a client gets its replies. Everything in it is guarded by its <see cref="ReplyQueue"/>.</summary>
+/// <summary>An entry in a client's reply order. All its state is guarded by its <see cref="ReplyQueue"/>.</summary>
 internal abstract class Place
 {
     public abstract bool IsReady { get; }
 
-    /// <summary>Writes the one reply that stands here, and lets go of it.</summary>
+    /// <summary>Writes this entry's reply and releases it.</summary>
     public abstract void WriteTo(RespWriter output);
 }
 
@@ -31,7 +31,7 @@ internal sealed class ReservedReply : Place
     public override void WriteTo(RespWriter output) => output.Raw(Reply);
 }
 
-/// <summary>A message that answers nothing, and must not overtake the replies before it.</summary>
+/// <summary>A push message, which must not overtake earlier replies.</summary>
 internal sealed class Notice(int bytes, Action<RespWriter> write) : Place
 {
     public int Bytes => bytes;
@@ -41,12 +41,9 @@ internal sealed class Notice(int bytes, Action<RespWriter> write) : Place
     public override void WriteTo(RespWriter output) => write(output);
 }
 
-/// <summary>One command on its way to the owner of its slot.</summary>
-/// <param name="queue">Where its reply goes.</param>
-/// <param name="slot">Of its keys.</param>
-/// <param name="isRead">It changes nothing, so it may run twice.</param>
-/// <param name="text">The command in RESP, kept in case it has to be sent again.</param>
-/// <param name="block">What <paramref name="text"/> lies in; null if it has its own array.</param>
+/// <summary>One command in flight to its slot's owner. A read changes nothing, so it may run twice.
+/// <paramref name="text"/> is the RESP encoding, kept for resending. <paramref name="block"/> contains that text, or is
+/// null if the text has its own array.</summary>
 internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyMemory<byte> text, Block? block) : Place, IReplyReceiver
 {
     private byte[]? _reply;
@@ -58,13 +55,13 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
 
     public ReadOnlyMemory<byte> Text => text;
 
-    /// <summary>Its reply is a piece of another one, which has the place in the order.</summary>
+    /// <summary>Its reply is part of a joined reply, which holds the position in the queue.</summary>
     public bool IsPart { get; init; }
 
     /// <summary>It runs a script, whose own errors may look like refusals.</summary>
     public bool IsScript { get; init; }
 
-    /// <summary>What it holds is a refusal, after which it is sent again.</summary>
+    /// <summary>The stored reply is a refusal, so the command will be resent.</summary>
     public bool IsRefused { get; set; }
 
     public override bool IsReady => _reply is not null && !IsRefused;
@@ -98,11 +95,11 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
         _reply = null;
     }
 
-    /// <summary>The command need not be sent again.</summary>
+    /// <summary>Releases the command text once no resend is needed.</summary>
     public void Settle() => block?.Release();
 }
 
-/// <summary>How the replies of a command's parts become one: what the command table says of it (response_policy).</summary>
+/// <summary>How the replies to a command's parts are merged: the command table's response_policy.</summary>
 internal enum ResponsePolicy
 {
     /// <summary>Arrays of one element each become one array, in the order of the keys.</summary>
@@ -111,11 +108,11 @@ internal enum ResponsePolicy
     /// <summary>Numbers are added.</summary>
     Sum,
 
-    /// <summary>OK once all are.</summary>
+    /// <summary>OK if every part is OK.</summary>
     AllSucceeded,
 }
 
-/// <summary>A command whose keys lie in several slots: a request for each key, one reply.</summary>
+/// <summary>A command whose keys span several slots: one request per key, one merged reply.</summary>
 internal sealed class JoinedReply(ResponsePolicy joining, Request[] parts) : Place
 {
     private const int HeadOfOne = 4; // "*1\r\n"

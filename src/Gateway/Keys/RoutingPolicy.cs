@@ -8,34 +8,34 @@ internal enum RoutingPolicy
     /// <summary>Only a node can answer it, or only for itself.</summary>
     Refused,
 
-    /// <summary>The gateway answers.</summary>
+    /// <summary>The gateway replies itself.</summary>
     Here,
 
     /// <summary>To the owner of the slot of its keys.</summary>
     ByKey,
 
-    /// <summary>As <see cref="ByKey"/>, or a piece to each owner if the keys lie in several slots.</summary>
+    /// <summary>As <see cref="ByKey"/>, but split among the owners if the keys span several slots.</summary>
     ByEachKey,
 
-    /// <summary>As <see cref="ByKey"/>, on a connection of its own: it may wait.</summary>
+    /// <summary>As <see cref="ByKey"/>, on a dedicated connection because it may block.</summary>
     Waiting,
 
-    /// <summary>As <see cref="ByKey"/>, or as <see cref="Anywhere"/> without keys. Never repeated if it may have run.</summary>
+    /// <summary>By key, or to any node if it has no keys. Never retried if it may have run.</summary>
     Script,
 
-    /// <summary>Any node will do, always the same one for one client.</summary>
+    /// <summary>To any node, but always the same one for a given client.</summary>
     Anywhere,
 
-    /// <summary>To all primaries, one answer.</summary>
+    /// <summary>To all primaries, with one merged reply.</summary>
     Everywhere,
 
-    /// <summary>To all nodes, since replicas have subscribers too; one answer.</summary>
+    /// <summary>To all nodes, since replicas have subscribers too, with one merged reply.</summary>
     EveryNode,
 
-    /// <summary>MULTI and its relatives.</summary>
+    /// <summary>MULTI and related commands.</summary>
     Transaction,
 
-    /// <summary>On the connection that listens for this client.</summary>
+    /// <summary>On this client's subscriber connection.</summary>
     Subscription,
 
     /// <summary>On this client's connections to the owners of the channels' slots.</summary>
@@ -50,12 +50,11 @@ internal sealed class RoutingPolicies
 
     public RoutingPolicies() => _policies = _table.All.ToDictionary(spec => spec, Classify);
 
-    /// <summary>Of every command and subcommand.</summary>
     public IReadOnlyDictionary<CommandSpec, RoutingPolicy> All => _policies;
 
     public RoutingPolicy this[CommandSpec spec] => _policies[spec];
 
-    /// <summary>Of one call. A stream read without BLOCK needs no connection of its own.</summary>
+    /// <summary>The policy for one call. A stream read without BLOCK needs no dedicated connection.</summary>
     public RoutingPolicy Of(CommandSpec spec, CommandArguments words)
     {
         var policy = _policies[spec];
@@ -65,7 +64,7 @@ internal sealed class RoutingPolicies
             : policy;
     }
 
-    /// <summary>The command or subcommand; null if no node has it, or not with so many arguments: a node says so best.</summary>
+    /// <summary>The command or subcommand; null if unknown or of wrong arity, which a node then reports.</summary>
     public CommandSpec? Find(CommandArguments words)
     {
         var spec = _table.Find(words[0]);
@@ -77,7 +76,7 @@ internal sealed class RoutingPolicies
         return spec?.AcceptsArity(words.Count) == true ? spec : null;
     }
 
-    /// <summary>How the replies to the pieces of a <see cref="RoutingPolicy.ByEachKey"/> command become one.</summary>
+    /// <summary>How the partial replies of a <see cref="RoutingPolicy.ByEachKey"/> command are merged.</summary>
     public static ResponsePolicy ResponsePolicyOf(CommandSpec spec) =>
         spec.Tips.Contains("response_policy:agg_sum") ? ResponsePolicy.Sum
         : spec.Tips.Contains("response_policy:all_succeeded") ? ResponsePolicy.AllSucceeded

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Gateway.Keys;
 
-/// <summary>Commands on the shared connections to the nodes: the way of almost all.</summary>
+/// <summary>Forwarding over the shared node connections, the path of almost all commands.</summary>
 internal sealed partial class Session
 {
     private static readonly byte[] NotConnected = Encoding.ASCII.GetBytes("-UNREACHABLE not connected\r\n");
@@ -35,7 +35,7 @@ internal sealed partial class Session
         return Step.Next;
     }
 
-    /// <summary>A request for each key, with what follows it up to the next: MSET's value.</summary>
+    /// <summary>Makes one request per key, with the arguments up to the next key, such as MSET's value.</summary>
     private Step Divide(CommandSpec spec, CommandArguments words)
     {
         var step = _keys[1].Position - _keys[0].Position;
@@ -78,7 +78,7 @@ internal sealed partial class Session
         return Step.Next;
     }
 
-    /// <summary>Without a connection the request counts as refused, and so opens one when it is tried again.</summary>
+    /// <summary>Without a connection the request counts as refused, and its retry opens one.</summary>
     private void Post(Request request)
     {
         if (!_routes.TryPost(

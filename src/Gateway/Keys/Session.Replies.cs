@@ -10,7 +10,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
 
-/// <summary>What the gateway answers itself: who it is, and what concerns this connection.</summary>
+/// <summary>Commands that the gateway answers itself: server identity and connection state.</summary>
 internal sealed partial class Session
 {
     private const string UnwatchFirst =
@@ -22,7 +22,7 @@ internal sealed partial class Session
     /// <summary>Null if the client must log in.</summary>
     private Permissions? Rights => Login == _proxy.Logins.Anonymous && _proxy.Logins.HasPassword ? null : Login.Rights;
 
-    /// <summary>A node remembers something for this client.</summary>
+    /// <summary>Whether a node holds state for this client.</summary>
     private bool HasNodeState =>
         _subscription is not null || _shards is { Count: > 0 } || _transaction.IsWatching || _tracking is not null;
 
@@ -81,7 +81,7 @@ internal sealed partial class Session
         return Respond();
     }
 
-    /// <summary>CLIENT TRACKING. It runs alone, because the client's commands change connections.</summary>
+    /// <summary>CLIENT TRACKING. It runs alone, because it moves the client to other node connections.</summary>
     private Step Track(CommandArguments words)
     {
         if (TrackingOptions.Read(words, _tracking?.Options, id => _proxy.Find(id) is not null, out var next)
@@ -139,7 +139,7 @@ internal sealed partial class Session
         return denial.Error(Login.Name);
     }
 
-    /// <summary>Has a node check the credentials. If they are right, <paramref name="answer"/> writes the reply.</summary>
+    /// <summary>Has a node check the credentials. On success, <paramref name="answer"/> writes the reply.</summary>
     private Step LogIn(string? name, ReadOnlySpan<byte> secret, Action answer)
     {
         var (password, logins) = (Encoding.UTF8.GetString(secret), _proxy.Logins);
@@ -251,7 +251,7 @@ internal sealed partial class Session
         }
     }
 
-    /// <summary>Nodes reply in the client's form, so what they say can be passed on as it is.</summary>
+    /// <summary>Nodes reply in the client's RESP version, so their replies can be forwarded unchanged.</summary>
     private void Speak(int protocol)
     {
         _tracking?.Speak(Login, protocol);
@@ -302,7 +302,7 @@ internal sealed partial class Session
         return Respond();
     }
 
-    /// <summary>What clients look for when they connect, and what is true of a gateway.</summary>
+    /// <summary>The INFO text: fields that clients check on connecting, and the gateway's own state.</summary>
     private string Information() => string.Create(CultureInfo.InvariantCulture, $"""
         # Server
         redis_version:{CommandTable.RedisVersion}

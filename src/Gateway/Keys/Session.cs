@@ -8,17 +8,14 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
 
-/// <summary>One client that takes the whole cluster for a single server.</summary>
-/// <remarks>
-/// Its own flow reads and posts commands; replies are written by whoever reads the nodes' connections. What cannot go on such a shared connection
-/// (<see cref="RoutingPolicy.Waiting"/>, WATCH, SUBSCRIBE), or asks several nodes, runs alone: after everything before it is answered, before anything after it.
-/// In front of a standalone cluster it only checks the login, and then hands the connection to a <see cref="Tunnel"/>.
-/// </remarks>
+/// <summary>One client connection, which sees the whole cluster as a single server.</summary>
+/// <remarks>Its flow reads and posts commands, and the readers of the node connections write the replies. A command
+/// that cannot use a shared connection (<see cref="RoutingPolicy.Waiting"/>, WATCH, SUBSCRIBE) or that needs several
+/// nodes runs alone: after all earlier commands are answered and before any later one. For a standalone cluster the
+/// session only checks the login and then hands the connection to a <see cref="Tunnel"/>.</remarks>
 internal sealed partial class Session : IDisposable
 {
-    /// <summary>
-    /// Time for a blocking command to be answered if it need not wait, though its client's input has ended.
-    /// </summary>
+    /// <summary>Time for a blocking command that need not wait to finish after the client's input ends.</summary>
     private static readonly TimeSpan BlockingGrace = TimeSpan.FromMilliseconds(250);
 
     private readonly KeyProxy _proxy;
@@ -58,13 +55,13 @@ internal sealed partial class Session : IDisposable
 
     private enum Step
     {
-        /// <summary>Taken care of.</summary>
+        /// <summary>The command has been handled.</summary>
         Next,
 
-        /// <summary>To be looked at again once everything before it is answered.</summary>
+        /// <summary>Process the command again once all earlier ones are answered.</summary>
         Settle,
 
-        /// <summary>The same, to run <see cref="_alone"/>.</summary>
+        /// <summary>Run <see cref="_alone"/> once all earlier commands are answered.</summary>
         Alone,
 
         /// <summary>This command and all later bytes go to the primary of a standalone cluster.</summary>
@@ -73,20 +70,20 @@ internal sealed partial class Session : IDisposable
         /// <summary>The command has not arrived in full.</summary>
         Hungry,
 
-        /// <summary>The client said goodbye, or something that is not RESP.</summary>
+        /// <summary>The client quit or sent invalid RESP.</summary>
         Close,
     }
 
-    /// <summary>Small, positive, never given twice.</summary>
+    /// <summary>Small, positive and never reused.</summary>
     public int Id { get; }
 
-    /// <summary>Whose connections to the nodes its commands take.</summary>
+    /// <summary>The login whose node connections carry this client's commands.</summary>
     public NodeLogin Login { get; private set; }
 
-    /// <summary>Where keyless commands go: the same node for all of one client.</summary>
+    /// <summary>Routes keyless commands, so that all of one client's go to the same node.</summary>
     private int HomeSlot => Id % HashSlot.Count;
 
-    /// <summary>What a client began before the mode was known is finished where it began.</summary>
+    /// <summary>Work that a client began before the mode was known finishes on its original route.</summary>
     private bool IsForPrimary => _isStandalone && !_transaction.IsOpen && !HasNodeState;
 
     public async Task RunAsync(CancellationToken stop)
@@ -133,17 +130,16 @@ internal sealed partial class Session : IDisposable
         }
     }
 
-    /// <summary>More of its commands or replies were waiting than the gateway's buffer limit allows.</summary>
+    /// <summary>Whether its buffered commands or replies exceeded the gateway's buffer limit.</summary>
     public bool HasOverflowed => _query.Length > _proxy.BufferLimit || _replies.HasOverflowed;
 
-    /// <summary>Hangs up.</summary>
     public void Close()
     {
         _replies.Close();
         _tunnel?.Dispose();
     }
 
-    /// <summary>Once a second, on another thread: leaves nodes that have failed without closing their connections.</summary>
+    /// <summary>Called every second on another thread. Drops failed nodes whose connections stayed open.</summary>
     public void Follow(SeenCluster seen, bool hasChanged, bool haveSlotsMoved)
     {
         Volatile.Read(ref _subscription)?.Events.Tend();
@@ -167,7 +163,6 @@ internal sealed partial class Session : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _replies.Dispose();
@@ -181,7 +176,7 @@ internal sealed partial class Session : IDisposable
         _proxy.Count(_commands);
     }
 
-    /// <summary>Runs what has arrived, until something has to be waited for.</summary>
+    /// <summary>Processes the received commands until it has to wait.</summary>
     private Step Work()
     {
         if (_hello is not null)
@@ -323,7 +318,8 @@ internal sealed partial class Session : IDisposable
             : Forward(slot, spec.Has(CommandFlags.ReadOnly), words);
     }
 
-    /// <summary>The one slot of the command's keys; false if they lie in several. Without keys, or with malformed arguments, any node says what is wrong.</summary>
+    /// <summary>Finds the slot of the command's keys; false if they span several. Without keys, or with malformed
+    /// arguments, it picks the home slot, whose node reports any error.</summary>
     private bool TryFindSlot(CommandSpec spec, CommandArguments words, out int slot)
     {
         _keys.Clear();
@@ -348,15 +344,15 @@ internal sealed partial class Session : IDisposable
     private static string CrossSlot(CommandSpec spec) =>
         $"CROSSSLOT Keys in request don't hash to the same slot: '{spec.Name}' needs them on one node; give them a common {{tag}}";
 
-    /// <summary>Has <paramref name="work"/> run once nothing else of this client does.</summary>
+    /// <summary>Schedules <paramref name="work"/> to run once this client has nothing else in flight.</summary>
     private Step Alone(RespCommand command, Func<RespCommand, CancellationToken, Task<byte[]>> work)
     {
         _alone = cancellation => work(command, cancellation);
         return Step.Alone;
     }
 
-    /// <summary>Waits until everything is answered and sent.</summary>
-    /// <remarks>A client that does not read may be stuck in a write, so its commands are taken meanwhile.</remarks>
+    /// <summary>Waits until all commands are answered and the replies are sent.</summary>
+    /// <remarks>A client that is not reading may be blocked in a write, so its input is read meanwhile.</remarks>
     private async Task SettleAsync()
     {
         var settled = _replies.SettledAsync();
@@ -370,14 +366,12 @@ internal sealed partial class Session : IDisposable
         await settled;
     }
 
-    /// <summary>
-    /// Runs what has to run alone. False if it blocks and its client may be gone: it must take no element.
-    /// </summary>
+    /// <summary>Runs an exclusive command. False if it blocks and its client may be gone: it must not pop.</summary>
     private async Task<bool> RunAloneAsync(CancellationToken stop)
     {
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(stop);
 
-        // Invalidations wait for the reply, unless that may take for ever.
+        // Invalidations wait for the reply, unless the command may block indefinitely.
         var reserved = _tracking is null || _mayBlock ? null : _replies.Reserve();
         var (began, work) = (_proxy.Time.GetTimestamp(), _alone!(gone.Token));
         Done();
@@ -475,7 +469,7 @@ internal sealed partial class Session : IDisposable
         return Respond();
     }
 
-    /// <summary>Gives what was written to <see cref="_own"/> as the reply.</summary>
+    /// <summary>Queues the contents of <see cref="_own"/> as the reply.</summary>
     private Step Respond()
     {
         _replies.Add(_own.Written);

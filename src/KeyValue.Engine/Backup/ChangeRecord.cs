@@ -8,24 +8,20 @@ internal enum ChangeEntry : byte
     /// <summary>The next record of the log, with its length.</summary>
     Record = 0,
 
-    /// <summary>The Unix time of the entries that follow, as its distance from the time before (at first 0).</summary>
+    /// <summary>The Unix time of the following entries, as a delta from the previous time (initially 0).</summary>
     Time = 1,
 
-    /// <summary>
-    /// The shard's slots from here on: topology version, then with their length the owned and the imported slots,
-    /// each as a count of ranges and their first and last slots.
-    /// </summary>
+    /// <summary>The shard's slots from here on: topology version, then, length-prefixed, the owned and the imported
+    /// slots. Each set is a count of ranges followed by their first and last slots.</summary>
     Slots = 2,
 
-    /// <summary>What the shard held between two Unix times is not known: from, to.</summary>
+    /// <summary>The shard's contents between two Unix times are unknown: from, to.</summary>
     Unknown = 3,
 }
 
-/// <summary>Writes a stretch of one shard's log as it is archived.</summary>
-/// <remarks>
-/// Stored as: version (1), shard (16 bytes), the epoch and LSN of the record before, and entries, each a
-/// <see cref="ChangeEntry"/> and its arguments. Numbers are varints.
-/// </remarks>
+/// <summary>Writes a section of one shard's log in the archive format.</summary>
+/// <remarks>Format: version (1), shard (16 bytes), the epoch and LSN of the preceding record, and entries, each a
+/// <see cref="ChangeEntry"/> and its arguments. Numbers are varints.</remarks>
 internal sealed class ChangeRecord
 {
     public const byte Version = 1;

@@ -18,7 +18,7 @@ internal ref struct CopyReader(ReadOnlySpan<byte> record)
 
     public readonly bool Failed => _isForeign || _effect.Failed || _effect.IsClearAll;
 
-    /// <summary>The type of value that the effect makes; none for an expiry, and for clearing the slot.</summary>
+    /// <summary>The value type that the effect creates; none for an expiry or for clearing the slot.</summary>
     public readonly EntryType Type => Kind switch
     {
         EffectKind.SetString or EffectKind.SetInteger => EntryType.String,
@@ -39,10 +39,8 @@ internal ref struct CopyReader(ReadOnlySpan<byte> record)
     /// <summary>The string, field, element or member, or the arguments of an effect on a stream.</summary>
     public ReadOnlySpan<byte> Bytes { get; private set; }
 
-    /// <summary>The value of the field.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
-    /// <summary>The expiry of the field.</summary>
     public long FieldExpireAtMs { get; private set; }
 
     public bool Next()

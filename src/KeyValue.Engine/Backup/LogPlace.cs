@@ -3,7 +3,7 @@ using Trefoil.Replication;
 
 namespace Trefoil.KeyValue.Backup;
 
-/// <summary>Where reading a log goes on. The numbers are stored in archives.</summary>
+/// <summary>Where reading a log resumes. The numbers are stored in archives.</summary>
 internal enum LogStart : byte
 {
     /// <summary>At its end.</summary>
@@ -16,14 +16,14 @@ internal enum LogStart : byte
     After = 2,
 }
 
-/// <summary>How far the archive has one shard's log. Stored as the fields in this order, numbers as varints.</summary>
-/// <param name="Shard">Whose log it is.</param>
-/// <param name="Start">Where to go on.</param>
-/// <param name="Epoch">The epoch of the last record: a log with the same one has the same records up to there.</param>
+/// <summary>The archive's position in one shard's log. Fields are stored in order, numbers as varints.</summary>
+/// <param name="Shard">The shard that owns the log.</param>
+/// <param name="Start">Where to resume.</param>
+/// <param name="Epoch">The last record's epoch. A log with the same epoch there has the same records up to it.</param>
 /// <param name="Lsn">The last record.</param>
-/// <param name="Version">The topology up to which the archive has the shard's changes of slots.</param>
+/// <param name="Version">The topology version up to which the archive has the shard's slot changes.</param>
 /// <param name="ThroughMs">The archive has every acknowledged change of the shard up to this Unix time.</param>
-/// <param name="Run">When the process that answered started: a static node has no epochs.</param>
+/// <param name="Run">The start time of the process that replied, since a static node has no epochs.</param>
 /// <param name="HasSlots">The shard may have had slots, or keys of a migration.</param>
 internal sealed record LogPlace(
     NodeId Shard, LogStart Start, EpochStart Epoch = default, ulong Lsn = 0, ulong Version = 0, long ThroughMs = 0,

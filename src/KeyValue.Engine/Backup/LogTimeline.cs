@@ -3,14 +3,13 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Backup;
 
-/// <summary>The slots of a shard from a place in its log on, as <see cref="ChangeEntry.Slots"/> has them.</summary>
+/// <summary>A shard's slots from a log position on, encoded as in <see cref="ChangeEntry.Slots"/>.</summary>
 internal sealed record SlotChange(NodeId Shard, ulong Version, ulong AfterLsn, long TimeMs, byte[] Slots);
 
 /// <summary>When recent records were written, and when the shard's slots changed. Bounded and thread-safe.</summary>
-/// <remarks>
-/// Records carry no time, so the log notes its end at most once a millisecond. Replicas do the same, and so can go on
-/// after a failover. What is older than this process, or was dropped, has the time <see cref="KnownSinceMs"/>.
-/// </remarks>
+/// <remarks>Records have no timestamp, so the end of the log is marked at most once a millisecond. Replicas do the
+/// same, so they can continue after a failover. Anything older than this process, or dropped, gets the time
+/// <see cref="KnownSinceMs"/>.</remarks>
 internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
 {
     private const int IdleMarks = 1 << 15;
@@ -20,7 +19,7 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
 
     private readonly Lock _lock = new();
 
-    /// <summary>Ascending. The first one stands for all records up to it.</summary>
+    /// <summary>Ascending. The first mark covers all records up to it.</summary>
     private readonly List<(ulong Lsn, long Ms)> _marks = [(lastLsn, time.GetUtcNow().ToUnixTimeMilliseconds())];
 
     private readonly Queue<SlotChange> _changes = [];
@@ -30,10 +29,10 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
     private int _changeBytes;
     private long _nowMs;
 
-    /// <summary>An archiver reads: more is kept for it.</summary>
+    /// <summary>An archiver is reading, so more marks are kept.</summary>
     public bool IsArchived { get; set; }
 
-    /// <summary>The log now ends here.</summary>
+    /// <summary>Records the new end of the log.</summary>
     public void Written(ulong lsn)
     {
         lock (_lock)
@@ -97,7 +96,7 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
         }
     }
 
-    /// <summary>A record's time, and the last record with that time. For one that is still to come, the present.</summary>
+    /// <summary>A record's time, and the last record with that time. A future record gets the current time.</summary>
     public (ulong Lsn, long Ms) TimeOf(ulong lsn)
     {
         lock (_lock)
@@ -113,7 +112,7 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
         }
     }
 
-    /// <summary>The changes of slots that the archive lacks, oldest first.</summary>
+    /// <summary>The slot changes that the archive lacks, oldest first.</summary>
     public Queue<SlotChange> ChangesAfter(LogPlace place)
     {
         lock (_lock)
@@ -122,7 +121,7 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
         }
     }
 
-    /// <summary>The time before which something after this place has no exact time; 0 if all of it has.</summary>
+    /// <summary>The time before which changes after this position lack exact times; 0 if all are exact.</summary>
     public long KnownSinceMs(LogPlace place)
     {
         lock (_lock)

@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Backup;
 
-/// <summary>What a shard is to a slot. The numbers are stored in backups.</summary>
+/// <summary>A shard's role for a slot. The numbers are stored in backups.</summary>
 internal enum SlotRole : byte
 {
     /// <summary>It does not serve the slot. It may hold keys of an atomic migration.</summary>
@@ -8,6 +8,6 @@ internal enum SlotRole : byte
 
     Owner = 1,
 
-    /// <summary>It serves the keys that <c>MIGRATE</c> has brought.</summary>
+    /// <summary>It serves the keys received through <c>MIGRATE</c>.</summary>
     Importer = 2,
 }

@@ -3,17 +3,12 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Backup;
 
-/// <summary>Where in its shard's log each of some consecutive slots was copied.</summary>
-/// <remarks>
-/// Stored in backups as: shard (16 bytes), epoch, topology version, role (1), first slot, number of slots, and then
-/// runs of slots with one position: its distance from the position before, and the run's length. Numbers are varints.
-/// </remarks>
-/// <param name="Shard">Whose log it is.</param>
-/// <param name="Epoch">The epoch of that log's end.</param>
-/// <param name="Version">The topology in which the shard had this role.</param>
-/// <param name="Role">The same for all these slots.</param>
-/// <param name="First">The first slot.</param>
-/// <param name="Positions">For each slot, the LSN up to which its copy has all records. They never decrease.</param>
+/// <summary>The position in a shard's log at which each of a range of slots was copied.</summary>
+/// <remarks>Backup format: shard (16 bytes), epoch, topology version, role (1), first slot, slot count, then runs of
+/// slots with the same position, each a delta from the previous position and a length. Numbers are varints.
+/// <paramref name="Epoch"/> is that of the log's end, and <paramref name="Version"/> is the topology in which the shard
+/// had this role for all the slots. <paramref name="Positions"/> never decrease; each is the LSN up to which that
+/// slot's copy has all records.</remarks>
 internal sealed record SlotSection(
     NodeId Shard, ulong Epoch, ulong Version, SlotRole Role, int First, IReadOnlyList<ulong> Positions)
 {

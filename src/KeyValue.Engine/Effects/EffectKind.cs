@@ -1,104 +1,104 @@
 namespace Trefoil.KeyValue.Effects;
 
-/// <summary>What became true. The numbers stand in logs on disk: append only, never reuse.</summary>
+/// <summary>The kind of state change. The numbers are stored in the WAL: append only, never reuse.</summary>
 internal enum EffectKind : byte
 {
-    /// <summary>A string: expiry, bytes.</summary>
+    /// <summary>Sets a string: expiry, bytes.</summary>
     SetString = 1,
 
-    /// <summary>An integer: expiry, value.</summary>
+    /// <summary>Sets an integer: expiry, value.</summary>
     SetInteger = 2,
 
-    /// <summary>Bytes at an offset of a string, whose expiry stays: offset, bytes.</summary>
+    /// <summary>Writes into a string and keeps its expiry: offset, bytes.</summary>
     WriteRange = 3,
 
-    /// <summary>The key's time, <see cref="Memory.Entry.NoExpiry"/> for none: unix milliseconds.</summary>
+    /// <summary>Sets the key's expiry (<see cref="Memory.Entry.NoExpiry"/> for none): Unix milliseconds.</summary>
     SetExpiry = 4,
 
-    /// <summary>The key is gone, by a command or because its time had come.</summary>
+    /// <summary>Removes the key, by command or on expiry.</summary>
     Remove = 5,
 
-    /// <summary>A field of a hash, without an expiry: field, value.</summary>
+    /// <summary>Sets a hash field without an expiry: field, value.</summary>
     SetField = 6,
 
-    /// <summary>A field of a hash is gone, and with the last one the key: field.</summary>
+    /// <summary>Removes a hash field, and the key if it becomes empty: field.</summary>
     RemoveField = 7,
 
-    /// <summary>A whole value, whatever the key held: expiry, RDB type byte and body.</summary>
+    /// <summary>Replaces the key's whole value: expiry, RDB type byte and body.</summary>
     Restore = 8,
 
-    /// <summary>The slot has no key.</summary>
+    /// <summary>Removes every key of the slot.</summary>
     ClearSlot = 9,
 
-    /// <summary>The key is gone, and another holds what it held, with its expiry: the other key.</summary>
+    /// <summary>Moves the key's value and expiry to another key: the other key.</summary>
     Rename = 10,
 
-    /// <summary>The key holds what another holds, with its expiry, whatever it held before: the other key.</summary>
+    /// <summary>Replaces the key's value and expiry with those of another key: the other key.</summary>
     Copy = 11,
 
-    /// <summary>A field of a hash that expires: expiry, field, value.</summary>
+    /// <summary>Sets a hash field with an expiry: expiry, field, value.</summary>
     SetExpiringField = 12,
 
-    /// <summary>A field's time, <see cref="Memory.Entry.NoExpiry"/> for none: unix milliseconds, field.</summary>
+    /// <summary>Sets a field's expiry (<see cref="Memory.Entry.NoExpiry"/> for none): Unix ms, field.</summary>
     SetFieldExpiry = 13,
 
-    /// <summary>An element at the head of a list: element.</summary>
+    /// <summary>Pushes to the head of a list: element.</summary>
     PushHead = 16,
 
-    /// <summary>An element at the tail of a list: element.</summary>
+    /// <summary>Pushes to the tail of a list: element.</summary>
     PushTail = 17,
 
-    /// <summary>Elements of a list are gone, and with the last one the key: first position, how many.</summary>
+    /// <summary>Removes list elements, and the key if it becomes empty: first position, count.</summary>
     RemoveElements = 18,
 
-    /// <summary>Another element at a position of a list: position, element.</summary>
+    /// <summary>Replaces a list element: position, element.</summary>
     SetElement = 19,
 
-    /// <summary>An element of a list before the one at a position: position, element.</summary>
+    /// <summary>Inserts a list element before a position: position, element.</summary>
     InsertElement = 20,
 
-    /// <summary>A member of a set: member.</summary>
+    /// <summary>Adds a set member: member.</summary>
     AddMember = 32,
 
-    /// <summary>A member of a set is gone, and with the last one the key: member.</summary>
+    /// <summary>Removes a set member, and the key if it becomes empty: member.</summary>
     RemoveMember = 33,
 
-    /// <summary>A member of a sorted set: the bits of its score, member.</summary>
+    /// <summary>Adds or updates a sorted set member: the bits of its score, member.</summary>
     SetScore = 48,
 
-    /// <summary>A member of a sorted set is gone, and with the last one the key: member.</summary>
+    /// <summary>Removes a sorted set member, and the key if it becomes empty: member.</summary>
     RemoveScore = 49,
 
-    /// <summary>Members of a sorted set are gone by rank, and with the last one the key: first rank, how many.</summary>
+    /// <summary>Removes sorted set members by rank, and the key if it becomes empty: first rank, count.</summary>
     RemoveRanks = 50,
 
-    // An effect on a stream has one byte string, with the parts that are listed (Streams/StreamArguments).
+    // A stream effect has one byte string that holds the listed parts (Streams/StreamArguments).
 
-    /// <summary>An entry at the end of a stream, which it may create: ID, whether it starts a block, fields.</summary>
+    /// <summary>Appends an entry, creating the stream if needed: ID, whether it starts a block, fields.</summary>
     AddEntry = 64,
 
-    /// <summary>An entry is deleted: ID.</summary>
+    /// <summary>Deletes an entry: ID.</summary>
     RemoveEntry = 65,
 
-    /// <summary>The oldest entries are gone: how many.</summary>
+    /// <summary>Removes the oldest entries: count.</summary>
     TrimStream = 66,
 
-    /// <summary>The counters of a stream, which it may create: last ID, entries added, highest deleted ID.</summary>
+    /// <summary>Sets the counters, creating the stream if needed: last ID, entries added, max deleted ID.</summary>
     SetStreamIds = 67,
 
-    /// <summary>A consumer group and its position: group, last delivered ID, entries read.</summary>
+    /// <summary>Sets a consumer group and its position: group, last delivered ID, entries read.</summary>
     SetGroup = 68,
 
-    /// <summary>A consumer group is gone: group.</summary>
+    /// <summary>Removes a consumer group: group.</summary>
     RemoveGroup = 69,
 
-    /// <summary>A consumer, and entries that are now its: group, consumer, seen, active, (ID, time, count) ...</summary>
+    /// <summary>Sets a consumer and assigns it entries: group, consumer, seen, active, (ID, time, count)...</summary>
     SetConsumer = 70,
 
-    /// <summary>A consumer is gone with its pending entries: group, consumer.</summary>
+    /// <summary>Removes a consumer and its pending entries: group, consumer.</summary>
     RemoveConsumer = 71,
 
-    /// <summary>A consumer has read on to an ID: group, ID, entries read, consumer, time, whether NOACK.</summary>
+    /// <summary>Delivers entries up to an ID: group, ID, entries read, consumer, time, whether NOACK.</summary>
     Deliver = 72,
 
     /// <summary>Entries are no longer pending: group, ID ...</summary>

@@ -2,8 +2,8 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Effects;
 
-/// <summary>Reads what <see cref="EffectWriter"/> wrote, effect by effect.</summary>
-/// <remarks>A checksum vouches for the record, so what does not fit is a format of another version: <see cref="Failed"/> says so, nothing throws.</remarks>
+/// <summary>Reads the effects that <see cref="EffectWriter"/> wrote. It never throws.</summary>
+/// <remarks>Records are checksummed, so bad data means another format version. It sets <see cref="Failed"/>.</remarks>
 internal ref struct EffectReader
 {
     private ByteReader _bytes;
@@ -17,10 +17,9 @@ internal ref struct EffectReader
         Failed = _bytes.Failed || (!IsClearAll && slot >= Tables.Count);
     }
 
-    /// <summary>Every slot lost its keys: there is no effect to read.</summary>
+    /// <summary>The record clears every slot and has no effects to read.</summary>
     public bool IsClearAll { get; }
 
-    /// <summary>The slot of the effects.</summary>
     public int Slot { get; }
 
     public EffectKind Kind { get; private set; }
@@ -28,13 +27,13 @@ internal ref struct EffectReader
     /// <summary>The key of the effect; valid as long as the record.</summary>
     public ReadOnlySpan<byte> Key { get; private set; }
 
-    /// <summary>True once something did not fit.</summary>
+    /// <summary>True after malformed data was found.</summary>
     public bool Failed { get; private set; }
 
-    /// <summary>Names the place where reading stopped, for an error message.</summary>
+    /// <summary>Describes where reading stopped, for an error message.</summary>
     public readonly string Place => Kind == default ? $"record type {Slot}" : $"effect kind {(byte)Kind}";
 
-    /// <summary>Steps to the next effect; the arguments of the one before must have been read. False at the end or after a failure.</summary>
+    /// <summary>Advances once the current effect's arguments are read. False at the end or after a failure.</summary>
     public bool Next()
     {
         Failed |= _bytes.Failed;

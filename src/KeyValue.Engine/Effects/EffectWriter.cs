@@ -29,13 +29,11 @@ internal sealed class EffectWriter
     private int _slot;
     private (int At, int Length) _key;
 
-    /// <summary>The record that says that every slot lost its keys.</summary>
+    /// <summary>The record that clears every slot.</summary>
     public static ReadOnlySpan<byte> ClearAll => [0xff, 0xff];
 
-    /// <summary>True if nothing was written since <see cref="Clear"/>.</summary>
     public bool IsEmpty => _bytes.Length == 0;
 
-    /// <summary>Length of the record so far.</summary>
     public int Length => _bytes.Length;
 
     /// <summary>The record; valid until the next write.</summary>
@@ -95,7 +93,7 @@ internal sealed class EffectWriter
         Bytes(value);
     }
 
-    /// <summary>Empties it and keeps it for this thread's next record.</summary>
+    /// <summary>Clears the writer and pools it for this thread's next record.</summary>
     public void Return()
     {
         _longest = Math.Max(_longest, Length);
@@ -110,7 +108,6 @@ internal sealed class EffectWriter
         spare = this;
     }
 
-    /// <summary>Ready for the next record.</summary>
     public void Clear()
     {
         if (_bytes.Length > KeptBytes)

@@ -2,13 +2,12 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Effects;
 
-/// <summary>The record with which a primary begins an epoch: <c>[65534 u16][cluster 16][epoch u64]</c>. It changes no key.</summary>
+/// <summary>A primary's first record in an epoch: <c>[65534 u16][cluster 16][epoch u64]</c>. Changes no key.</summary>
 internal static class EpochRecord
 {
-    /// <summary>Stands where other records name their slot.</summary>
+    /// <summary>Takes the place of the slot number of other records.</summary>
     private const ushort NoSlot = 65534;
 
-    /// <summary>The record's bytes.</summary>
     public static byte[] Of(ClusterId cluster, ulong epoch)
     {
         var writer = new ByteWriter(sizeof(ushort) + ClusterId.Size + sizeof(ulong));

@@ -10,7 +10,7 @@ namespace Trefoil.KeyValue.Effects;
 /// </remarks>
 internal ref struct RecordParts(ReadOnlySpan<byte> record)
 {
-    /// <summary>Stands where other records name their table.</summary>
+    /// <summary>Takes the place of the table number of other records.</summary>
     public const ushort Spanning = 65532;
 
     private readonly bool _spans = Spans(record);
@@ -22,7 +22,7 @@ internal ref struct RecordParts(ReadOnlySpan<byte> record)
 
     public static bool Spans(ReadOnlySpan<byte> record) => TableOf(record) == Spanning;
 
-    /// <summary>The number in front of a record; <see cref="Tables.Count"/> or more if it is not of one table.</summary>
+    /// <summary>A record's leading number; <see cref="Tables.Count"/> or more if it is not single-table.</summary>
     public static int TableOf(ReadOnlySpan<byte> record) =>
         BinaryPrimitives.TryReadUInt16LittleEndian(record, out var table) ? table : int.MaxValue;
 

@@ -3,11 +3,9 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Effects;
 
-/// <summary>The numbers of a keyspace's tables, which stand in logs and snapshots.</summary>
-/// <remarks>
-/// Physical database 0 has a table per hash slot. The others are never sharded, so each is one table.
-/// <see cref="DatabaseLayout"/> maps the numbers that clients use to physical databases.
-/// </remarks>
+/// <summary>The numbers of a keyspace's tables, as stored in the WAL and in snapshots.</summary>
+/// <remarks>Physical database 0 has a table per hash slot. The others are never sharded, so each is one table.
+/// <see cref="DatabaseLayout"/> maps the numbers that clients use to physical databases.</remarks>
 internal static class Tables
 {
     public const int Databases = Sharding.StandaloneRules.Databases;

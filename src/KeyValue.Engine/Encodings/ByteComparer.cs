@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Encodings;
 
-/// <summary>Byte arrays by content; spans may look them up.</summary>
+/// <summary>Compares byte arrays by content, and supports lookup by span.</summary>
 internal sealed class ByteComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static readonly ByteComparer Instance = new();

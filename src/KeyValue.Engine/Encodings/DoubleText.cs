@@ -26,7 +26,7 @@ internal static class DoubleText
         return !text.IsEmpty && Prefix(text, out value, out var outOfRange) == text.Length && !outOfRange;
     }
 
-    /// <summary>An end of a range of scores: an empty text is 0, overflow is infinity, and a zero byte ends it.</summary>
+    /// <summary>Parses a score range bound: empty is 0, overflow is infinity, and a zero byte ends it.</summary>
     public static bool TryParseBound(ReadOnlySpan<byte> text, out double value)
     {
         var end = text.IndexOf((byte)0);
@@ -34,14 +34,14 @@ internal static class DoubleText
         return Prefix(text, out value, out _) == text.Length;
     }
 
-    /// <summary>What SORT takes for a number: as <see cref="TryParseBound"/>, but not empty, and neither overflow nor underflow.</summary>
+    /// <summary>Parses a SORT weight: as a range bound, but rejects empty text, overflow and underflow.</summary>
     public static bool TryParseWeight(ReadOnlySpan<byte> text, out double value)
     {
         var end = text.IndexOf((byte)0);
         return TryParse(end < 0 ? text : text[..end], out value);
     }
 
-    /// <summary>Reads the longest number that the text begins with; returns where it ends, 0 if there is none.</summary>
+    /// <summary>Parses the longest numeric prefix. Returns its end, or 0 if there is none.</summary>
     private static int Prefix(ReadOnlySpan<byte> text, out double value, out bool outOfRange)
     {
         (value, outOfRange) = (double.PositiveInfinity, false);
@@ -69,7 +69,7 @@ internal static class DoubleText
         return end;
     }
 
-    /// <summary>Steps over digits with at most one point; counts the digits, says whether one is not 0.</summary>
+    /// <summary>Skips digits with at most one point. Reports their count and whether any is nonzero.</summary>
     private static int Digits(ReadOnlySpan<byte> text, out int digits, out bool significant)
     {
         (digits, significant, var at) = (0, false, 0);
@@ -93,7 +93,7 @@ internal static class DoubleText
         return at;
     }
 
-    /// <summary>Steps over an exponent if a whole one stands there.</summary>
+    /// <summary>Skips an exponent if a complete one is present.</summary>
     private static int Exponent(ReadOnlySpan<byte> text, int at)
     {
         if (at >= text.Length || (text[at] | 0x20) != 'e')

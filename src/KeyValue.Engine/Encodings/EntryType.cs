@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>What a key holds. The numbers will be persisted with the keys: append only.</summary>
+/// <summary>The type of a key's value. The numbers are meant to be persisted: append only.</summary>
 public enum EntryType : byte
 {
     /// <summary>The key does not exist.</summary>
@@ -12,13 +12,13 @@ public enum EntryType : byte
     /// <summary>Fields with values.</summary>
     Hash = 2,
 
-    /// <summary>Byte strings in an order, reached from both ends.</summary>
+    /// <summary>A sequence of byte strings, accessible at both ends.</summary>
     List = 3,
 
-    /// <summary>Byte strings, each once.</summary>
+    /// <summary>Unique byte strings.</summary>
     Set = 4,
 
-    /// <summary>Byte strings, each once, ordered by a number.</summary>
+    /// <summary>Unique byte strings, ordered by score.</summary>
     SortedSet = 5,
 
     /// <summary>Entries in the order of their IDs, and consumer groups.</summary>

@@ -8,10 +8,8 @@ public static class IntegerText
     /// <summary>Longest decimal form, "-9223372036854775808".</summary>
     public const int MaxLength = 20;
 
-    /// <summary>
-    /// Reads the one canonical form: no sign but a minus, no leading zero, no space, no "-0". Only then does writing it back give the same
-    /// bytes, which is why the same test decides whether a value may be kept as an integer.
-    /// </summary>
+    /// <summary>Parses only the canonical form: no plus sign, leading zero, space or "-0". Only that form round-trips
+    /// to the same bytes, so this also decides whether a value may be stored as an integer.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out long value)
     {
         value = 0;
@@ -53,7 +51,7 @@ public static class IntegerText
         return true;
     }
 
-    /// <summary>Writes <paramref name="value"/> in decimal; <paramref name="into"/> needs <see cref="MaxLength"/> bytes.</summary>
+    /// <summary>Writes a value in decimal. The buffer needs <see cref="MaxLength"/> bytes.</summary>
     public static int Format(long value, Span<byte> into)
     {
         _ = Utf8Formatter.TryFormat(value, into, out var written);

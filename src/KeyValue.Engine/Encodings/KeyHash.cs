@@ -6,21 +6,21 @@ using System.Security.Cryptography;
 
 namespace Trefoil.KeyValue.Encodings;
 
-/// <summary>SipHash-1-3 of a key under a secret drawn at process start, folded to 32 bits.</summary>
-/// <remarks>
-/// The secret keeps an attacker from choosing keys that collide (Aumasson, Bernstein 2012). Redis uses SipHash-1-2 for the same reason;
-/// the extra finalisation round costs about a nanosecond and is what Rust's and Ruby's tables settled on. Hashes never leave the process:
-/// nothing that is stored or sent may depend on them, except SCAN cursors, which die with the process.
-/// </remarks>
+/// <summary>SipHash-1-3 of a key under a secret generated at process start, folded to 32 bits.</summary>
+/// <remarks>The secret keeps an attacker from choosing colliding keys (Aumasson, Bernstein 2012). Redis uses
+/// SipHash-1-2 for the same reason. The extra finalisation round costs about a nanosecond and matches Rust's and Ruby's
+/// tables. Nothing stored or sent may depend on a hash, except SCAN cursors, which are valid only for this
+/// process.</remarks>
 internal static class KeyHash
 {
-    /// <summary>Name of an AppContext switch that makes the secret a constant, so that a simulation repeats in another process; to be set before the first use.</summary>
+    /// <summary>An AppContext switch that fixes the secret, so that a simulation is reproducible across processes. Set
+    /// it before the first use.</summary>
     public const string Repeatable = "Trefoil.KeyValue.RepeatableKeyHash";
 
     private static readonly ulong Key0 = Secret();
     private static readonly ulong Key1 = Secret();
 
-    /// <summary>The hash of <paramref name="key"/>, well mixed in every bit: the index orders by its high bits.</summary>
+    /// <summary>The key's hash. Every bit is well mixed, since the index orders by the high bits.</summary>
     public static uint Of(ReadOnlySpan<byte> key)
     {
         var v0 = Key0 ^ 0x736f6d6570736575;

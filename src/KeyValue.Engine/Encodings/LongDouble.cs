@@ -4,12 +4,11 @@ using System.Text;
 
 namespace Trefoil.KeyValue.Encodings;
 
-/// <summary>An 80-bit extended double, computed in software: what Redis' INCRBYFLOAT counts with on x86.</summary>
-/// <remarks>
-/// The value is ± mantissa · 2^exponent with a mantissa of 64 bits, rounded half to even. A C# double has 53, and the difference shows:
-/// 0.1 + 0.2 is 0.30000000000000004 in doubles and 0.3 in Redis. Exact integers make every step (read, add, write) one division, and
-/// a microsecond per command is what this family of commands can afford. NaN cannot occur: it is refused when read.
-/// </remarks>
+/// <summary>An 80-bit extended double in software, the type that Redis' INCRBYFLOAT uses on x86.</summary>
+/// <remarks>The value is ± mantissa · 2^exponent with a 64-bit mantissa, rounded half to even. A C# double has 53 bits,
+/// so 0.1 + 0.2 is 0.30000000000000004 there and 0.3 in Redis. With exact integers each step (parse, add, format) is
+/// one division, and these commands can afford a microsecond each. NaN is rejected on parsing, so it cannot
+/// occur.</remarks>
 internal readonly struct LongDouble
 {
     private const int MantissaBits = 64;
@@ -51,7 +50,8 @@ internal readonly struct LongDouble
         return Round((left._mantissa << (left._exponent - exponent)) + (right._mantissa << (right._exponent - exponent)), 1, exponent);
     }
 
-    /// <summary>Reads what C's strtold reads, all of it: decimal, hexadecimal, infinity. False for anything else, overflow and underflow to zero.</summary>
+    /// <summary>Parses the whole text as C's strtold does: decimal, hexadecimal or infinity. False for anything else,
+    /// for overflow, and for underflow to zero.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out LongDouble value) => LongDoubleReader.TryRead(text, out value);
 
     /// <summary>The nearest value to numerator / denominator · 2^exponent.</summary>
@@ -62,7 +62,7 @@ internal readonly struct LongDouble
             return Zero;
         }
 
-        // Scale so that the quotient has one or two bits more than the mantissa, divide once, round what is over.
+        // Scale so that the quotient has one or two bits more than the mantissa, divide once, round off the excess.
         var magnitude = BigInteger.Abs(numerator);
         var shift = (int)(MantissaBits + 1 - magnitude.GetBitLength() + denominator.GetBitLength());
         exponent -= shift;
@@ -83,7 +83,7 @@ internal readonly struct LongDouble
             : new LongDouble(numerator.Sign < 0 ? -mantissa : mantissa, exponent, true);
     }
 
-    /// <summary>The value times <paramref name="factor"/>, rounded up to a whole number; null if that is no 64-bit integer.</summary>
+    /// <summary>The value times the factor, rounded up; null if that does not fit a 64-bit integer.</summary>
     public long? CeilingOfProduct(int factor)
     {
         if (!IsFinite)
@@ -104,7 +104,7 @@ internal readonly struct LongDouble
         return product >= long.MinValue && product <= long.MaxValue ? (long)product : null;
     }
 
-    /// <summary>As Redis writes it: fixed point, at most 17 digits after the point, no trailing zeros. Only for a finite value.</summary>
+    /// <summary>Formats a finite value as Redis does: fixed point, up to 17 decimals, no trailing zeros.</summary>
     public byte[] ToText()
     {
         var magnitude = BigInteger.Abs(_mantissa) * FractionUnit;
@@ -119,7 +119,7 @@ internal readonly struct LongDouble
         return Encoding.ASCII.GetBytes(_mantissa.Sign < 0 && !scaled.IsZero ? "-" + text : text);
     }
 
-    /// <summary>Drops the lowest <paramref name="bits"/>, rounding half to even; <paramref name="sticky"/> says that more follows below.</summary>
+    /// <summary>Drops the low bits, rounding half to even. <c>sticky</c> means a nonzero remainder below.</summary>
     private static BigInteger RoundOff(BigInteger value, int bits, bool sticky)
     {
         if (bits <= 0)

@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Encodings;
 /// <summary>Reads text as C's strtold does, and refuses what Redis' <c>string2ld</c> refuses.</summary>
 internal static class LongDoubleReader
 {
-    /// <summary>Longest text looked at, as in Redis.</summary>
+    /// <summary>The maximum text length, as in Redis.</summary>
     private const int MaxLength = (5 * 1024) - 1;
 
     /// <summary>Exponents beyond this are over- or underflow whatever the digits are; keeps the powers small.</summary>

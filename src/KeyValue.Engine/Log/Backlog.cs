@@ -4,15 +4,14 @@ using Trefoil.Replication;
 
 namespace Trefoil.KeyValue.Log;
 
-/// <summary>Receives one record, under the lock of the backlog; what it is given is valid for the call.</summary>
+/// <summary>Receives one record under the backlog's lock. The span is valid only during the call.</summary>
 internal delegate void RecordVisitor(ulong lsn, ReadOnlySpan<byte> record);
 
-/// <summary>The newest records of the log in memory, framed as they are shipped: what a replica that was away for a moment still gets. Thread-safe.</summary>
-/// <remarks>
-/// Chunks of an eighth of the limit, a mebibyte at most; a record that is longer has one of its own. The oldest chunk goes when what is left is still as long as the limit, unless a
-/// replica that lags, or a snapshot on its way to one, needs it: then up to <see cref="MostTimesLimit"/> times as much is kept,
-/// and beyond that the replica needs another snapshot.
-/// </remarks>
+/// <summary>The newest WAL records in memory, framed for shipping, so that a briefly disconnected replica can catch up.
+/// Thread-safe.</summary>
+/// <remarks>A chunk is an eighth of the limit, at most 1 MiB; a longer record gets its own. The oldest chunk is dropped
+/// once the rest still fills the limit. If a lagging replica or a snapshot transfer needs it, up to
+/// <see cref="MostTimesLimit"/> times the limit is kept. Beyond that, the replica needs a new snapshot.</remarks>
 internal sealed class Backlog(ulong nextLsn, long limitBytes)
 {
     private const int SmallestChunk = 1024;
@@ -31,7 +30,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
     private byte[]? _spare;
     private (ulong Lsn, long SeenMs)? _oversized;
 
-    /// <summary>Oldest record that is here; the next one to come if there is none.</summary>
+    /// <summary>The oldest retained LSN; the next LSN if the backlog is empty.</summary>
     public ulong FirstLsn
     {
         get
@@ -43,10 +42,9 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         }
     }
 
-    /// <summary>Bytes of the records that are here.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>Bytes that are kept at least.</summary>
+    /// <summary>The minimum number of bytes retained.</summary>
     public long LimitBytes
     {
         get => Volatile.Read(ref _limitBytes);
@@ -60,7 +58,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         }
     }
 
-    /// <summary>Adds the record <paramref name="lsn"/>, which follows the one before.</summary>
+    /// <summary>Adds a record. LSNs must be consecutive.</summary>
     public void Append(ulong lsn, ReadOnlySpan<byte> record)
     {
         lock (_lock)
@@ -83,7 +81,8 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         }
     }
 
-    /// <summary>Appends framed records from a cursor on; <see cref="IReplicatedLog.Read"/>. The cursor itself if the record is not here.</summary>
+    /// <summary>Appends framed records from a cursor on, as <see cref="IReplicatedLog.Read"/> does. Returns the cursor
+    /// unchanged if its record is not in the backlog.</summary>
     public LogCursor Read(LogCursor from, ulong lastLsn, int maxBytes, ByteWriter target)
     {
         lock (_lock)
@@ -99,10 +98,8 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         return from;
     }
 
-    /// <summary>
-    /// Shows records from <paramref name="nextLsn"/> up to <paramref name="lastLsn"/>, about <paramref name="maxBytes"/> of them, and moves
-    /// <paramref name="nextLsn"/> behind. False if the next one is not here any more.
-    /// </summary>
+    /// <summary>Visits about <paramref name="maxBytes"/> of records up to <paramref name="lastLsn"/>, and advances
+    /// <paramref name="nextLsn"/> past them. False if the next record is no longer in the backlog.</summary>
     public bool Visit(ref ulong nextLsn, ulong lastLsn, int maxBytes, RecordVisitor visit)
     {
         lock (_lock)
@@ -140,7 +137,6 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         }
     }
 
-    /// <summary>The transfer needs nothing any more.</summary>
     public void Unpin(ulong transfer)
     {
         lock (_lock)
@@ -150,9 +146,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         }
     }
 
-    /// <summary>
-    /// A record that is longer than the limit goes after a few seconds, even if no others take its place.
-    /// </summary>
+    /// <summary>Drops a record longer than the limit after a few seconds, even if no new records arrive.</summary>
     public void Tick(long nowMs)
     {
         if (Bytes <= Math.Max(LimitBytes, LargestChunk))
@@ -179,7 +173,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         }
     }
 
-    /// <summary>The log has begun anew: the next record is this one.</summary>
+    /// <summary>Empties the backlog after a WAL reset. The next record has this LSN.</summary>
     public void Restart(ulong lsn)
     {
         lock (_lock)
@@ -239,7 +233,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
         return _chunks[low];
     }
 
-    /// <summary>Neighbouring records. Every so many of them their place is noted, so that one is found without walking all.</summary>
+    /// <summary>Consecutive records, with a sparse index of offsets to avoid a full scan.</summary>
     private sealed class Chunk(ulong first, byte[] bytes)
     {
         private const int RecordsPerMark = 64;
@@ -296,7 +290,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
             return bytes.AsSpan(from, to - from);
         }
 
-        /// <summary>Returns how many bytes it went over.</summary>
+        /// <summary>Returns the number of bytes visited.</summary>
         public int Visit(ref ulong nextLsn, ulong lastLsn, int maxBytes, RecordVisitor visit)
         {
             var from = PlaceOf(nextLsn);

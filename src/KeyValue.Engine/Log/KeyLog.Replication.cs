@@ -4,11 +4,10 @@ using Trefoil.Replication;
 
 namespace Trefoil.KeyValue.Log;
 
-/// <summary>The log as one of the copies of a shard's log: its epochs, what other copies hold, records that come from another one.</summary>
-/// <remarks>
-/// Either commands are recorded here, or another node's records are appended: <see cref="Follow"/> and <see cref="BeginEpoch"/> change from one to
-/// the other, and so do nothing else. The members of the core's driver (all here but <see cref="AckedLsn"/>) come from one thread at a time.
-/// </remarks>
+/// <summary>The replication side of the WAL: epochs, acknowledgements, and records from another node.</summary>
+/// <remarks>The log either records local commands or appends another node's records. Only <see cref="Follow"/> and
+/// <see cref="BeginEpoch"/> switch between the two. The core's driver calls its members (all here but
+/// <see cref="AckedLsn"/>) from one thread at a time.</remarks>
 internal sealed partial class KeyLog
 {
     private ulong _acked = ulong.MaxValue;
@@ -18,30 +17,31 @@ internal sealed partial class KeyLog
     private bool _hasPeers;
     private int _readers;
 
-    /// <summary>Told, on any thread, that records were committed, written or synced: it may ship them, and never waits.</summary>
+    /// <summary>Called on any thread after a commit, write or sync. It may ship records but must not block.</summary>
     public Action? Appended { get; set; }
 
-    /// <summary>Records come from another node: nothing is recorded here.</summary>
+    /// <summary>Records come from another node, and local commands are not recorded.</summary>
     public bool IsFollowing
     {
         get => _following;
         init => _following = value;
     }
 
-    /// <summary>Every commit is followed by a sync, whatever the policy; replies wait only as it says. For a shard in which copies count once they are durable.</summary>
+    /// <summary>Syncs after every commit regardless of the policy, which still decides whether replies wait. For shards
+    /// in which a copy counts only once it is durable.</summary>
     public bool SyncsAtOnce { get; set; }
 
-    /// <summary>The epochs of this log.</summary>
     public EpochHistory History
     {
         get => Volatile.Read(ref _history);
         init => _history = value;
     }
 
-    /// <summary>The state is a cut of the log only from here on: slots of a snapshot that was installed reach as far. Below <see cref="LastLsn"/>: it is one.</summary>
+    /// <summary>The state is a consistent cut of the log only from this LSN on, because slots of an installed snapshot
+    /// contain records up to it.</summary>
     public ulong ConsistentLsn { get; set; }
 
-    /// <summary>The state is what it was after one record.</summary>
+    /// <summary>Whether the state matches a single point in the log.</summary>
     public bool IsConsistent => LastLsn >= ConsistentLsn;
 
     /// <summary>Bytes of records that are kept in memory for replicas (repl-backlog-size).</summary>
@@ -55,7 +55,7 @@ internal sealed partial class KeyLog
         }
     } = 64L << 20;
 
-    /// <summary>Whether records are kept in memory for replicas; where they were not, that begins with the next record.</summary>
+    /// <summary>Whether records are kept in memory for replicas. Enabling it starts with the next record.</summary>
     public bool KeepsBacklog
     {
         get => _hasPeers;
@@ -69,13 +69,12 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>Bytes in the backlog.</summary>
     public long BacklogBytes => _backlog?.Bytes ?? 0;
 
-    /// <summary>Oldest record that <see cref="Read"/> gives; the next one if there is none.</summary>
+    /// <summary>The oldest LSN that <see cref="Read"/> can return; the next LSN if there is none.</summary>
     public ulong FirstLsn => Volatile.Read(ref _backlog)?.FirstLsn ?? LastLsn + 1;
 
-    /// <summary>Enough members hold records up to here; <see cref="ulong.MaxValue"/>: nobody asks for that.</summary>
+    /// <summary>The last LSN that enough members hold; <see cref="ulong.MaxValue"/> if acks are not needed.</summary>
     public ulong AckedLsn
     {
         get
@@ -87,7 +86,7 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>From any thread: enough members hold records up to here. May go down, when the shard begins to ask for more.</summary>
+    /// <summary>Sets the acknowledged LSN from any thread. It may decrease if the shard needs more copies.</summary>
     public void Acked(ulong lsn)
     {
         lock (_gate)
@@ -105,7 +104,7 @@ internal sealed partial class KeyLog
         Released();
     }
 
-    /// <summary>Nothing is recorded from here on. The caller holds every slot's lock, so that no change is under way.</summary>
+    /// <summary>Stops recording commands. The caller holds every slot's lock, so no change is in progress.</summary>
     public void Follow()
     {
         lock (_gate)
@@ -122,11 +121,11 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>Appends the epoch's record; from here on commands are recorded, and nobody has acknowledged anything. Returns the record's LSN.</summary>
-    /// <remarks>
-    /// Numbers up to <see cref="ConsistentLsn"/> stand in slots already: a copy that begins before it got there repeats the record until they are
-    /// used up. The last one shares its group with what follows: a crash keeps both, or a copy that still knows that it is half.
-    /// </remarks>
+    /// <summary>Appends the epoch record and returns its LSN. Commands are then recorded, and nothing is acknowledged
+    /// yet.</summary>
+    /// <remarks>Slots already use the LSNs up to <see cref="ConsistentLsn"/>, so a copy that has not reached it repeats
+    /// the record until it has. The last one shares its commit group with what follows: a crash keeps both, or leaves a
+    /// copy that still knows it is incomplete.</remarks>
     public ulong BeginEpoch(ClusterId cluster, ulong epoch)
     {
         lock (_gate)
@@ -145,7 +144,7 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>As <see cref="BeginEpoch"/>, followed in the same group by the record that clears all slots, whose LSN is the next one.</summary>
+    /// <summary>As <see cref="BeginEpoch"/>, then a clear-all record at the next LSN in the same group.</summary>
     public ulong BeginEmptyEpoch(ClusterId cluster, ulong epoch)
     {
         lock (_gate)
@@ -157,8 +156,8 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>Asked before the record is applied.</summary>
-    /// <exception cref="InvalidOperationException">It is not the next one, or this log does not follow.</exception>
+    /// <summary>Call before applying the record.</summary>
+    /// <exception cref="InvalidOperationException">The LSN is not next, or the log is not following.</exception>
     public void CheckNext(ulong lsn)
     {
         if (lsn != _nextLsn || !_following)
@@ -167,7 +166,8 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>Takes the next record of another node's log (<see cref="CheckNext"/>). The caller holds the locks of the slots that it changes.</summary>
+    /// <summary>Appends the next record of another node's log (<see cref="CheckNext"/>). The caller holds the locks of
+    /// the slots that it changes.</summary>
     public void AppendShipped(ulong lsn, ReadOnlySpan<byte> record)
     {
         lock (_gate)
@@ -183,13 +183,11 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>Framed records from a cursor on, as far as they are committed; see <see cref="IReplicatedLog.Read"/>.</summary>
+    /// <summary>Reads committed, framed records from a cursor on; see <see cref="IReplicatedLog.Read"/>.</summary>
     public LogCursor Read(LogCursor from, int maxBytes, ByteWriter target) => _backlog?.Read(from, CommittedLsn, maxBytes, target) ?? from;
 
-    /// <summary>
-    /// Somebody reads records from the next one on: they are kept in memory, as for replicas. False if commands are not recorded here. To be
-    /// followed by <see cref="EndReading"/>.
-    /// </summary>
+    /// <summary>Registers a reader, so that records from the next one on stay in memory, as for replicas. False if
+    /// commands are not recorded here. Pair with <see cref="EndReading"/>.</summary>
     public bool BeginReading()
     {
         lock (_gate)
@@ -205,7 +203,6 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>One reader less.</summary>
     public void EndReading()
     {
         lock (_gate)
@@ -215,18 +212,18 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>Shows records that are committed; see <see cref="Backlog.Visit"/>.</summary>
+    /// <summary>Visits committed records; see <see cref="Backlog.Visit"/>.</summary>
     public bool Visit(ref ulong nextLsn, int maxBytes, RecordVisitor visit)
     {
         var last = CommittedLsn;
         return nextLsn > last || (_backlog?.Visit(ref nextLsn, last, maxBytes, visit) ?? false);
     }
 
-    /// <summary>As the other, up to a record that is committed.</summary>
+    /// <summary>Visits records up to <paramref name="lastLsn"/>, which must be committed.</summary>
     public bool Visit(ref ulong nextLsn, ulong lastLsn, int maxBytes, RecordVisitor visit) =>
         _backlog?.Visit(ref nextLsn, lastLsn, maxBytes, visit) ?? false;
 
-    /// <summary>A snapshot for a replica begins: it will cover the LSN returned, and the records behind that are kept for it.</summary>
+    /// <summary>Starts a snapshot transfer. It covers the returned LSN, and later records are kept for it.</summary>
     public (ulong Lsn, EpochHistory History) TransferBegins(ulong transfer)
     {
         lock (_gate)
@@ -236,20 +233,17 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>See <see cref="Backlog.Retain"/>.</summary>
     public void Retain(ulong lsn) => _backlog?.Retain(lsn);
 
     /// <inheritdoc cref="Backlog.Tick"/>
     public void Tick(long nowMs) => _backlog?.Tick(nowMs);
 
-    /// <summary>The snapshot is where it belongs, or not wanted any more.</summary>
+    /// <summary>Called when the snapshot has been delivered or is no longer needed.</summary>
     public void TransferEnds(ulong transfer) => _backlog?.Unpin(transfer);
 
-    /// <summary>The state was replaced by a snapshot: drops all records, durably, and begins behind it.</summary>
-    /// <param name="coveredLsn">It contains every record up to here.</param>
-    /// <param name="consistentLsn">And some up to here.</param>
-    /// <param name="history">The epochs up to here.</param>
-    /// <exception cref="IOException">The disk failed: the process must end.</exception>
+    /// <summary>Durably drops all records and continues after the snapshot that replaced the state. It has every record
+    /// up to <paramref name="coveredLsn"/>, and some up to <paramref name="consistentLsn"/>.</summary>
+    /// <exception cref="IOException">The disk failed: the process must exit.</exception>
     public void Reset(ulong coveredLsn, ulong consistentLsn, EpochHistory history)
     {
         lock (_gate)
@@ -270,14 +264,14 @@ internal sealed partial class KeyLog
         Released();
     }
 
-    /// <summary>The next record is an epoch's. Repeated in the same epoch it begins nothing.</summary>
+    /// <summary>Notes that the next record is an epoch record. A repeat in the same epoch changes nothing.</summary>
     private void Begun(ClusterId cluster, ulong epoch) => Volatile.Write(ref _history, After(_history, cluster, epoch, _nextLsn));
 
     /// <summary>The history after an epoch record at <paramref name="lsn"/>.</summary>
     public static EpochHistory After(EpochHistory history, ClusterId cluster, ulong epoch, ulong lsn) =>
         history.Entries is [.., var last] && last.Cluster == cluster && last.Epoch == epoch ? history : history.Append(new EpochStart(cluster, epoch, lsn));
 
-    /// <summary>Under the gate: as long as somebody wants it.</summary>
+    /// <summary>Keeps the backlog while replicas or readers need it. The caller holds <c>_gate</c>.</summary>
     private void KeepBacklog() => _backlog = _hasPeers || _readers > 0 ? _backlog ?? new Backlog(_nextLsn, BacklogLimit) : null;
 
     private void Grown() => Appended?.Invoke();

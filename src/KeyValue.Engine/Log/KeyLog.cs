@@ -14,7 +14,7 @@ namespace Trefoil.KeyValue.Log;
 /// </remarks>
 internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 {
-    /// <summary>The log's thread writes so many waiting bytes without being asked by a commit.</summary>
+    /// <summary>Above this many buffered bytes, the WAL thread writes without waiting for a commit.</summary>
     private const int EarlyWriteBytes = 4 << 20;
 
     private readonly object _gate = new();
@@ -33,37 +33,34 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// <summary>Whether records go to a file (<c>appendonly</c>).</summary>
     public bool IsWritten => wal is not null;
 
-    /// <summary>
-    /// A command whose effects are longer than this, in bytes, takes several records: a crash in the middle of writing them may then keep a
-    /// part of what it did.
-    /// </summary>
+    /// <summary>Effects longer than this many bytes are split into several records, so a crash while writing them may
+    /// keep only part of the command.</summary>
     public int SplitBytes { get; set; } = 256 << 20;
 
-    /// <summary>Beyond so many unwritten bytes whoever appends waits: a disk that hangs may not fill the memory.</summary>
+    /// <summary>Appends block above this many unwritten bytes, so a stalled disk cannot exhaust memory.</summary>
     public long MaxWaitingBytes { get; init; } = 256 << 20;
 
-    /// <summary>The disk hangs: only the log's thread may touch it.</summary>
+    /// <summary>The disk is stalled, so only the WAL thread may access it.</summary>
     public bool IsStalled { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>When records are synced; may change at any time.</summary>
     public SyncPolicy Policy { get; set; } = SyncPolicy.EverySecond;
 
-    /// <summary>LSN of the newest record.</summary>
     public ulong LastLsn => Volatile.Read(ref _nextLsn) - 1;
 
-    /// <summary>Newest record that a round of commands has ended with. It may be shipped.</summary>
+    /// <summary>LSN at the end of the last committed round of commands. Records up to it may be shipped.</summary>
     public ulong CommittedLsn => Volatile.Read(ref _committed);
 
     /// <summary>Newest record handed to the kernel; without a file, <see cref="CommittedLsn"/>.</summary>
     public ulong WrittenLsn => Volatile.Read(ref _written);
 
-    /// <summary>Replies that depend on records up to this LSN may leave: the policy says so, and so does <see cref="AckedLsn"/>.</summary>
+    /// <summary>Replies that depend on records up to this LSN may be sent: both the sync policy and
+    /// <see cref="AckedLsn"/> allow it.</summary>
     public ulong ReleasedLsn => Volatile.Read(ref _released);
 
     /// <summary>Records up to this LSN survive a power cut; 0 without a file.</summary>
     public ulong DurableLsn => wal?.DurableLsn ?? 0;
 
-    /// <summary>Whether nothing waits for a sync.</summary>
     public bool IsDurable => wal is null || DurableLsn == LastLsn;
 
     /// <summary>Bytes of records that wait to be handed to the kernel.</summary>
@@ -75,16 +72,17 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// <summary>LSN that the last finished snapshot covers.</summary>
     public ulong SavedLsn { get; set; }
 
-    /// <summary>Bytes of records since the last finished snapshot began: what a restart would have to read.</summary>
+    /// <summary>Bytes logged since the last finished snapshot began, which a restart would replay.</summary>
     public long Size { get; set; }
 
-    /// <summary>Told, on any thread, that the log's thread has something to do: a sync that replies wait for, or a full segment.</summary>
+    /// <summary>Called on any thread to wake the WAL thread, e.g. for an awaited sync or a full segment.</summary>
     public Action Wanted { get; set; } = () => { };
 
-    /// <summary>Told, on the log's thread, that <see cref="ReleasedLsn"/> may have grown or that a commit is possible again.</summary>
+    /// <summary>Called on any thread when <see cref="ReleasedLsn"/> may have advanced or a commit is possible
+    /// again.</summary>
     public Action Released { get; set; } = () => { };
 
-    /// <summary>Told when records are written; null if nobody needs their times.</summary>
+    /// <summary>Notified when records are written; null if their times are not needed.</summary>
     public LogTimeline? Timeline { get; set; }
 
     /// <summary>Completes when <see cref="ReleasedLsn"/> may have changed.</summary>
@@ -101,12 +99,12 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 
     private bool SyncsEveryWrite => SyncsAtOnce || Policy == SyncPolicy.Always;
 
-    /// <summary>The log's thread writes: nothing is acknowledged before it has synced anyway, or the disk hangs.</summary>
+    /// <summary>Writes are left to the WAL thread: replies wait for its sync anyway, or the disk is stalled.</summary>
     private bool DefersWrites => wal is not null && (IsStalled
         || (_following ? SyncsAtOnce
             : Policy == SyncPolicy.Always || (SyncsAtOnce && Volatile.Read(ref _acked) != ulong.MaxValue)));
 
-    /// <summary>Appends a finished record and returns its LSN. The caller holds the locks of the slots that it changes.</summary>
+    /// <summary>Appends a finished record and returns its LSN. The caller holds the affected slots' locks.</summary>
     public ulong Record(ReadOnlySpan<byte> record)
     {
         lock (_gate)
@@ -117,9 +115,10 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>Ends a round of commands. To be called before its replies leave; they may up to <see cref="ReleasedLsn"/>.</summary>
-    /// <remarks>In a log that follows, this never touches the disk: <see cref="CommitAll"/> does.</remarks>
-    /// <exception cref="IOException">The disk failed: the process must end.</exception>
+    /// <summary>Ends a round of commands. Call it before sending the replies, which may then be sent up to
+    /// <see cref="ReleasedLsn"/>.</summary>
+    /// <remarks>While following a primary, this does no disk I/O; <see cref="CommitAll"/> does.</remarks>
+    /// <exception cref="IOException">The disk failed; the process must exit.</exception>
     public void Commit()
     {
         if (CommittedLsn != LastLsn)
@@ -128,10 +127,10 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>As <see cref="Commit()"/>, and afterwards all is committed, even if it could not be written yet.</summary>
+    /// <summary>Like <see cref="Commit()"/>, but also commits records that could not be written yet.</summary>
     public void CommitAll()
     {
-        // Until the log has reached what slots say of themselves readers wait, and nobody else would wake them.
+        // Readers wait until the log reaches the slots' own LSNs, and nothing else would wake them.
         var areWaiting = CommittedLsn < ConsistentLsn;
         Commit(DefersWrites, mustCommit: true);
         if (areWaiting)
@@ -140,12 +139,11 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>
-    /// Writes what is left to the log's thread, and returns what it has to do next: roll a full segment, sync, or delete
-    /// what a snapshot covers; null: nothing.
-    /// </summary>
-    /// <param name="syncIsDue">Whether the policy's time has come; under <see cref="SyncPolicy.Always"/> it always has.</param>
-    /// <exception cref="IOException">The disk failed: the process must end.</exception>
+    /// <summary>Does the writes left to the WAL thread and returns its next task: roll a full segment, sync, or delete
+    /// segments that a snapshot covers. Null if there is none.</summary>
+    /// <param name="syncIsDue">The sync interval has elapsed. Under <see cref="SyncPolicy.Always"/> a sync is always
+    /// due.</param>
+    /// <exception cref="IOException">The disk failed; the process must exit.</exception>
     public WalTask? Begin(bool syncIsDue)
     {
         if (DefersWrites || Math.Max(CommittedLsn, Volatile.Read(ref _syncTo)) > WrittenLsn || WaitingBytes > EarlyWriteBytes)
@@ -163,7 +161,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>A snapshot begins: what is logged from here on is not in it. Returns the LSN that it will cover, and the epochs up to there.</summary>
+    /// <summary>Marks the start of a snapshot. Returns the last LSN it covers and the epochs up to that LSN.</summary>
     public (ulong Lsn, EpochHistory History) SnapshotBegins()
     {
         lock (_gate)
@@ -173,7 +171,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>The snapshot that began last is durable: records that it covers are not needed any more.</summary>
+    /// <summary>Marks the latest snapshot as durable, so the records it covers can be dropped.</summary>
     public void SnapshotSaved()
     {
         lock (_gate)
@@ -185,7 +183,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         Wanted();
     }
 
-    /// <summary>Returns once everything recorded so far is durable. For threads that may wait; the log's own must be running.</summary>
+    /// <summary>Blocks until all records so far are durable. The WAL thread must be running.</summary>
     public void WaitUntilDurable()
     {
         if (wal is null)
@@ -207,7 +205,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>Reads the records from an LSN on back from the files. Nothing can be appended meanwhile.</summary>
+    /// <summary>Reads records from the files, starting at an LSN. Appends are blocked meanwhile.</summary>
     public void ReadBack(ulong from, Action<ulong, ReadOnlySpan<byte>> visit)
     {
         lock (_gate)
@@ -222,7 +220,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>The task has run.</summary>
+    /// <summary>Completes a task from <c>Begin</c> after it has run.</summary>
     public void End(WalTask task)
     {
         lock (_gate)
@@ -238,7 +236,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         Grown();
     }
 
-    /// <summary>Asks for a sync of everything that is committed; true if there is nothing to wait for, or no file.</summary>
+    /// <summary>Requests a sync of all committed records. True if they are durable or there is no file.</summary>
     public bool MakeDurable()
     {
         if (wal is null || DurableLsn >= CommittedLsn)
@@ -255,7 +253,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         return false;
     }
 
-    /// <summary>Completes once records up to <paramref name="lsn"/> are durable, which are committed already; asks for a sync of its own.</summary>
+    /// <summary>Requests a sync and waits until the already committed <paramref name="lsn"/> is durable.</summary>
     public async Task WaitDurableAsync(ulong lsn)
     {
         while (DurableLsn < lsn)
@@ -275,7 +273,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>At a clean stop: everything written, synced, and marked as whole. Nobody may write any more.</summary>
+    /// <summary>Writes, syncs and seals the WAL on a clean shutdown. No writes may follow.</summary>
     public void Close()
     {
         lock (_gate)
@@ -318,8 +316,8 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>Hands the waiting records to the kernel; false if there are none, or a roll or write is under way.</summary>
-    /// <param name="isCommit">The caller goes on to send replies and to announce the records.</param>
+    /// <summary>Hands buffered records to the kernel; false if there are none, or a roll or write is running.</summary>
+    /// <param name="isCommit">The caller will send the replies and announce the records.</param>
     private bool TryWrite(bool isCommit)
     {
         WalWrite write;
@@ -365,7 +363,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
             Grown();
         }
 
-        // What another thread committed meanwhile, or wants synced, is left to the log's thread.
+        // Commits and sync requests that other threads made meanwhile are left to the WAL thread.
         if (isMissed && (CommittedLsn > WrittenLsn || wal.DurableLsn < _syncTo))
         {
             Wanted();
@@ -396,8 +394,8 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 
     private static TaskCompletionSource NewSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Under the gate: publishes how far the log is written, committed and released.</summary>
-    /// <returns>Whether more is committed or released than before.</returns>
+    /// <summary>Publishes the written, committed and released LSNs. The caller holds <c>_gate</c>.</summary>
+    /// <returns>Whether the committed or released LSN advanced.</returns>
     private bool Release(ulong commits = 0)
     {
         var committed = Math.Max(Math.Max(_committed, commits), wal?.WrittenLsn ?? 0);
@@ -407,14 +405,14 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
             Timeline?.Written(committed);
         }
 
-        // An acknowledgement already says whose kernel or disk has a record, and that need not be this node's.
+        // An acknowledgement already means that a node's kernel or disk has the record; it need not be this node.
         var own = wal is not null && Policy == SyncPolicy.Always ? wal.DurableLsn
             : _following || _acked != ulong.MaxValue ? committed
             : written;
 
         var isMore = committed > _committed || Math.Min(_acked, own) > _released;
 
-        // In this order: a thread that finds nothing to commit must also find its replies released, or nobody would wake it.
+        // Order matters: a thread that finds nothing to commit must see its replies released, or it is never woken.
         Volatile.Write(ref _released, Math.Min(_acked, own));
         Volatile.Write(ref _written, written);
         Volatile.Write(ref _committed, committed);

@@ -2,7 +2,8 @@ using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Log;
 
-/// <summary>The thread that waits for the disk, so that nobody who runs commands has to: syncs by policy, begins segments, deletes old ones.</summary>
+/// <summary>The WAL thread. It syncs by policy, rolls segments and deletes old ones, so that command threads do not
+/// wait for the disk.</summary>
 internal sealed class KeyLogThread : IDisposable
 {
     private static readonly TimeSpan SyncEvery = TimeSpan.FromSeconds(1);
@@ -14,7 +15,7 @@ internal sealed class KeyLogThread : IDisposable
     private readonly Thread _thread;
     private volatile bool _stopping;
 
-    /// <summary>Starts it; <paramref name="fatal"/> is told of a failing disk and must end the process.</summary>
+    /// <summary>Starts the thread. <paramref name="fatal"/> must end the process on a disk failure.</summary>
     public KeyLogThread(KeyLog log, TimeProvider time, Action<IOException> fatal)
     {
         (_log, _time, _fatal) = (log, time, fatal);
@@ -26,7 +27,7 @@ internal sealed class KeyLogThread : IDisposable
     /// <summary>Syncs that took longer than the second between them (INFO's aof_delayed_fsync).</summary>
     public long DelayedSyncs { get; private set; }
 
-    /// <summary>Ends the thread; what it is doing is finished.</summary>
+    /// <summary>Stops the thread after its current task.</summary>
     public void Dispose()
     {
         _stopping = true;

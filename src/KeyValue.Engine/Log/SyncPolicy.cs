@@ -1,22 +1,23 @@
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>When records of the log become durable (<c>appendfsync</c>). Under each a record is with the kernel before its reply leaves.</summary>
+/// <summary>When WAL records become durable (<c>appendfsync</c>). Under every policy, a record reaches the kernel
+/// before its reply is sent.</summary>
 public enum SyncPolicy
 {
     /// <summary>Before the reply: an acknowledged write survives a power cut.</summary>
     Always,
 
-    /// <summary>Once a second: a power cut loses a second or so, a crash of the process nothing.</summary>
+    /// <summary>Once a second. A power cut loses about a second of writes; a process crash loses none.</summary>
     EverySecond,
 
-    /// <summary>When the kernel likes: a power cut may lose half a minute, a crash of the process nothing.</summary>
+    /// <summary>Left to the kernel. A power cut may lose about 30 s of writes; a process crash loses none.</summary>
     No,
 }
 
-/// <summary>The policies by the names that configuration gives them.</summary>
+/// <summary>Converts sync policies to and from their configuration names.</summary>
 public static class SyncPolicies
 {
-    /// <summary>The policy called <c>always</c>, <c>everysec</c> or <c>no</c> (case does not matter), or null.</summary>
+    /// <summary>Parses <c>always</c>, <c>everysec</c> or <c>no</c>, ignoring case; otherwise null.</summary>
     public static SyncPolicy? Parse(string name) => name?.ToLowerInvariant() switch
     {
         "always" => SyncPolicy.Always,
@@ -25,7 +26,7 @@ public static class SyncPolicies
         _ => null,
     };
 
-    /// <summary>What <see cref="Parse"/> reads.</summary>
+    /// <summary>The name that <see cref="Parse"/> accepts.</summary>
     public static string NameOf(SyncPolicy policy) => policy switch
     {
         SyncPolicy.Always => "always",

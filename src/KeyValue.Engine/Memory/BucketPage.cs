@@ -4,12 +4,12 @@ using System.Runtime.Intrinsics;
 
 namespace Trefoil.KeyValue.Memory;
 
-/// <summary>An open-addressing table of buckets. A bucket is a cache line of eight words: tag and address.</summary>
-/// <remarks>
-/// A word's home bucket is its 16-bit tag scaled to the number of buckets. So homes ascend with tags, and a page of
-/// any size can be rebuilt without reading an entry. A word lies in its home or after it, with only full buckets in
-/// between. Removal shifts words back to keep that true, so there are no tombstones. The owner keeps a word free.
-/// </remarks>
+/// <summary>An open-addressing table of buckets. A bucket is a cache line of eight words, each a tag and an
+/// address.</summary>
+/// <remarks>A word's home bucket is its 16-bit tag scaled to the bucket count. Homes therefore ascend with tags, and a
+/// page of any size can be rebuilt without reading an entry. A word is stored in its home or after it, with only full
+/// buckets in between. Removal shifts words back to preserve this, so there are no tombstones. The owner keeps one word
+/// free.</remarks>
 internal readonly unsafe struct BucketPage
 {
     public const int AddressBits = 48;
@@ -22,7 +22,7 @@ internal readonly unsafe struct BucketPage
     /// <summary>Bucket count and address in one word, so that a reader without the lock sees a matching pair.</summary>
     private readonly ulong _packed;
 
-    /// <summary>Allocates at least so many empty buckets.</summary>
+    /// <summary>Allocates at least this many empty buckets.</summary>
     public BucketPage(int buckets)
     {
         var size = (int)SlabHeap.RoundUp((long)buckets * BucketSize);
@@ -42,7 +42,6 @@ internal readonly unsafe struct BucketPage
 
     private ulong* Words => (ulong*)(_packed & AddressMask);
 
-    /// <summary>The word at a position below <see cref="Length"/>.</summary>
     public Word this[int position] => (uint)position < (uint)Length
         ? new(Words + position)
         : throw new ArgumentOutOfRangeException(nameof(position));

@@ -24,7 +24,7 @@ internal readonly unsafe struct Entry(byte* address)
     private const int HeadSize = 6;
     private const int WideSize = 12;
 
-    /// <summary>The most spare room that a growing string gets.</summary>
+    /// <summary>Maximum spare capacity of a growing string, in bytes.</summary>
     private const int SlackLimit = 1 << 20;
 
     public byte* Address => address;
@@ -35,7 +35,7 @@ internal readonly unsafe struct Entry(byte* address)
 
     public ReadOnlySpan<byte> Key => new(KeyStart, KeyLength);
 
-    /// <summary>The value's bytes; for a string, only if it is no integer.</summary>
+    /// <summary>The value's bytes. Not valid for an integer-encoded string.</summary>
     public Span<byte> Value => new(KeyStart + KeyLength, IsWide ? Lengths[1] : address[2]);
 
     public bool IsInteger => (Flags & IntegerFlag) != 0;
@@ -46,7 +46,7 @@ internal readonly unsafe struct Entry(byte* address)
     /// <summary>Unix milliseconds, or <see cref="NoExpiry"/>.</summary>
     public long ExpireAtMs => (Flags & ExpiresFlag) == 0 ? NoExpiry : ((long*)KeyStart)[-1];
 
-    /// <summary>24 bits about the key's use (<see cref="Store.AccessClock"/>).</summary>
+    /// <summary>24 bits of LRU or LFU data (<see cref="Store.AccessClock"/>).</summary>
     public uint Clock
     {
         get => *(uint*)(address + 2) >> 8;
@@ -101,7 +101,6 @@ internal readonly unsafe struct Entry(byte* address)
         return entry;
     }
 
-    /// <summary>A collection with this header.</summary>
     public static Entry Create<T>(EntryType type, ReadOnlySpan<byte> key, T header, long expireAtMs)
         where T : unmanaged
     {
@@ -110,7 +109,7 @@ internal readonly unsafe struct Entry(byte* address)
         return entry;
     }
 
-    /// <summary>A string of zero bytes, to be written in parts. One that grows gets as much room again.</summary>
+    /// <summary>A zero-filled string to be written in parts. A growing one gets up to double the capacity.</summary>
     public static Entry CreateZeroed(ReadOnlySpan<byte> key, int length, long expireAtMs, bool grows)
     {
         var room = grows ? (int)Math.Min((long)length + Math.Min(length, SlackLimit), int.MaxValue) : length;
@@ -134,7 +133,7 @@ internal readonly unsafe struct Entry(byte* address)
 
     public void MarkInParts() => *address |= InPartsFlag;
 
-    /// <summary>Writes a string and its expiry in place, if they take exactly the room that is there.</summary>
+    /// <summary>Overwrites a string and its expiry in place, if they fit the allocation exactly.</summary>
     public bool TryOverwrite(ReadOnlySpan<byte> value, long expireAtMs = NoExpiry)
     {
         if ((Flags & ~(WideFlag | ExpiresFlag)) != (byte)EntryType.String || Value.Length != value.Length
@@ -164,7 +163,7 @@ internal readonly unsafe struct Entry(byte* address)
         return true;
     }
 
-    /// <summary>Pads a string with zero bytes to this length, which is no shorter, if there is room.</summary>
+    /// <summary>Zero-pads a string to this length (at least its current one), if capacity allows.</summary>
     public bool TryGrow(int length)
     {
         var before = Value.Length;
@@ -190,10 +189,10 @@ internal readonly unsafe struct Entry(byte* address)
         return copy;
     }
 
-    /// <summary>Makes a collection's entry own nothing but itself, after <see cref="With"/>.</summary>
+    /// <summary>Gives up ownership of a collection's contents, after <see cref="With"/>.</summary>
     public void Disown() => *address = (byte)((Flags & ~TypeMask) | (byte)EntryType.String);
 
-    /// <summary>Frees this allocation alone. <see cref="KeyedValue.Free"/> also frees a collection's contents.</summary>
+    /// <summary>Frees only this allocation. <see cref="KeyedValue.Free"/> also frees collection contents.</summary>
     public void Free() => SlabHeap.Free(address, Size);
 
     /// <summary>The same entry, perhaps at a new address. This pointer is invalid afterwards.</summary>

@@ -1,12 +1,10 @@
 namespace Trefoil.KeyValue.Memory;
 
-/// <summary>A field with its value, where they lie: valid under the slot's lock until the next mutation.</summary>
+/// <summary>A zero-copy view of a field and its value, valid under the slot's lock until the next mutation.</summary>
 internal readonly ref struct HashFieldView()
 {
-    /// <summary>The field's name.</summary>
     public required ReadOnlySpan<byte> Field { get; init; }
 
-    /// <summary>The field's value.</summary>
     public required ReadOnlySpan<byte> Value { get; init; }
 
     /// <summary>Unix milliseconds, or <see cref="Entry.NoExpiry"/>.</summary>

@@ -28,7 +28,7 @@ internal static unsafe class HeapChecks
     [field: ThreadStatic]
     public static bool MovesEverything { get => IsOn && field; set; }
 
-    /// <summary>This thread frees large values itself, so that <see cref="Balance"/> counts them.</summary>
+    /// <summary>This thread frees large values synchronously, so that <see cref="Balance"/> counts them.</summary>
     [field: ThreadStatic]
     public static bool FreesAtOnce { get => IsOn && field; set; }
 

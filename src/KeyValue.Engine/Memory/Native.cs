@@ -6,7 +6,6 @@ internal readonly unsafe struct Native<T>
 {
     private readonly T* _address;
 
-    /// <summary>Allocates a copy of <paramref name="value"/>.</summary>
     public Native(T value)
     {
         _address = (T*)SlabHeap.Allocate(sizeof(T));

@@ -11,7 +11,6 @@ internal unsafe struct NativeArray<T>
 
     public int Length { get; private set; }
 
-    /// <summary>Bytes allocated.</summary>
     public readonly long Bytes => Length == 0 ? 0 : SlabHeap.RoundUp(Size);
 
     public readonly Span<T> Span => new(_items, Length);
@@ -20,7 +19,7 @@ internal unsafe struct NativeArray<T>
 
     public readonly ref T this[int index] => ref Span[index];
 
-    /// <summary>Makes room for at least so many items and keeps the first ones. New items are uninitialized.</summary>
+    /// <summary>Resizes to at least this many items, keeping the first ones. New items are uninitialized.</summary>
     public void Resize(int length)
     {
         var fitting = length == 0 ? 0 : SlabHeap.RoundUp((long)length * sizeof(T)) / sizeof(T);
@@ -34,7 +33,6 @@ internal unsafe struct NativeArray<T>
         }
     }
 
-    /// <summary>A new array with the same items.</summary>
     public readonly NativeArray<T> Copy()
     {
         NativeArray<T> copy = default;

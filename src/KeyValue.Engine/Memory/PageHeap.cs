@@ -54,7 +54,7 @@ internal sealed unsafe class PageHeap
         }
     }
 
-    /// <summary>Gives about a MiB back to the system; false if no more than a reserve was left.</summary>
+    /// <summary>Returns about 1 MiB to the OS; false if only the reserve or less was left.</summary>
     public bool Purge(bool keepReserve)
     {
         lock (_gate)

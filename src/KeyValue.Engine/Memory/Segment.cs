@@ -1,10 +1,8 @@
 namespace Trefoil.KeyValue.Memory;
 
-/// <summary>32 MiB of address space, aligned to its size and cut into pages. The first pages describe the slabs.</summary>
-/// <remarks>
-/// A segment is never unmapped, so reading a stale address in it cannot fault. Prefetching relies on that.
-/// <see cref="PageHeap"/> does the locking.
-/// </remarks>
+/// <summary>32 MiB of size-aligned address space, divided into pages. The first pages describe the slabs.</summary>
+/// <remarks>A segment is never unmapped, so reading a stale address in it cannot fault. Prefetching relies on that.
+/// <see cref="PageHeap"/> does the locking.</remarks>
 internal sealed unsafe class Segment
 {
     public const int Size = 32 << 20;
@@ -33,14 +31,13 @@ internal sealed unsafe class Segment
     /// <summary>Pages that are free but still resident.</summary>
     public int DirtyPages { get; private set; }
 
-    /// <summary>The slab that holds an address.</summary>
     public static Slab* SlabOf(byte* address)
     {
         var start = (byte*)((nuint)address & ~(nuint)(Size - 1));
         return Descriptors(start) + ((ushort*)start)[(nuint)(address - start) / PageSize];
     }
 
-    /// <summary>A slab on the lowest run of so many free pages; null if there is none.</summary>
+    /// <summary>A slab on the lowest run of this many free pages; null if there is none.</summary>
     public Slab* TryTake(int pages)
     {
         if (pages > _longestRunAtMost)
@@ -78,7 +75,7 @@ internal sealed unsafe class Segment
         _longestRunAtMost = Pages;
     }
 
-    /// <summary>Gives the highest run of dirty pages back to the system, at most so many.</summary>
+    /// <summary>Returns up to this many pages of the highest dirty run to the OS.</summary>
     public void Purge(int pages)
     {
         var end = _states.AsSpan().LastIndexOf(Dirty) + 1;

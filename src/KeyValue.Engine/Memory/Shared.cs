@@ -1,7 +1,7 @@
 namespace Trefoil.KeyValue.Memory;
 
 /// <summary>A pointer to a reference-counted block of items. Only a sole owner may change it.</summary>
-/// <remarks>Owners are added under the slot's lock, but any thread may give its reference up.</remarks>
+/// <remarks>Owners are added under the slot's lock, but any thread may release its reference.</remarks>
 internal readonly unsafe struct Shared
 {
     private readonly Header* _header;
@@ -21,7 +21,7 @@ internal readonly unsafe struct Shared
     /// <summary>Bytes allocated, without what the items point to.</summary>
     public long Bytes => _header->Size;
 
-    /// <summary>An empty block with one owner, and room for at least so many items.</summary>
+    /// <summary>An empty block with one owner and at least this capacity.</summary>
     public static Shared Create<T>(int capacity, int height = 0)
         where T : unmanaged
     {
@@ -49,7 +49,7 @@ internal readonly unsafe struct Shared
         return copy;
     }
 
-    /// <summary>The same, of exactly the same size.</summary>
+    /// <summary>A copy with one owner and exactly the same allocation size.</summary>
     public Shared Copy()
     {
         var copy = (Header*)SlabHeap.Allocate(Bytes);
@@ -60,10 +60,10 @@ internal readonly unsafe struct Shared
 
     public void Retain() => Interlocked.Increment(ref _header->Owners);
 
-    /// <summary>Gives a reference up. If it was the last, the caller must <see cref="Free"/> the block.</summary>
+    /// <summary>Drops a reference. If it was the last, the caller must <see cref="Free"/> the block.</summary>
     public bool Leave() => !HasOtherOwners || Interlocked.Decrement(ref _header->Owners) == 0;
 
-    /// <summary>Gives up a reference to a block whose items own nothing.</summary>
+    /// <summary>Drops a reference to a block whose items own no memory.</summary>
     public void Release()
     {
         if (Leave())

@@ -34,7 +34,6 @@ internal sealed unsafe class SizeClass
         _blocks = _pages * Segment.PageSize / size;
     }
 
-    /// <summary>Bytes of the blocks in use.</summary>
     public long UsedBytes => Volatile.Read(ref _used) * _size;
 
     /// <summary>Bytes of the slabs that would be saved if blocks were packed tightly.</summary>

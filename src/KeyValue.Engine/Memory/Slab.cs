@@ -8,7 +8,7 @@ internal unsafe struct Slab
 {
     public const int DescriptorSize = 48;
 
-    /// <summary>Where a free block names the next one. The bytes before it can then hold poison.</summary>
+    /// <summary>Offset of the next-block link in a free block. The bytes before it can hold poison.</summary>
     public const int LinkOffset = 4;
 
     public byte* Start;
@@ -22,7 +22,6 @@ internal unsafe struct Slab
     /// <summary>Offset of the first freed block plus one; 0 if there is none.</summary>
     public int FirstFree;
 
-    /// <summary>Blocks in use.</summary>
     public int Used;
     public ushort Pages;
 

@@ -3,7 +3,7 @@ namespace Trefoil.KeyValue.Memory;
 /// <summary>The process's allocator for keys and values. It is thread-safe. Callers keep their blocks' sizes.</summary>
 internal static unsafe class SlabHeap
 {
-    /// <summary>Filling a block of this size page by page would hold up other clients for milliseconds.</summary>
+    /// <summary>Faulting in a block of this size page by page would stall other clients for milliseconds.</summary>
     private const long HugePagesFrom = 32 << 20;
 
     private static readonly PageHeap Pages = new();
@@ -13,20 +13,20 @@ internal static unsafe class SlabHeap
     /// <summary>Bytes of all blocks in use.</summary>
     public static long AllocatedBytes => Classes.Sum(each => each.UsedBytes) + Volatile.Read(ref _hugeBytes);
 
-    /// <summary>The same, with the free blocks of their slabs.</summary>
+    /// <summary>Allocated bytes plus the free blocks in their slabs.</summary>
     public static long ActiveBytes => Pages.UsedBytes + Volatile.Read(ref _hugeBytes);
 
-    /// <summary>The same, with the free pages that have not gone back to the system.</summary>
+    /// <summary>Active bytes plus free pages not yet returned to the OS.</summary>
     public static long ResidentBytes => ActiveBytes + Pages.DirtyBytes;
 
     /// <summary>What perfect defragmentation would save.</summary>
     public static long ReclaimableBytes => Classes.Sum(each => each.ReclaimableBytes);
 
-    /// <summary>What the process can spare. Only <see cref="RequireRoom"/> checks it.</summary>
+    /// <summary>Bytes that the process can spare. Only <see cref="RequireRoom"/> checks it.</summary>
     public static long Limit { get; set; } = long.MaxValue;
 
-    /// <summary>For work that can take far more memory than its request, before it changes a key or replies.</summary>
-    /// <exception cref="InsufficientMemoryException">So many more bytes would exceed the limit.</exception>
+    /// <summary>Call before any change or reply in work that can need far more memory than its request.</summary>
+    /// <exception cref="InsufficientMemoryException">This many more bytes would exceed the limit.</exception>
     public static void RequireRoom(long bytes = 0)
     {
         if (ActiveBytes + bytes > Limit)

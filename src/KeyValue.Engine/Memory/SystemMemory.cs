@@ -30,7 +30,7 @@ internal static unsafe partial class SystemMemory
         NativeMemory.AlignedFree(address);
     }
 
-    /// <summary>Gives the whole pages of a range back. It stays accessible, with undefined contents.</summary>
+    /// <summary>Returns a range's whole pages to the OS. It stays accessible, with undefined contents.</summary>
     public static void Discard(byte* address, long size)
     {
         var mask = (nuint)Environment.SystemPageSize - 1;

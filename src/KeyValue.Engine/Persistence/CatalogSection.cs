@@ -5,8 +5,8 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>The catalog in a snapshot: its LSN and the layout as metadata, and libraries as Redis writes them.</summary>
-/// <remarks>Readers that know none of it step over all of it.</remarks>
+/// <summary>The catalog in a snapshot: its LSN and the layout as metadata, and libraries in Redis' format.</summary>
+/// <remarks>Readers that do not understand it skip it entirely.</remarks>
 internal sealed record CatalogSection(ulong Lsn, DatabaseLayout Layout, List<byte[]> Libraries)
 {
     public static ReadOnlySpan<byte> LsnField => "trefoil-catalog"u8;

@@ -13,16 +13,16 @@ namespace Trefoil.KeyValue.Persistence;
 public sealed record KeyRecovery(
     long SnapshotKeys, long SnapshotBytes, ulong SnapshotLsn, long Records, long LogBytes, long TornBytes, string TornAt, long Keys, TimeSpan Elapsed);
 
-/// <summary>The keys are back, or why they may not be used.</summary>
+/// <summary>The result of recovering the keys: opened storage, or the reason for refusing to start.</summary>
 public abstract record KeyStorageResult
 {
     private KeyStorageResult()
     {
     }
 
-    /// <summary>The store holds what was acknowledged; changes are recorded from here on.</summary>
+    /// <summary>The store holds the acknowledged writes, and further changes are logged.</summary>
     public sealed record Opened(KeyStorage Storage) : KeyStorageResult;
 
-    /// <summary>Something that was durable is damaged or missing; the text names file and offset and says what to do.</summary>
+    /// <summary>Durable data is damaged or missing. The text gives the file, the offset and the remedy.</summary>
     public sealed record Refused(string Refusal) : KeyStorageResult;
 }

@@ -2,11 +2,9 @@ using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>Replaces the keys by what a restart would read from disk, for DEBUG RELOAD and DEBUG LOADAOF.</summary>
-/// <remarks>
-/// The files are loaded beside the keys, which are swapped only if no record was appended meanwhile. The state is then
-/// the same at the same LSN, so neither the WAL nor a replica has to know. The caller holds no slot's lock.
-/// </remarks>
+/// <summary>Replaces the keys with what a restart would read from disk, for DEBUG RELOAD and DEBUG LOADAOF.</summary>
+/// <remarks>The files are loaded into a second keyspace, which is swapped in only if no record was appended meanwhile.
+/// The state at that LSN is unchanged, so the WAL and replicas are unaffected. The caller holds no slot lock.</remarks>
 internal sealed class KeyReload(KeyStorage storage, Keyspace keys, Func<Keyspace, LoadLimit?> limitOf)
 {
     /// <summary>Takes a snapshot and loads it. Returns null, or why the keys were left as they are.</summary>

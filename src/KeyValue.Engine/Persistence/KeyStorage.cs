@@ -29,7 +29,7 @@ public sealed class KeyStorage : IDisposable
         Recovery = recovery;
     }
 
-    /// <summary>What <see cref="Open"/> did.</summary>
+    /// <summary>Statistics of the recovery that <see cref="Open"/> ran.</summary>
     public KeyRecovery Recovery { get; }
 
     /// <summary>The node's data directory.</summary>
@@ -39,7 +39,7 @@ public sealed class KeyStorage : IDisposable
 
     internal AckMarkFile Mark { get; }
 
-    /// <summary>Nothing here has a thread of its own (<see cref="KeyStorageOptions.Background"/>).</summary>
+    /// <summary>No dedicated threads are used (<see cref="KeyStorageOptions.Background"/>).</summary>
     internal bool RunsInPlace { get; }
 
     internal Snapshots Snapshots { get; }
@@ -47,12 +47,9 @@ public sealed class KeyStorage : IDisposable
     /// <summary>Syncs of the log that took longer than a second.</summary>
     internal long DelayedSyncs => _thread?.DelayedSyncs ?? 0;
 
-    /// <summary>Brings an empty store back to what was acknowledged and attaches the log.</summary>
-    /// <param name="disk">The node's data directory.</param>
-    /// <param name="options">How keys are kept.</param>
-    /// <param name="keys">The store: empty, and nobody uses it yet.</param>
-    /// <param name="random">For the log's salt.</param>
-    /// <param name="time">Measures how long it took, and the second between syncs.</param>
+    /// <summary>Recovers the acknowledged writes from the data directory into <paramref name="keys"/>, which must be
+    /// empty and not yet in use, and attaches the WAL. <paramref name="random"/> supplies the WAL's salt;
+    /// <paramref name="time"/> times the recovery and the sync interval.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public static KeyStorageResult Open(IDisk disk, KeyStorageOptions options, Keyspace keys, Prng random, TimeProvider time)
     {
@@ -93,7 +90,7 @@ public sealed class KeyStorage : IDisposable
         if (!isIncoming && options.HasPeers && replay.Refusal is null
             && IsPlaced(snapshot, replay, wal, options, wasLogged))
         {
-            // No other copy knows these keys. This one starts as empty, and KeyImport writes them through the primary.
+            // No other replica has these keys. Start empty; KeyImport writes them through the primary.
             wal.Reset(1);
             wal.Dispose();
             SnapshotFiles.Publish(disk, SnapshotFiles.Current, SnapshotFiles.Import);
@@ -110,7 +107,7 @@ public sealed class KeyStorage : IDisposable
 
         if (isIncoming)
         {
-            // The log is of the state that this snapshot replaced.
+            // The WAL belongs to the state that this snapshot replaced.
             wal.Reset(snapshot.Lsn + 1);
             SnapshotFiles.Publish(disk, SnapshotFiles.Incoming, SnapshotFiles.Current);
         }
@@ -124,11 +121,11 @@ public sealed class KeyStorage : IDisposable
         return new KeyStorageResult.Opened(new KeyStorage(disk, keys, log, recovery, time, options));
     }
 
-    /// <summary>Starts the thread that syncs, rolls and trims the log.</summary>
-    /// <param name="fatal">Told of a failing disk; must end the process, for nothing may be acknowledged any more.</param>
+    /// <summary>Starts the thread that syncs, rolls and trims the WAL.</summary>
+    /// <param name="fatal">Called on a disk failure. Must end the process, so nothing more is acknowledged.</param>
     public void Start(Action<IOException> fatal) => _thread = Log.IsWritten ? new KeyLogThread(Log, _time, fatal) : null;
 
-    /// <summary>A clean stop: the log is synced and marked as whole. Nobody may use the store any more.</summary>
+    /// <summary>Shuts down cleanly: syncs and seals the WAL. The store must not be used afterwards.</summary>
     public void Dispose()
     {
         Snapshots.Dispose();
@@ -140,7 +137,7 @@ public sealed class KeyStorage : IDisposable
         }
     }
 
-    /// <summary>For a log without a file: durably drops the records that an older start with one left behind.</summary>
+    /// <summary>With <c>appendonly no</c>, durably drops the WAL records left by an earlier run.</summary>
     internal void DropLogFiles(ulong nextLsn)
     {
         if (Wal.Open(Disk, KeyStorageOptions.LogDirectory, new WalOptions(), static (_, _, _) => { }) is WalOpenResult.Opened { Wal: var wal })
@@ -150,7 +147,7 @@ public sealed class KeyStorage : IDisposable
         }
     }
 
-    /// <summary>Nothing is written or rolled as a side effect of an append: <see cref="KeyLog"/> says when.</summary>
+    /// <summary>An append never triggers a write or a roll; <see cref="KeyLog"/> schedules both.</summary>
     private static WalOptions WalOptionsOf(KeyStorageOptions options, Prng random) => new()
     {
         SegmentBytes = options.SegmentBytes,
@@ -206,12 +203,12 @@ public sealed class KeyStorage : IDisposable
         return thread.Join;
     }
 
-    /// <summary>Has the log go on where the snapshot ends, if the log was off; returns its epochs.</summary>
+    /// <summary>If logging was off, makes the WAL continue where the snapshot ends. Returns its epochs.</summary>
     private static EpochHistory Place(Wal wal, SnapshotLoad snapshot, EpochHistory history, KeyStorageOptions options, Prng random)
     {
         if (wal.NextLsn <= snapshot.Lsn)
         {
-            // Its records are all in the snapshot, and LSNs may not be given twice.
+            // The snapshot covers all its records, and LSNs must not be reused.
             wal.Reset(snapshot.Lsn + 1);
         }
 
@@ -220,17 +217,15 @@ public sealed class KeyStorage : IDisposable
             return history;
         }
 
-        // Slots were written one after the other, and no record says what those that were written first missed: what is here is no
-        // state that any copy of the log was ever in. It counts as an epoch of its own, which no other copy can share.
+        // Slots were saved one at a time, and no records cover what the earlier ones missed. No replica was ever in
+        // this state, so it gets an epoch of its own that no other replica can share.
         wal.Reset(snapshot.LastLsn + 1);
         history = OwnEpoch(wal, history, random);
         wal.Commit(sync: true);
         return history;
     }
 
-    /// <summary>
-    /// Appends the record of an epoch that no other copy shares: from here on this one differs from all.
-    /// </summary>
+    /// <summary>Appends an epoch record that no other replica shares, so this one diverges from all.</summary>
     private static EpochHistory OwnEpoch(Wal wal, EpochHistory history, Prng random)
     {
         var (cluster, lsn) = (ClusterId.Draw(random), wal.NextLsn);
@@ -247,7 +242,7 @@ public sealed class KeyStorage : IDisposable
         return history;
     }
 
-    /// <summary>Half a copy cannot evict: the records that say so would make it look whole.</summary>
+    /// <summary>A partly synced replica cannot evict: the eviction records would make it look complete.</summary>
     private static string? TooLarge(LoadLimit? limit, KeyStorageOptions options, Wal wal, SnapshotLoad snapshot) =>
         limit is { IsExceeded: true } && (!options.MayEvict || (snapshot.IsShipped && wal.NextLsn <= snapshot.LastLsn))
             ? $"the keys in {KeyStorageOptions.SnapshotDirectory} and {KeyStorageOptions.LogDirectory} need more "
@@ -255,7 +250,7 @@ public sealed class KeyStorage : IDisposable
                 + "Raise the memory limit, or set maxmemory_policy to allkeys-lru if keys may be lost."
             : null;
 
-    /// <summary>A log that begins after the snapshot ends is another's, unless <see cref="Place"/> began it.</summary>
+    /// <summary>A WAL that starts past the snapshot's end is unrelated, unless <see cref="Place"/> began it.</summary>
     private static string? Gap(WalRecovery log, SnapshotLoad snapshot, LogReplay replay) =>
         log.FirstLsn <= snapshot.Lsn + 1
         || (log.FirstLsn <= snapshot.LastLsn + 1 && (log.FirstLsn == log.NextLsn || replay.BeginsWithOwnEpoch))

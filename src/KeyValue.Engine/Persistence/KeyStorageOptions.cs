@@ -1,39 +1,35 @@
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>How keys are kept.</summary>
+/// <summary>Options for persisting keys.</summary>
 public sealed record KeyStorageOptions
 {
-    /// <summary>Where the log lives, below the disk's root.</summary>
+    /// <summary>The WAL directory, relative to the disk's root.</summary>
     public const string LogDirectory = "wal/kv";
 
-    /// <summary>Where the snapshot lives, below the disk's root.</summary>
+    /// <summary>The snapshot directory, relative to the disk's root.</summary>
     public const string SnapshotDirectory = "db/kv";
 
-    /// <summary>Whether changes are logged (<c>appendonly</c>); without, a crash loses what came after the last snapshot.</summary>
+    /// <summary><c>appendonly</c>. If false, a crash loses all changes since the last snapshot.</summary>
     public bool AppendOnly { get; init; } = true;
 
     /// <summary>When the log is synced (<c>appendfsync</c>).</summary>
     public SyncPolicy Sync { get; init; } = SyncPolicy.EverySecond;
 
-    /// <summary>
-    /// Whether the store begins as a copy of somebody's: nothing is recorded, and no key expires, until an epoch begins. For a node whose place in its
-    /// shard is decided elsewhere.
-    /// </summary>
+    /// <summary>Whether the store starts as a replica: it logs no changes of its own and expires no keys until an epoch
+    /// begins. For a node whose role in its shard is decided elsewhere.</summary>
     public bool Follows { get; init; }
 
-    /// <summary>A log file of at least this many bytes is closed and a new one begun.</summary>
+    /// <summary>A WAL segment is rolled once it reaches this many bytes.</summary>
     public long SegmentBytes { get; init; } = 64 << 20;
 
-    /// <summary>
-    /// Starts work that takes long, by name, and returns what waits for its end; null: on a thread of its own. With it recovery uses no threads either:
-    /// for a world that has only one.
-    /// </summary>
+    /// <summary>Starts a named long-running job and returns an action that joins it; null uses a dedicated thread. When
+    /// set, recovery starts no threads either, as a single-threaded world requires.</summary>
     public Func<string, Action, Action>? Background { get; init; }
 
     /// <summary>Bytes that keys can take before the process runs out of memory; 0: unknown.</summary>
     internal long MemoryRoom { get; init; }
 
-    /// <summary>Stored keys beyond <see cref="MemoryRoom"/> are evicted. Otherwise they refuse the start.</summary>
+    /// <summary>Evict stored keys that exceed <see cref="MemoryRoom"/>, instead of refusing to start.</summary>
     internal bool MayEvict { get; init; }
 
     /// <summary>
@@ -44,6 +40,5 @@ public sealed record KeyStorageOptions
     /// <summary>The name of the disk's page cache (<see cref="Storage.PageCache"/>); empty if it is unknown.</summary>
     internal string PageCache { get; init; } = "";
 
-    /// <summary>Logs what an operator must know.</summary>
     internal Action<string> Warn { get; init; } = _ => { };
 }

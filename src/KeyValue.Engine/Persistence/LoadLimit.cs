@@ -4,11 +4,9 @@ using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>Keeps a store that is being loaded within the memory of the process, by dropping whole slots.</summary>
-/// <remarks>
-/// Single keys cannot go: a later record would rebuild a part of one. Whoever loads decides afterwards whether a store
-/// with dropped slots is of any use. Each slot is used by one thread at a time.
-/// </remarks>
+/// <summary>Keeps a store within the process's memory during loading, by dropping whole slots.</summary>
+/// <remarks>Single keys cannot be dropped, because a later record would rebuild part of one. The caller decides
+/// afterwards whether a store with dropped slots is usable. Each slot is used by one thread at a time.</remarks>
 internal sealed class LoadLimit(Keyspace keys, long maxBytes)
 {
     private readonly bool[] _dropped = new bool[Tables.Count];
@@ -16,7 +14,7 @@ internal sealed class LoadLimit(Keyspace keys, long maxBytes)
 
     public bool IsExceeded => _isExceeded;
 
-    /// <summary>Asked before anything is loaded into a slot: true if the slot is dropped.</summary>
+    /// <summary>Call before loading anything into a slot. True if the slot is dropped.</summary>
     public bool Skips(int slot)
     {
         // Once over, aim for half: that is the default maxmemory, and leaves room to resync.

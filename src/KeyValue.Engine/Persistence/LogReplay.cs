@@ -8,7 +8,7 @@ using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>Applies the records of a log to a store, as they are read: each slot's in their order, different slots at the same time.</summary>
+/// <summary>Applies WAL records as they are read: in order within a slot, in parallel across slots.</summary>
 internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLoad snapshot, LoadLimit? limit)
 {
     private const int BatchBytes = 256 << 10;
@@ -23,10 +23,10 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
 
     public long Records { get; private set; }
 
-    /// <summary>A record changed keys; the others only begin epochs.</summary>
+    /// <summary>At least one record changed keys, as opposed to only beginning an epoch.</summary>
     public bool HasChanges { get; private set; }
 
-    /// <summary>The first record begins an epoch that no other copy shares.</summary>
+    /// <summary>The first record begins an epoch that no other replica shares.</summary>
     public bool BeginsWithOwnEpoch { get; private set; }
 
     public long Bytes { get; private set; }
@@ -66,7 +66,7 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
         var slot = RecordParts.TableOf(record);
         if (slot >= Tables.Count)
         {
-            // All slots at once: after everything before it, before everything after it.
+            // This record affects all slots, so it is a barrier between earlier and later records.
             Finish();
             Apply(lsn, record);
             return;
@@ -121,7 +121,7 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
     {
         if (!keys.Apply(lsn, record, out var effect))
         {
-            // Of several the first is named: the later ones may only be unknown because of it.
+            // Report the earliest failure, which may have caused the later ones.
             lock (_refusing)
             {
                 _refused = _refused?.Lsn < lsn ? _refused : (lsn, effect.Place);

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>The keys of a file that cannot be held: how many, and the first few by name and reason.</summary>
+/// <summary>The keys in a file that cannot be loaded: their count, and the first few with name and reason.</summary>
 internal sealed class RefusedKeys
 {
     private const int Named = 5;

@@ -2,16 +2,15 @@ using System.Collections.Concurrent;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>Threads that apply what recovery reads, each the batches that were given to it, in their order.</summary>
-/// <remarks>
-/// Slots share nothing, so whoever gives all of a slot to one worker keeps its order. The reader of the files is a thread of its own: it reads,
-/// checks sums and cuts into batches while the workers make entries of them. A thread starts with its first batch.
-/// </remarks>
+/// <summary>Worker threads for recovery. Each applies its batches in the order they were posted.</summary>
+/// <remarks>Slots are independent, so posting all of a slot to one worker preserves its order. A separate thread reads
+/// the files, verifies checksums and cuts batches while the workers build entries. A worker's thread starts with its
+/// first batch.</remarks>
 internal sealed class ReplayWorkers : IDisposable
 {
     private const int MaxWorkers = 4;
 
-    /// <summary>Batches that may wait for one worker; the reader waits beyond it.</summary>
+    /// <summary>Maximum queued batches per worker; beyond it the reader blocks.</summary>
     private const int MaxWaiting = 8;
 
     private readonly BlockingCollection<Action>[] _queues;
@@ -19,7 +18,7 @@ internal sealed class ReplayWorkers : IDisposable
     private readonly bool _inPlace;
     private volatile Exception? _fault;
 
-    /// <param name="inPlace">No threads: whoever posts a batch applies it.</param>
+    /// <param name="inPlace">Use no threads: the caller applies each batch as it posts it.</param>
     public ReplayWorkers(bool inPlace)
     {
         _inPlace = inPlace;
@@ -28,10 +27,9 @@ internal sealed class ReplayWorkers : IDisposable
         _threads = new Thread?[Count];
     }
 
-    /// <summary>Workers, numbered from 0.</summary>
     public int Count { get; }
 
-    /// <summary>Gives a batch to a worker; waits while it has too many.</summary>
+    /// <summary>Queues a batch for a worker (numbered from 0), blocking while its queue is full.</summary>
     public void Post(int worker, Action batch)
     {
         if (_inPlace)
@@ -49,7 +47,7 @@ internal sealed class ReplayWorkers : IDisposable
         _queues[worker].Add(batch);
     }
 
-    /// <summary>As <see cref="Post"/>, for the last batch of a worker: if it is also the first, it is not worth a thread.</summary>
+    /// <summary>Posts a worker's last batch. If it is also the first, no thread is started for it.</summary>
     public void PostLast(int worker, Action batch)
     {
         if (_threads[worker] is null)
@@ -62,7 +60,6 @@ internal sealed class ReplayWorkers : IDisposable
         }
     }
 
-    /// <summary>Returns once everything posted so far is done.</summary>
     public void Drain()
     {
         using var done = new CountdownEvent(Count);
@@ -78,7 +75,6 @@ internal sealed class ReplayWorkers : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (var (queue, thread) in _queues.Zip(_threads))

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>A snapshot is due after this many changes once so many seconds have passed (<c>save</c>).</summary>
+/// <summary>A snapshot is due once both this many seconds and this many changes have passed (<c>save</c>).</summary>
 public readonly record struct SavePoint(int Seconds, long Changes)
 {
-    /// <summary>Redis' own: after an hour with one change, five minutes with a hundred, a minute with ten thousand.</summary>
+    /// <summary>Redis' defaults: 1 change in an hour, 100 in five minutes, or 10,000 in a minute.</summary>
     public static IReadOnlyList<SavePoint> Default { get; } = [new(3600, 1), new(300, 100), new(60, 10_000)];
 
-    /// <summary>Reads <c>seconds changes</c>, any number of times; null for anything else.</summary>
+    /// <summary>Parses any number of <c>seconds changes</c> pairs; null if the text is invalid.</summary>
     public static IReadOnlyList<SavePoint>? Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -33,7 +33,7 @@ public readonly record struct SavePoint(int Seconds, long Changes)
         return points;
     }
 
-    /// <summary>What <see cref="Parse"/> reads.</summary>
+    /// <summary>Formats save points as <see cref="Parse"/> accepts them.</summary>
     public static string Show(IEnumerable<SavePoint> points) =>
         string.Join(' ', points.Select(point => string.Create(CultureInfo.InvariantCulture, $"{point.Seconds} {point.Changes}")));
 }

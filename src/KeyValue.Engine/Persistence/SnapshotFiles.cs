@@ -30,7 +30,7 @@ internal static class SnapshotFiles
     /// <summary>Where the snapshot for a transfer is kept while it is sent.</summary>
     public static string Sending(ulong transfer) => $"{KeyStorageOptions.SnapshotDirectory}/{SendingPrefix}{transfer}.rdb";
 
-    /// <summary>Deletes what a crash left behind and nobody will finish.</summary>
+    /// <summary>Deletes unfinished files left by a crash.</summary>
     public static void Forget(IDisk disk)
     {
         foreach (var name in disk.List(KeyStorageOptions.SnapshotDirectory))
@@ -63,7 +63,7 @@ internal static class SnapshotFiles
         disk.SyncDirectory(KeyStorageOptions.LogDirectory);
     }
 
-    /// <summary>Durably gives a snapshot another name, which decides what it counts for.</summary>
+    /// <summary>Durably renames a snapshot. The name determines its role.</summary>
     public static void Publish(IDisk disk, string from, string to)
     {
         disk.Rename(from, to);

@@ -11,29 +11,23 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>What loading a snapshot gave.</summary>
-/// <param name="Keys">Keys read.</param>
-/// <param name="Bytes">Length of the file; 0 if there is none.</param>
-/// <param name="Lsn">Every record up to here is in it.</param>
-/// <param name="LastLsn">The newest record that is in it.</param>
-/// <param name="History">The epochs up to <paramref name="Lsn"/>.</param>
-/// <param name="IsShipped">It came from a primary.</param>
-/// <param name="Refusal">Why it cannot be used; null if it can.</param>
+/// <summary>The result of loading a snapshot. <c>Bytes</c> is 0 if there is no file. The snapshot contains every record
+/// up to <c>Lsn</c>, and <c>History</c> has the epochs up to there; <c>LastLsn</c> is its newest record.
+/// <c>IsShipped</c> means that it came from a primary. <c>Refusal</c> is why it is unusable, or null.</summary>
 internal readonly record struct SnapshotLoad(
     long Keys, long Bytes, ulong Lsn, ulong LastLsn, EpochHistory History, bool IsShipped, string? Refusal)
 {
     /// <summary>Another server wrote it, and it has keys.</summary>
     public bool IsForeign { get; init; }
 
-    /// <summary>What the file has besides keys and functions that was not loaded, for the operator.</summary>
+    /// <summary>Notes for the operator on skipped contents other than keys and functions.</summary>
     public IReadOnlyCollection<string> Notes { get; init; } = [];
 
-    /// <summary>No file.</summary>
     public static SnapshotLoad None { get; } = new(0, 0, 0, 0, EpochHistory.Empty, false, null);
 }
 
-/// <summary>Loads a snapshot, which is an RDB file: ours, with an LSN per slot, or one that a Redis wrote.</summary>
-/// <remarks>The checksum stands at the end, so a damaged file is found out after its keys were taken: the refusal ends the start.</remarks>
+/// <summary>Loads an RDB snapshot: either Trefoil's, with an LSN per slot, or one written by Redis.</summary>
+/// <remarks>The checksum comes last, so damage is found only after loading the keys. Startup then fails.</remarks>
 internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadLimit? limit)
 {
     private const int BatchBytes = 512 << 10;
@@ -51,7 +45,6 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
     private string? _databaseProblem;
     private DatabaseLayout _layout;
 
-    /// <summary>Loads the snapshot at <paramref name="path"/>, if there is one.</summary>
     public static SnapshotLoad Load(
         IDisk disk, string path, Keyspace keys, ReplayWorkers workers, LoadLimit? limit = null)
     {
@@ -68,7 +61,8 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
         problem ??= reader._sectionProblem;
         var misfit = problem is null ? reader.Misfit() : null;
 
-        // Keys of another server come from no record. They count as one, so that a log without them is never taken for this one's beginning.
+        // Another server's keys have no records. Count them as one, so that a log without them is never mistaken for a
+        // prefix of this one.
         var lsn = reader._lsn == 0 && reader._keys > 0 ? 1 : reader._lsn;
         return new SnapshotLoad(
             reader._keys, file.Length, lsn, Math.Max(lsn, reader._lastLsn), reader._history, reader._shipped,
@@ -89,7 +83,7 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
         : $"it has keys of types that Trefoil does not have: {_foreign}. To load the other keys, move the file away, "
             + "start the node and run 'trefoil kv import FILE --skip-unsupported'");
 
-    /// <summary>Null, or what is wrong with the bytes.</summary>
+    /// <summary>Returns a description of the damage, or null.</summary>
     private string? Read(RdbFile source)
     {
         var rdb = source.Open();
@@ -125,7 +119,7 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
         }
     }
 
-    /// <summary>Null for a key that is not loaded. Another server's further databases need a standalone cluster.</summary>
+    /// <summary>Null if the key is skipped. A foreign file's databases above 0 need a standalone cluster.</summary>
     private int? TableOfKey()
     {
         var database = _walker.Database;
@@ -141,7 +135,7 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
             : Tables.Of(_layout.Physical((int)database), _walker.Name);
     }
 
-    /// <summary>A file with frequencies comes from a server that counts them: so does this one until it is told otherwise.</summary>
+    /// <summary>A file with frequencies comes from an LFU server, so use LFU until configured otherwise.</summary>
     private uint? ClockOf(RdbWalker key)
     {
         if (key.Frequency is { } counter)

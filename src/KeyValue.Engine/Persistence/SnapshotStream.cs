@@ -6,11 +6,9 @@ using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>A snapshot on its way to a client (SYNC): the same bytes as the file, made while they are sent.</summary>
-/// <remarks>
-/// A thread of its own writes slot after slot and waits while its chunks are not taken, so no command waits for a slow
-/// client. A mark says where the end is, as the length is not known when the stream begins.
-/// </remarks>
+/// <summary>Streams a snapshot to a client (SYNC): the same bytes as the file, generated while they are sent.</summary>
+/// <remarks>A dedicated thread writes slot by slot and blocks until its chunks are consumed, so no command waits for a
+/// slow client. An end mark terminates the stream, because the length is not known in advance.</remarks>
 internal sealed class SnapshotStream : IDiskFile
 {
     /// <summary>Below the size at which an array goes to the large object heap.</summary>
@@ -23,13 +21,12 @@ internal sealed class SnapshotStream : IDiskFile
     {
     }
 
-    /// <summary>40 characters that are drawn anew for each stream: the end of what is sent.</summary>
+    /// <summary>The end mark: 40 random characters, different for each stream.</summary>
     public string Mark { get; } = Convert.ToHexString(RandomNumberGenerator.GetBytes(20)).ToLowerInvariant();
 
-    /// <inheritdoc/>
     public long Length { get; private set; }
 
-    /// <summary>Begins to write all of <paramref name="keys"/>; <paramref name="nowMs"/> is when, in milliseconds since 1970.</summary>
+    /// <summary>Starts writing all keys. <paramref name="nowMs"/> is the time in Unix milliseconds.</summary>
     public static SnapshotStream Start(Keyspace keys, long nowMs)
     {
         var stream = new SnapshotStream();
@@ -37,8 +34,8 @@ internal sealed class SnapshotStream : IDiskFile
         return stream;
     }
 
-    /// <summary>The next bytes; the last ones are the mark, after which there is null.</summary>
-    /// <exception cref="IOException">The snapshot was not finished: there is no mark.</exception>
+    /// <summary>The next chunk. The last chunk is the end mark, followed by null.</summary>
+    /// <exception cref="IOException">The snapshot was not finished, so no mark is sent.</exception>
     public async ValueTask<byte[]?> NextAsync()
     {
         while (await _chunks.Reader.WaitToReadAsync())
@@ -52,7 +49,6 @@ internal sealed class SnapshotStream : IDiskFile
         return null;
     }
 
-    /// <inheritdoc/>
     public void Write(long offset, ReadOnlySpan<byte> source)
     {
         for (var at = 0; at < source.Length; at += ChunkBytes)
@@ -64,16 +60,14 @@ internal sealed class SnapshotStream : IDiskFile
         Length = offset + source.Length;
     }
 
-    /// <summary>The snapshot is whole.</summary>
+    /// <summary>Sends the end mark, once the snapshot is complete.</summary>
     public void Sync() => _chunks.Writer.WriteAsync(Encoding.ASCII.GetBytes(Mark), _stop.Token).AsTask().GetAwaiter().GetResult();
 
-    /// <inheritdoc/>
     public int Read(long offset, Span<byte> destination) => throw new NotSupportedException("A stream is only written.");
 
-    /// <inheritdoc/>
     public void Truncate(long length) => throw new NotSupportedException("A stream is only written.");
 
-    /// <summary>The client is gone: the thread ends. May be called more than once, from any thread.</summary>
+    /// <summary>Stops the thread when the client is gone. Idempotent and thread-safe.</summary>
     public void Dispose() => _stop.Cancel();
 
     private void Run(Keyspace keys, long nowMs)

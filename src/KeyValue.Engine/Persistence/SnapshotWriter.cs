@@ -11,8 +11,8 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>Writes all keys as an RDB file that a Redis loads too; each slot as it is at one LSN, which stands in front of it.</summary>
-/// <remarks>No fork: a <see cref="SlotReader"/> reads each slot in slices. The file is written between them.</remarks>
+/// <summary>Writes all keys as a Redis-compatible RDB file. Each slot is preceded by the LSN it was read at.</summary>
+/// <remarks>There is no fork: a <see cref="SlotReader"/> reads each slot in slices, with file I/O in between.</remarks>
 internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink, IDisposable
 {
     private const int FlushBytes = 1 << 20;
@@ -25,28 +25,26 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     /// <summary>A slot is buffered up to about this length; a longer one goes to the file as it is read.</summary>
     public int SectionBytes { get; init; } = 7 << 20;
 
-    /// <summary>Keys written so far.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>Bytes handed to the file so far.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The newest record that is in it so far.</summary>
+    /// <summary>LSN of the newest record included so far.</summary>
     public ulong LastLsn { get; private set; }
 
     /// <summary>The epochs up to the LSN that it covers.</summary>
     public EpochHistory History { get; init; } = EpochHistory.Empty;
 
-    /// <summary>It goes to a replica: the log that belongs to it begins behind the covered LSN, and slots may be ahead of that log.</summary>
+    /// <summary>For a replica: its log starts after the covered LSN, and slots may be ahead of that log.</summary>
     public bool IsShipped { get; init; }
 
-    /// <summary>All slots are of one LSN, so that the file needs no log to be consistent. It costs memory under writes.</summary>
+    /// <summary>Reads all slots at one LSN, so the file is consistent alone. Costs memory under writes.</summary>
     public bool IsOfOneLsn { get; init; }
 
-    /// <summary>Writes the whole file and syncs it. False if <paramref name="cancelled"/> said so first.</summary>
-    /// <param name="coveredLsn">Every record up to here is in it, whatever the slots' own LSNs.</param>
-    /// <param name="nowMs">For the field that says when it was made, milliseconds since 1970.</param>
-    /// <param name="cancelled">Asked before each slot and between its slices, with no lock held.</param>
+    /// <summary>Writes and syncs the whole file; false if it was cancelled first.</summary>
+    /// <param name="coveredLsn">Every record up to this LSN is included, whatever the slots' own LSNs.</param>
+    /// <param name="nowMs">The creation time to store, in Unix milliseconds.</param>
+    /// <param name="cancelled">Polled before each slot and between its slices, with no lock held.</param>
     public bool Run(ulong coveredLsn, long nowMs, Func<bool> cancelled)
     {
         CatalogSection? catalog = null;
@@ -83,7 +81,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
         return true;
     }
 
-    /// <summary>Gives the buffer back; the file stays its owner's.</summary>
+    /// <summary>Returns the buffer. The caller still owns the file.</summary>
     public void Dispose()
     {
         Array.ForEach(_readers ?? [], reader => reader?.Dispose());
@@ -187,7 +185,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
             _slice.Clear();
             if (!isStreamed && (!more || _section.Length >= SectionBytes))
             {
-                // The length lets a loader hand the slot to another thread. After 0 it reads the keys itself.
+                // The length lets a loader hand the slot to another thread. With 0, the loader reads the keys itself.
                 WriteSlotField(slot, reader.Lsn, more ? 0 : _section.Length);
                 isStreamed = more;
             }
@@ -227,7 +225,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
         Keys++;
     }
 
-    /// <summary>As Redis does: how long idle or how often used, if evictions go by it.</summary>
+    /// <summary>Writes the idle time or access frequency if eviction uses it, as Redis does.</summary>
     private void Use(uint clock)
     {
         if (!keys.Clock.IsUsed)

@@ -5,11 +5,10 @@ using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>Takes snapshots in the background and trims the log behind them: BGSAVE, SAVE, BGREWRITEAOF are all one thing here.</summary>
-/// <remarks>
-/// In Redis a save and a rewrite of the log are two files. Here the snapshot is what the log is rewritten to: once it is durable,
-/// and the log durable up to the newest record in it, segments that it covers are deleted. One at a time.
-/// </remarks>
+/// <summary>Takes background snapshots, one at a time, and trims the WAL. Serves BGSAVE, SAVE and
+/// BGREWRITEAOF.</summary>
+/// <remarks>In Redis, a save and a log rewrite produce two files. Here the snapshot is the rewritten log: once it is
+/// durable, and the WAL is durable up to the snapshot's newest record, the covered segments are deleted.</remarks>
 internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvider time, long lastBytes, Func<string, Action, Action> background) : IDisposable
 {
     private readonly Lock _starting = new();
@@ -22,46 +21,45 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
     private long _startedTicks;
     private ulong _covered;
 
-    /// <summary>True from the start of a snapshot to its end.</summary>
     public bool InProgress => _inProgress;
 
-    /// <summary>Ends with the one that was started last: true if it is durable.</summary>
+    /// <summary>Completes when the latest snapshot ends; true if it is durable.</summary>
     public Task<bool> Current { get; private set; } = Task.FromResult(false);
 
-    /// <summary>Whether the one in progress was asked for as a rewrite of the log.</summary>
+    /// <summary>Whether the running snapshot was requested as a log rewrite.</summary>
     public bool IsRewrite { get; private set; }
 
-    /// <summary>Keys written by the one in progress.</summary>
+    /// <summary>Keys written by the running snapshot.</summary>
     public long KeysSoFar => _writer?.Keys ?? 0;
 
-    /// <summary>When the last good one ended, seconds since 1970 (LASTSAVE); the start of the server before there is one.</summary>
+    /// <summary>End of the last successful snapshot in Unix seconds (LASTSAVE); initially the startup time.</summary>
     public long LastSavedAt { get; private set; } = time.GetUtcNow().ToUnixTimeSeconds();
 
-    /// <summary>When the last one was tried, good or not, seconds since 1970.</summary>
+    /// <summary>Time of the last attempt, successful or not, in Unix seconds.</summary>
     public long LastTriedAt { get; private set; }
 
-    /// <summary>How long the last one took, seconds; -1 before there is one.</summary>
+    /// <summary>Duration of the last snapshot; -1 before the first.</summary>
     public long LastSeconds { get; private set; } = -1;
 
-    /// <summary>How long the one in progress has taken, seconds; -1 if there is none.</summary>
+    /// <summary>Elapsed time of the running snapshot; -1 if there is none.</summary>
     public long CurrentSeconds => InProgress ? (long)time.GetElapsedTime(_startedTicks).TotalSeconds : -1;
 
-    /// <summary>What went wrong with the last one; empty if nothing did.</summary>
+    /// <summary>The last snapshot's error; empty if it had none.</summary>
     public string LastError { get; private set; } = "";
 
-    /// <summary>Good ones since the start.</summary>
+    /// <summary>Successful snapshots since startup.</summary>
     public long Saves { get; private set; }
 
-    /// <summary>Those among them that were asked for as a rewrite of the log.</summary>
+    /// <summary>Successful snapshots that were requested as log rewrites.</summary>
     public long Rewrites { get; private set; }
 
-    /// <summary>Failed ones since the last good one.</summary>
     public long FailuresInRow { get; private set; }
 
-    /// <summary>Length of the last one, in bytes.</summary>
+    /// <summary>Size of the last snapshot.</summary>
     public long LastBytes { get; private set; } = lastBytes;
 
-    /// <summary>Starts one; false if one is in progress, or the state is no cut of the log (<see cref="KeyLog.IsConsistent"/>). The task ends with it: true if it is durable.</summary>
+    /// <summary>Starts a snapshot; false if one is running or the state matches no single LSN
+    /// (<see cref="KeyLog.IsConsistent"/>). The task completes when it ends, with true if it is durable.</summary>
     public bool TryStart(bool isRewrite, out Task<bool> done)
     {
         lock (_starting)
@@ -82,13 +80,14 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         }
     }
 
-    /// <summary>Gives up the one in progress, unless it is already written. That is no failure.</summary>
+    /// <summary>Cancels the running snapshot unless it is already written. This is not a failure.</summary>
     public void CallOff() => _calledOff = true;
 
-    /// <summary>Blocks until the one in progress has ended. The caller holds no slot's lock.</summary>
+    /// <summary>Blocks until the running snapshot ends. The caller holds no slot lock.</summary>
     public void Join() => _join?.Invoke();
 
-    /// <summary>Replaces the snapshot by one that came from elsewhere, <paramref name="bytes"/> long: gives up the one in progress, and starts none until it is done.</summary>
+    /// <summary>Replaces the snapshot with an external one of <paramref name="bytes"/> bytes. Cancels the running
+    /// snapshot and starts no other until the replacement is done.</summary>
     public void Replace(long bytes, Action replace)
     {
         Action? running;
@@ -111,7 +110,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         }
     }
 
-    /// <summary>Gives up the one in progress and starts no more.</summary>
+    /// <summary>Cancels the running snapshot and prevents new ones.</summary>
     public void Dispose()
     {
         lock (_starting)
@@ -122,7 +121,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         _join?.Invoke();
     }
 
-    /// <summary>The caller may be an I/O thread, so the disk is left to the background.</summary>
+    /// <summary>The caller may be an I/O thread, so all disk access happens in the background.</summary>
     private Action Begin(TaskCompletionSource<bool> finished)
     {
         (_covered, var history) = log.SnapshotBegins();
@@ -156,7 +155,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            // The old one and the log still hold everything.
+            // The old snapshot and the WAL still hold everything.
             file?.Dispose();
             problem = failure.Message;
         }
@@ -165,10 +164,8 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         finished.SetResult(problem is null);
     }
 
-    /// <summary>
-    /// The log is synced up to the newest record in the snapshot before the snapshot counts: else a power cut could keep
-    /// one slot's newer state beside another's older one.
-    /// </summary>
+    /// <summary>Syncs the WAL up to the snapshot's newest record before publishing it. Otherwise a power cut could
+    /// leave one slot's newer state beside another's older state.</summary>
     private void Publish(long bytes)
     {
         log.WaitUntilDurable();
@@ -180,7 +177,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         Rewrites += IsRewrite ? 1 : 0;
     }
 
-    /// <summary>The problem is null after a success, and empty if it was called off.</summary>
+    /// <summary><paramref name="problem"/> is null on success and empty on cancellation.</summary>
     private void Finish(string? problem)
     {
         if (problem is not "")

@@ -4,15 +4,11 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Slices;
 
-/// <summary>What precedes the elements of a large value.</summary>
-/// <param name="Key">Its key.</param>
-/// <param name="Type">Its type.</param>
-/// <param name="Count">Its elements, or the bytes of a string; 1 for a stream.</param>
-/// <param name="ExpireAtMs">As <see cref="KeyEntry.ExpireAtMs"/>.</param>
-/// <param name="Clock">As <see cref="KeyEntry.Clock"/>.</param>
+/// <summary>The header that precedes the elements of a large value. <c>Count</c> is the number of elements, the bytes
+/// of a string, or 1 for a stream. <c>ExpireAtMs</c> and <c>Clock</c> are as in <c>KeyEntry</c>.</summary>
 internal sealed record ValueHead(byte[] Key, EntryType Type, int Count, long ExpireAtMs, uint Clock)
 {
-    /// <summary>It is a hash, and a field of it has an expiry.</summary>
+    /// <summary>The value is a hash with at least one expiring field.</summary>
     public bool HasFieldExpiries { get; init; }
 }
 
@@ -20,7 +16,7 @@ internal sealed record ValueHead(byte[] Key, EntryType Type, int Count, long Exp
 /// <remarks>No other key comes between <see cref="Begin"/> and <see cref="End"/>.</remarks>
 internal interface ISlotSink
 {
-    /// <summary>A large stream comes as the bytes of its RDB body, and not as effects.</summary>
+    /// <summary>Whether a large stream is delivered as its RDB body instead of as effects.</summary>
     bool TakesRdb => false;
 
     /// <summary>A small value, whole.</summary>

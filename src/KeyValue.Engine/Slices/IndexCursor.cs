@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Slices;
 
-/// <summary>A position in an index, as a hash: it stays valid whatever happens to the index.</summary>
+/// <summary>A position in an index, stored as a hash, so it stays valid across any change to the index.</summary>
 internal sealed class IndexCursor
 {
     private const int Batch = 32;
@@ -14,7 +14,7 @@ internal sealed class IndexCursor
 
     public bool HasPassed(ReadOnlySpan<byte> key) => KeyHash.Of(key) < _next;
 
-    /// <summary>Passes the next entries: several, unless that is more than <paramref name="work"/>.</summary>
+    /// <summary>Returns the next batch of entries, or a minimal one if it exceeds <paramref name="work"/>.</summary>
     public List<Entry> Next(HashIndex index, long work)
     {
         if (_next == HashIndex.End)

@@ -2,11 +2,9 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Slices;
 
-/// <summary>A large list, from its head on. Elements have no names, so the walk follows their positions.</summary>
-/// <remarks>
-/// The runs cover the list in order: elements to read, and elements to pass because they are new or were read. Between
-/// them lie runs of elements that were removed before they were read.
-/// </remarks>
+/// <summary>Walks a large list from its head. Elements have no names, so the walk tracks their positions.</summary>
+/// <remarks>Runs cover the list in order: elements to read, and elements to skip because they are new or already read.
+/// Between them are runs of elements that were removed before they were read.</remarks>
 internal sealed class ListWalk : ValueWalk
 {
     private readonly LinkedList<Run> _runs = [];
@@ -14,7 +12,7 @@ internal sealed class ListWalk : ValueWalk
     /// <summary>The last run, which is always empty and marks the end of the list.</summary>
     private readonly LinkedListNode<Run> _end;
 
-    /// <summary>The run that was sought last, and its position: LREM removes many elements in one direction.</summary>
+    /// <summary>The last run looked up, and its position. LREM removes many elements in one direction.</summary>
     private (LinkedListNode<Run> Node, int At) _finger;
     private int _length;
 
@@ -47,11 +45,9 @@ internal sealed class ListWalk : ValueWalk
         }
     }
 
-    /// <summary>Elements leave the list from this position on.</summary>
-    /// <param name="index">The position.</param>
-    /// <param name="count">How many.</param>
-    /// <param name="source">The list before they leave; with <paramref name="shared"/>, a list of just them.</param>
-    /// <param name="shared">Keeps that list, so that they need not be copied.</param>
+    /// <summary>Elements are being removed at this position. <paramref name="source"/> is the list before the removal.
+    /// If <paramref name="shared"/> is given, the source holds only the removed elements and is retained instead of
+    /// copied.</summary>
     public void Removing(int index, int count, ListValue source, Retained? shared = null)
     {
         var (node, end) = (Split(index), Split(index + count));
@@ -86,7 +82,7 @@ internal sealed class ListWalk : ValueWalk
         var done = 0L;
         while (done < work && Left > 0)
         {
-            // The first run takes in all that lies behind the walk.
+            // The first run absorbs everything that the walk has passed.
             if (_runs.First!.Value is not { IsWanted: false, Saved: null })
             {
                 _runs.AddFirst(new Run());
@@ -117,7 +113,7 @@ internal sealed class ListWalk : ValueWalk
         base.Dispose();
     }
 
-    /// <summary>Reads on in a run, which begins at this position of the list.</summary>
+    /// <summary>Continues reading a run that begins at this list position.</summary>
     private long Read(Run run, ListValue list, int at, ISlotSink sink, long work)
     {
         if (run is { IsWanted: false, Saved: null })
@@ -143,7 +139,7 @@ internal sealed class ListWalk : ValueWalk
         return done + (Math.Min(start, source.Count - start) / 32);
     }
 
-    /// <summary>Saves the elements of a run: in a neighbour if it can, so that pops do not make a run each.</summary>
+    /// <summary>Saves a run's elements, in a neighbouring run if possible, so pops do not add a run each.</summary>
     private static void Copy(ListValue list, int at, LinkedListNode<Run> node)
     {
         var before = node.Previous?.Value.Saved is { IsOwn: true } previous ? previous : null;
@@ -155,7 +151,7 @@ internal sealed class ListWalk : ValueWalk
         }
     }
 
-    /// <summary>The run that begins with the element at this position, made if need be; or the end.</summary>
+    /// <summary>The run that starts at this position, split off if necessary; or the end marker.</summary>
     private LinkedListNode<Run> Split(int index)
     {
         var distance = Math.Abs(index - _finger.At);

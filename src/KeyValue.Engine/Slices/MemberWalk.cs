@@ -3,10 +3,10 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Slices;
 
-/// <summary>A large hash, set or sorted set. A member that changes before it is read is saved and skipped.</summary>
+/// <summary>Walks a large hash, set or sorted set. A member changed before it is read is saved and skipped.</summary>
 internal abstract class MemberWalk(KeyEntry entry, int count) : ValueWalk(entry, count)
 {
-    /// <summary>Member and value in turn.</summary>
+    /// <summary>Alternating members and values.</summary>
     private readonly ListValue _saved = ListValue.Create([]);
 
     /// <summary>The expiries of the saved members, if <see cref="ValueHead.HasFieldExpiries"/>.</summary>
@@ -60,6 +60,6 @@ internal abstract class MemberWalk(KeyEntry entry, int count) : ValueWalk(entry,
     protected abstract bool IsAhead(
         KeyEntry value, ReadOnlySpan<byte> member, Span<byte> score, out ReadOnlySpan<byte> old);
 
-    /// <summary>Moves the cursor on, and returns the work done.</summary>
+    /// <summary>Advances the cursor and returns the work done.</summary>
     protected abstract long Advance(KeyEntry value, ISlotSink sink, long work);
 }

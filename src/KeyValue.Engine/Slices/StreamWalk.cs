@@ -4,7 +4,7 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Slices;
 
-/// <summary>A large stream, read from a copy-on-write snapshot. So it need not be told of changes.</summary>
+/// <summary>Walks a large stream from a copy-on-write snapshot, so it needs no change notifications.</summary>
 internal sealed class StreamWalk(KeyEntry entry) : ValueWalk(entry, count: 1)
 {
     private readonly StreamValue _snapshot = entry.Stream!.Value.Snapshot();

@@ -3,8 +3,8 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Slices;
 
-/// <summary>One reader's way through one large value, as the value was when the walk was made.</summary>
-/// <remarks>It keeps no handle of a value that is in the slot, because such a value may move.</remarks>
+/// <summary>One reader's iteration over one large value, as the value was when the walk was created.</summary>
+/// <remarks>It keeps no handle to a value that is still in the slot, because such a value may move.</remarks>
 internal abstract class ValueWalk : IDisposable
 {
     private (KeyEntry Entry, Retained Memory)? _removed;
@@ -48,7 +48,7 @@ internal abstract class ValueWalk : IDisposable
 
     public virtual void Dispose() => _removed?.Memory.Release();
 
-    /// <summary>Returns the work that it was.</summary>
+    /// <summary>Passes an element to the sink and returns the work done.</summary>
     protected long Give(
         ISlotSink sink, ReadOnlySpan<byte> element, ReadOnlySpan<byte> value, long expireAtMs = Entry.NoExpiry)
     {

@@ -2,16 +2,15 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>What 24 bits beside each key say about its use: the second of the last access, or how often it was used (Redis' LRU and LFU fields).</summary>
-/// <remarks>
-/// While recency is kept: seconds, modulo 2²⁴ (194 days). While frequency is kept: 16 bits of minutes of the last change, 8 bits of a counter
-/// that grows with the logarithm of the accesses and falls by one every <see cref="DecayMinutes"/> (Morris 1978, as used by Redis). After a
-/// change from one to the other what stands beside keys means the wrong thing until they are used again, as in Redis.
-/// Read under any slot's lock, advanced by the server's tick: a value that is a moment old does no harm.
-/// </remarks>
+/// <summary>Interprets the 24 bits of access data per key: last access time or access frequency (Redis' LRU and LFU
+/// fields).</summary>
+/// <remarks>LRU stores seconds modulo 2²⁴ (194 days). LFU stores the minute of the last change in 16 bits, and an 8-bit
+/// counter that grows logarithmically with accesses and drops by one every <see cref="DecayMinutes"/> (Morris 1978, as
+/// in Redis). After a switch of mode, a key's bits are misinterpreted until its next access, as in Redis. The clock is
+/// read under any slot's lock and advanced by the server's tick; a slightly stale value is harmless.</remarks>
 internal sealed class AccessClock
 {
-    /// <summary>Where a new key's counter starts: a key must get the chance to be used a second time.</summary>
+    /// <summary>A new key's counter. It gives the key a chance to be accessed again before eviction.</summary>
     public const int InitialFrequency = 5;
 
     private const uint Mask = 0xFFFFFF;
@@ -20,32 +19,30 @@ internal sealed class AccessClock
     private uint _minutes;
     private uint _random = 0x9E3779B9;
 
-    /// <summary>Whether frequency is kept instead of recency.</summary>
+    /// <summary>Whether to track frequency (LFU) instead of recency (LRU).</summary>
     public bool CountsAccesses { get; set; }
 
-    /// <summary>Whether evictions go by it: then snapshots keep it.</summary>
+    /// <summary>Whether eviction uses the clock. If so, snapshots store it.</summary>
     public bool IsUsed { get; set; }
 
-    /// <summary>How many accesses it takes: with 10 the counter's end, 255, means a million (lfu-log-factor).</summary>
+    /// <summary><c>lfu-log-factor</c>. At 10, the counter's maximum of 255 means a million accesses.</summary>
     public int LogFactor { get; set; } = 10;
 
-    /// <summary>Minutes without an access that take one from the counter; 0: it never falls (lfu-decay-time).</summary>
+    /// <summary>Idle minutes per decrement of the counter; 0 disables decay (<c>lfu-decay-time</c>).</summary>
     public int DecayMinutes { get; set; } = 1;
 
-    /// <summary>What a key that is made now begins with.</summary>
+    /// <summary>The clock value for a key created now.</summary>
     public uint Initial => CountsAccesses ? (_minutes << 8) | InitialFrequency : _seconds;
 
-    /// <summary>The time, in unix milliseconds.</summary>
+    /// <summary>Sets the time, in Unix milliseconds.</summary>
     public void Advance(long nowMs)
     {
         _seconds = (uint)(nowMs / 1000) & Mask;
         _minutes = (uint)(nowMs / 60_000) & 0xFFFF;
     }
 
-    /// <summary>The time that another one has.</summary>
     public void AdvanceTo(AccessClock other) => (_seconds, _minutes) = (other._seconds, other._minutes);
 
-    /// <summary>Notes an access to the entry of a key.</summary>
     public void Touch(Entry entry)
     {
         var before = entry.Clock;
@@ -56,10 +53,10 @@ internal sealed class AccessClock
         }
     }
 
-    /// <summary>Seconds since the last access; only while recency is kept.</summary>
+    /// <summary>Seconds since the last access. LRU mode only.</summary>
     public long IdleSeconds(uint clock) => _seconds >= clock ? _seconds - clock : _seconds + (MaxSeconds - clock);
 
-    /// <summary>The counter (0..255) as time has left it; only while frequency is kept.</summary>
+    /// <summary>The counter (0..255) after decay. LFU mode only.</summary>
     public int Frequency(uint clock)
     {
         var then = clock >> 8;
@@ -68,7 +65,7 @@ internal sealed class AccessClock
         return DecayMinutes == 0 ? counter : (int)Math.Max(0, counter - (elapsed / DecayMinutes));
     }
 
-    /// <summary>The clock of a key last used so many seconds ago.</summary>
+    /// <summary>The clock value for a key last accessed this many seconds ago.</summary>
     public uint IdleSince(long seconds)
     {
         var then = _seconds - seconds;
@@ -90,7 +87,8 @@ internal sealed class AccessClock
         return (_minutes << 8) | (uint)counter;
     }
 
-    /// <summary>0 to 1. Xorshift (Marsaglia 2003); several slots may draw at once and then draw the same, which is no worse.</summary>
+    /// <summary>A random number from 0 to 1, by xorshift (Marsaglia 2003). Concurrent slots may draw the same number,
+    /// which is harmless.</summary>
     private double Draw()
     {
         var next = _random;

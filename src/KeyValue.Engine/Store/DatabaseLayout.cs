@@ -2,8 +2,8 @@ using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Which physical database each database number stands for. SWAPDB changes only this.</summary>
-/// <param name="Bits">Four bits per database: its physical number, exclusive or its own. So zero is the identity.</param>
+/// <summary>Maps database numbers to physical databases. SWAPDB changes only this mapping.</summary>
+/// <param name="Bits">Four bits per database: its physical number XOR its own, so zero is the identity.</param>
 internal readonly record struct DatabaseLayout(ulong Bits)
 {
     /// <summary>Its key in the catalog, absent for the identity.</summary>

@@ -3,8 +3,8 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Walks a keyspace in small steps and moves what lies in sparse slabs, so that those become free.</summary>
-/// <remarks>A step holds one slot's lock, so the caller must hold none. It is thread-safe.</remarks>
+/// <summary>Walks a keyspace in small steps and moves blocks out of sparse slabs to free those slabs.</summary>
+/// <remarks>A step holds one slot's lock, so the caller must hold none. Thread-safe.</remarks>
 internal sealed class Defragmenter(Keyspace keys)
 {
     private const long LeastWaste = 4 << 20;
@@ -39,7 +39,6 @@ internal sealed class Defragmenter(Keyspace keys)
         }
     }
 
-    /// <summary>Runs one whole pass.</summary>
     public void RunPass()
     {
         lock (_gate)
@@ -74,7 +73,7 @@ internal sealed class Defragmenter(Keyspace keys)
         }
     }
 
-    /// <summary>A pass leaves an eighth of a slab. More than that is new, unless the pass changed nothing.</summary>
+    /// <summary>A pass leaves up to 1/8 of slab bytes wasted. Any more is new, unless it changed nothing.</summary>
     private long LastingWaste()
     {
         var waste = SlabHeap.ReclaimableBytes;

@@ -1,30 +1,27 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Which keys go when memory is full: Redis' maxmemory-policy.</summary>
+/// <summary>Which keys are evicted when memory is full (Redis' <c>maxmemory-policy</c>).</summary>
 internal enum EvictionPolicy
 {
-    /// <summary>None: what would need more memory is refused.</summary>
+    /// <summary>Commands that need more memory are refused.</summary>
     NoEviction,
 
-    /// <summary>The least recently used of all.</summary>
     AllKeysLru,
 
-    /// <summary>The least recently used of those with an expiry.</summary>
+    /// <summary>The least recently used key with an expiry.</summary>
     VolatileLru,
 
-    /// <summary>The least frequently used of all.</summary>
     AllKeysLfu,
 
-    /// <summary>The least frequently used of those with an expiry.</summary>
+    /// <summary>The least frequently used key with an expiry.</summary>
     VolatileLfu,
 
-    /// <summary>Any.</summary>
     AllKeysRandom,
 
-    /// <summary>Any of those with an expiry.</summary>
+    /// <summary>A random key with an expiry.</summary>
     VolatileRandom,
 
-    /// <summary>Those whose time comes first.</summary>
+    /// <summary>The key that expires first.</summary>
     VolatileTtl,
 }
 
@@ -48,7 +45,7 @@ internal static class EvictionPolicies
 
     public static string NameOf(EvictionPolicy policy) => Known.First(known => known.Policy == policy).Name;
 
-    /// <summary>The policy of this name in any case, or null.</summary>
+    /// <summary>Parses a policy name, ignoring case; null if it is unknown.</summary>
     public static EvictionPolicy? Parse(string name)
     {
         foreach (var (known, policy) in Known)
@@ -62,16 +59,15 @@ internal static class EvictionPolicies
         return null;
     }
 
-    /// <summary>Only keys with an expiry go.</summary>
+    /// <summary>Only keys with an expiry are evicted.</summary>
     public static bool IsVolatile(this EvictionPolicy policy) =>
         policy is EvictionPolicy.VolatileLru or EvictionPolicy.VolatileLfu or EvictionPolicy.VolatileRandom or EvictionPolicy.VolatileTtl;
 
     public static bool IsRandom(this EvictionPolicy policy) => policy is EvictionPolicy.AllKeysRandom or EvictionPolicy.VolatileRandom;
 
-    /// <summary>Goes by when or how often keys were used.</summary>
+    /// <summary>Whether the policy is LRU or LFU.</summary>
     public static bool UsesClock(this EvictionPolicy policy) =>
         policy is EvictionPolicy.AllKeysLru or EvictionPolicy.VolatileLru or EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu;
 
-    /// <summary>Needs to know how often keys are used.</summary>
     public static bool IsFrequency(this EvictionPolicy policy) => policy is EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu;
 }

@@ -1,26 +1,26 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>The best candidates that samples have brought up so far, the best last: what makes sampling five keys nearly as good as sorting all.</summary>
-/// <remarks>
-/// As Redis' eviction pool. A candidate is (slot, hash of the key): small, and valid for as long as the key lives, whatever its entry is replaced
-/// by. It may be gone or used again by the time it is taken; whoever takes it looks.
-/// </remarks>
+/// <summary>The best eviction candidates sampled so far, best last. It makes sampling five keys nearly as good as
+/// sorting all keys.</summary>
+/// <remarks>Like Redis' eviction pool. A candidate is (slot, key hash), which is small and stays valid for the key's
+/// lifetime even if its entry is replaced. The caller must recheck a candidate it takes: the key may have been removed
+/// or accessed since.</remarks>
 internal sealed class EvictionPool
 {
     private const int Capacity = 16;
     private readonly Candidate[] _candidates = new Candidate[Capacity];
 
-    /// <summary>A key that may go: the higher the score, the sooner.</summary>
+    /// <summary>A key that may be evicted. Higher scores are evicted first.</summary>
     public readonly record struct Candidate(long Score, int Slot, uint Hash);
 
     public int Count { get; private set; }
 
-    /// <summary>The score of the best; the pool is not empty.</summary>
+    /// <summary>The pool must not be empty.</summary>
     public long BestScore => _candidates[Count - 1].Score;
 
     public void Clear() => Count = 0;
 
-    /// <summary>Takes a candidate in unless it is there already or the pool is full of better ones.</summary>
+    /// <summary>Adds a candidate unless it is already present or the pool is full of better ones.</summary>
     public void Offer(Candidate candidate)
     {
         var at = 0;
@@ -45,7 +45,7 @@ internal sealed class EvictionPool
         }
         else
         {
-            // The worst makes room.
+            // Drop the worst candidate to make room.
             at--;
             Array.Copy(_candidates, 1, _candidates, 0, at);
         }
@@ -53,6 +53,6 @@ internal sealed class EvictionPool
         _candidates[at] = candidate;
     }
 
-    /// <summary>Takes the best one out; the pool is not empty.</summary>
+    /// <summary>Removes and returns the best candidate. The pool must not be empty.</summary>
     public Candidate Take() => _candidates[--Count];
 }

@@ -3,18 +3,17 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>A binary heap of (time, hash of the key): 12 bytes per expiry, the earliest on top.</summary>
-/// <remarks>
-/// Redis samples random keys and so keeps up to a quarter of what is expired; a heap finds exactly what is due and never looks at the
-/// rest. Places are not removed when a key goes or gets another expiry: whoever dequeues one checks it against the key. It holds hashes
-/// and not entries, because strings are replaced by new entries all the time.
-/// </remarks>
+/// <summary>A binary min-heap of (time, key hash), 12 bytes per expiry.</summary>
+/// <remarks>Redis samples random keys and so retains up to a quarter of the expired ones; a heap finds exactly the due
+/// keys and never visits the rest. An item stays when its key is removed or gets another expiry, so the caller checks
+/// each dequeued item against the key. Items hold hashes, not entries, because string entries are replaced
+/// often.</remarks>
 internal sealed class ExpiryQueue
 {
-    /// <summary>Below this many places it is not worth looking for stale ones.</summary>
+    /// <summary>Below this many items, removing stale ones is not worthwhile.</summary>
     public const int SmallestRebuild = 64;
 
-    /// <summary>Bytes of a place.</summary>
+    /// <summary>Bytes per heap item.</summary>
     public const int PlaceSize = sizeof(long) + sizeof(uint);
 
     /// <summary>Managed bytes of this object.</summary>
@@ -27,10 +26,10 @@ internal sealed class ExpiryQueue
     /// <summary>The earliest time; <see cref="long.MaxValue"/> if empty.</summary>
     public long NextMs => Count == 0 ? long.MaxValue : _places[0].AtMs;
 
-    /// <summary>Bytes of this object and its places, unused ones included.</summary>
+    /// <summary>Bytes of this object and its items, including spare capacity.</summary>
     public long Bytes => ObjectSize + _places.Bytes;
 
-    /// <summary>The hash at a place (0..<see cref="Count"/> − 1), in no order that means anything.</summary>
+    /// <summary>The hash of an item (0..<see cref="Count"/> − 1). The order is arbitrary.</summary>
     public uint HashAt(int place) => _places[place].Hash;
 
     public void Enqueue(long atMs, uint hash)
@@ -51,7 +50,7 @@ internal sealed class ExpiryQueue
         places[place] = new Place(atMs, hash);
     }
 
-    /// <summary>Removes the earliest place and returns its hash.</summary>
+    /// <summary>Removes the earliest item and returns its hash.</summary>
     public uint Dequeue()
     {
         var places = _places.Span;

@@ -2,8 +2,8 @@ using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Slots whose keys are here but not this node's: copies on their way in, and what is left of slots that have moved away. Immutable.</summary>
-/// <remarks>Nobody may see such a key (it is another node's to show), and nothing happens to it but by whoever moves it: it neither expires nor is evicted.</remarks>
+/// <summary>An immutable set of slots stored here but not owned: incoming copies and migration leftovers.</summary>
+/// <remarks>Only the owner may serve their keys. Only the migration changes them: no expiry or eviction.</remarks>
 internal sealed class HiddenSlots
 {
     private readonly bool[] _isHidden = new bool[Tables.Count];
@@ -21,7 +21,7 @@ internal sealed class HiddenSlots
         }
     }
 
-    /// <summary>In the order in which they were given, each once.</summary>
+    /// <summary>In the order given, without duplicates.</summary>
     public IReadOnlyList<int> Slots => _slots;
 
     public bool Contains(int slot) => _isHidden[slot];

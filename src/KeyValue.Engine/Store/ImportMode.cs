@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>What a command makes of an expired key while <c>import-mode</c> is on.</summary>
+/// <summary>How a command treats an expired key while <c>import-mode</c> is on.</summary>
 internal enum ExpiredKeys
 {
     /// <summary>A write removes it first, so that its effect replays on an absent key.</summary>

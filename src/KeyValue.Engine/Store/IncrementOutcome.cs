@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>What became of an increment.</summary>
+/// <summary>The result of an increment.</summary>
 internal enum IncrementOutcome
 {
     Done,

@@ -9,12 +9,11 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>What DEBUG DIGEST and DIGEST-VALUE answer: 20 bytes that are equal for equal contents, in whatever form and order they are kept.</summary>
-/// <remarks>
-/// The same bytes as Redis', so that redis-cli and tests can compare a key here with one there. Ordered things are mixed in, one after the
-/// other; of things without an order each has a digest of its own, and those are combined by exclusive or. No protection against anybody
-/// who wants two values to look equal.
-/// </remarks>
+/// <summary>The reply of DEBUG DIGEST and DIGEST-VALUE: 20 bytes that are equal for equal contents, regardless of
+/// encoding and storage order.</summary>
+/// <remarks>The bytes match Redis', so redis-cli and tests can compare keys across servers. Ordered items are mixed in
+/// sequentially; unordered items are digested separately and combined by XOR. It does not resist deliberate
+/// collisions.</remarks>
 internal struct KeyDigest
 {
     private const int Size = 20;
@@ -24,8 +23,8 @@ internal struct KeyDigest
     {
     }
 
-    /// <summary>The digest of a value, which exists, and of whether it expires.</summary>
-    /// <remarks>As in Valkey, fields that have expired and the times of the others are left out.</remarks>
+    /// <summary>The digest of an existing value and of whether it has an expiry.</summary>
+    /// <remarks>As in Valkey, expired fields and the expiry times of the other fields are left out.</remarks>
     public static KeyDigest OfValue(KeyEntry entry, long nowMs = long.MinValue)
     {
         var digest = new KeyDigest();
@@ -141,14 +140,14 @@ internal struct KeyDigest
         Mix(bytes);
     }
 
-    /// <summary>Adds something whose place matters.</summary>
+    /// <summary>Adds bytes whose order matters.</summary>
     private readonly void Mix(ReadOnlySpan<byte> bytes)
     {
         Include(bytes);
         Hash(_bytes, _bytes);
     }
 
-    /// <summary>Adds something whose place does not matter.</summary>
+    /// <summary>Adds bytes whose order does not matter.</summary>
     private readonly void Include(ReadOnlySpan<byte> bytes)
     {
         Span<byte> hash = stackalloc byte[Size];

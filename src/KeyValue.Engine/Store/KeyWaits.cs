@@ -5,14 +5,15 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>A blocked command, as the store sees it.</summary>
 internal interface IKeyWaiter
 {
-    /// <summary>In the order in which they were given.</summary>
+    /// <summary>In the order given.</summary>
     IReadOnlyList<byte[]> Keys { get; }
 
     /// <summary>Its keys may be in different tables, so serving it needs <see cref="SlotLocks"/>.</summary>
     bool SpansSlots { get; }
 }
 
-/// <summary>Who waits for which keys of one slot, and which of these keys have changed since somebody looked. Guarded by the slot's lock.</summary>
+/// <summary>The blocked commands per key of one slot, and the keys that changed since the last check. Guarded by the
+/// slot's lock.</summary>
 internal sealed class KeyWaits(SlotTable table)
 {
     private readonly Dictionary<byte[], List<IKeyWaiter>> _waiting = new(ByteComparer.Instance);
@@ -22,12 +23,12 @@ internal sealed class KeyWaits(SlotTable table)
 
     public bool HasReady => _ready.Count > 0;
 
-    /// <summary>Somebody has waited here for keys of other tables too.</summary>
+    /// <summary>Whether any waiter so far has also waited for keys of other tables.</summary>
     public bool HasSpanning { get; private set; }
 
     public IEnumerable<(byte[] Key, List<IKeyWaiter> Waiting)> All => _waiting.Select(pair => (pair.Key, pair.Value));
 
-    /// <summary>Puts a command behind those that wait for the same key already.</summary>
+    /// <summary>Queues a command behind the key's existing waiters.</summary>
     public void Add(IKeyWaiter blocked, byte[] key)
     {
         if (!_waiting.TryGetValue(key, out var line))
@@ -55,7 +56,7 @@ internal sealed class KeyWaits(SlotTable table)
         }
     }
 
-    /// <summary>A key has changed: ready, if somebody waits for it.</summary>
+    /// <summary>Marks a changed key as ready if it has waiters.</summary>
     public void Changed(ReadOnlySpan<byte> key)
     {
         if (_waiting.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var own, out _) && !_ready.Contains(own))
@@ -65,7 +66,7 @@ internal sealed class KeyWaits(SlotTable table)
         }
     }
 
-    /// <summary>As if every key that somebody waits for had changed.</summary>
+    /// <summary>Marks every key that has waiters as ready.</summary>
     public void AllReady()
     {
         _ready.Clear();
@@ -79,6 +80,6 @@ internal sealed class KeyWaits(SlotTable table)
 
     public byte[]? NextReady() => _ready.TryDequeue(out var key) ? key : null;
 
-    /// <summary>A copy: who is served leaves.</summary>
+    /// <summary>Returns a copy, because serving a waiter removes it from the queue.</summary>
     public IKeyWaiter[] Of(byte[] key) => _waiting.TryGetValue(key, out var line) ? [.. line] : [];
 }

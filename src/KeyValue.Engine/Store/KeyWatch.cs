@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>One client's interest in one key (WATCH): broken by the first change of it.</summary>
+/// <summary>One client's WATCH of one key. The first change of the key breaks it.</summary>
 internal sealed class KeyWatch(int slot, byte[] key)
 {
     private volatile bool _broken;
@@ -13,7 +13,7 @@ internal sealed class KeyWatch(int slot, byte[] key)
     /// <summary>A change of any key of the table breaks it.</summary>
     public bool CoversTable { get; init; }
 
-    /// <summary>The key was changed, removed, or made. Set under the slot's lock.</summary>
+    /// <summary>The key was changed, removed or created. Set under the slot's lock.</summary>
     public bool IsBroken
     {
         get => _broken;

@@ -3,10 +3,10 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>What memory the keys take, and making it less.</summary>
+/// <summary>Memory accounting and eviction.</summary>
 public sealed partial class Keyspace
 {
-    /// <summary>Draws of a slot that bring nothing before it counts as settled that there is nothing to evict.</summary>
+    /// <summary>Unsuccessful slot draws before concluding that there is nothing to evict.</summary>
     private const int EmptyDraws = 32;
 
     /// <summary>The arrays per slot: tables, counts, times.</summary>
@@ -21,16 +21,13 @@ public sealed partial class Keyspace
     /// <summary>Bytes allocated for all keys and values, as accounted per slot.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>Heap bytes of the tables themselves, which stay when their keys go.</summary>
+    /// <summary>Heap bytes of the tables themselves, which remain after their keys are removed.</summary>
     public long OverheadBytes => FixedBytes + ((long)Volatile.Read(ref _tableCount) * SlotTable.ObjectSize);
 
-    /// <summary>What stands beside keys about their use.</summary>
     internal AccessClock Clock { get; } = new();
 
-    /// <summary>
-    /// Removes one key that the policy finds dispensable, looking at <paramref name="samples"/> more; false if there is none. The caller holds no
-    /// slot's lock.
-    /// </summary>
+    /// <summary>Samples <paramref name="samples"/> more keys and evicts one by the policy; false if none can be
+    /// evicted. The caller holds no slot lock.</summary>
     internal bool EvictOne(EvictionPolicy policy, int samples)
     {
         lock (Locks)
@@ -71,7 +68,7 @@ public sealed partial class Keyspace
         }
     }
 
-    /// <summary>Every key counts as if it had been made now.</summary>
+    /// <summary>Resets every key's access clock to that of a new key.</summary>
     internal void RestartClocks()
     {
         foreach (var table in _tables.OfType<SlotTable>())
@@ -87,7 +84,7 @@ public sealed partial class Keyspace
 
     internal void ExpiringChanged(int slot, int delta) => _expiring.Add(slot, delta);
 
-    /// <summary>Looks at so many keys; false if there is none to look at.</summary>
+    /// <summary>Samples this many keys into the pool; false if there are no candidates.</summary>
     private bool TryFill(EvictionPolicy policy, int samples)
     {
         var counts = policy.IsVolatile() ? _expiring : _counts;

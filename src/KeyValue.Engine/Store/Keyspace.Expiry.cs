@@ -3,13 +3,11 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>The active half of expiry: removing keys and hash fields that nobody asks for any more.</summary>
+/// <summary>Active expiry: removes expired keys and hash fields that are no longer accessed.</summary>
 public sealed partial class Keyspace
 {
-    /// <summary>
-    /// Keys or fields removed per turn at a slot's lock, so that a slot full of expired keys delays its clients by
-    /// microseconds.
-    /// </summary>
+    /// <summary>Keys or fields removed per lock acquisition, so mass expiry delays a slot's clients by only
+    /// microseconds.</summary>
     internal const int ExpiredPerTurn = 64;
 
     private readonly long[] _nextExpiries = NoExpiries();
@@ -17,16 +15,12 @@ public sealed partial class Keyspace
     private int _expirySlot;
     private long _expiredFields;
 
-    /// <summary>
-    /// Hash fields removed because their time had come, since start or <see cref="ResetStatistics"/>.
-    /// </summary>
+    /// <summary>Hash fields expired since startup or <see cref="ResetStatistics"/>.</summary>
     internal long ExpiredFields => Volatile.Read(ref _expiredFields);
 
-    /// <summary>
-    /// Removes keys and fields whose expiry is at or before <paramref name="nowMs"/> (unix milliseconds) until none is
-    /// left or <paramref name="budget"/> is spent by <paramref name="time"/> (the machine's own unless given); goes on
-    /// next time with the next slot. One caller at a time. Returns how many it removed.
-    /// </summary>
+    /// <summary>Removes keys and fields that expire at or before <paramref name="nowMs"/> (Unix milliseconds) until
+    /// none is left or <paramref name="budget"/> is spent, as measured by <paramref name="time"/> (default: the system
+    /// clock). The next call resumes at the next slot. One caller at a time. Returns the number removed.</summary>
     public int ExpireCycle(long nowMs, TimeSpan budget, TimeProvider? time = null)
     {
         time ??= TimeProvider.System;
@@ -39,7 +33,7 @@ public sealed partial class Keyspace
 
         for (var visited = 0; visited < Tables.Count; visited++)
         {
-            // Where nothing can expire, which is in most places of most nodes, ten times a second should cost nothing.
+            // This runs ten times a second and most slots have no expiries, so skip those cheaply.
             if (Math.Min(_expiring.ZerosFrom(_expirySlot), _volatileHashes.ZerosFrom(_expirySlot)) is var zeros and > 0)
             {
                 _expirySlot = (_expirySlot + zeros) % Tables.Count;
@@ -59,7 +53,7 @@ public sealed partial class Keyspace
                 removed += gone;
                 if (IsFollowing || time.GetElapsedTime(start) >= budget)
                 {
-                    // A slot in which millions expire together must not keep the others waiting.
+                    // Mass expiry in one slot must not starve the others.
                     _expirySlot = (_expirySlot + 1) % Tables.Count;
                     return removed;
                 }

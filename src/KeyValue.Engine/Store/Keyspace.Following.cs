@@ -4,20 +4,19 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>A store that another node's records are applied to.</summary>
+/// <summary>The replica side: applying another node's records.</summary>
 public sealed partial class Keyspace
 {
-    /// <summary>Held to create a table, and with all slots' locks, so that no table appears beside the locked ones.</summary>
+    /// <summary>Held to create a table, and while all slots are locked, so no unlocked table can appear.</summary>
     private readonly Lock _creating = new();
 
-    /// <summary>
-    /// Another node's records are applied here, and nothing else changes anything: keys do not expire, they only hide. Constant while somebody
-    /// holds a slot's lock.
-    /// </summary>
+    /// <summary>Only another node's records change this store; expired keys are hidden, not removed. The value is
+    /// constant while any slot lock is held.</summary>
     internal bool IsFollowing => Log is { IsFollowing: true };
 
-    /// <summary>From here on nothing is recorded, and nothing changes but by records; returns once every command that runs has ended.</summary>
-    /// <remarks>All tables come into being, so that nobody can be working on one whose lock was not taken.</remarks>
+    /// <summary>Becomes a replica: from now on only replicated records change the store or are logged. Returns once all
+    /// running commands have finished.</summary>
+    /// <remarks>Creates all tables first, so that no command can be using one whose lock was not taken.</remarks>
     internal void Follow()
     {
         for (var slot = 0; slot < Tables.Count; slot++)
@@ -30,7 +29,8 @@ public sealed partial class Keyspace
         Unlock(tables);
     }
 
-    /// <summary>From here on commands are recorded, in a new epoch; returns the LSN of its record. Of half a copy no key stays.</summary>
+    /// <summary>Starts logging commands in a new epoch and returns the LSN of the epoch record. A partly synced replica
+    /// drops all its keys.</summary>
     internal ulong BeginEpoch(ClusterId cluster, ulong epoch)
     {
         if (Log!.IsConsistent)
@@ -55,8 +55,8 @@ public sealed partial class Keyspace
     /// <summary>Returns once every command that is running now has ended.</summary>
     internal void Settle() => CountSettled();
 
-    /// <summary>Makes the next record of another node's log true here and appends it, in one step for whoever takes snapshots.</summary>
-    /// <returns>False if it is of a kind that this version does not know: the store may not be used any more.</returns>
+    /// <summary>Applies and appends the next record of another node's log, atomically for snapshots.</summary>
+    /// <returns>False if this version does not know the record's kind; the store is then unusable.</returns>
     internal bool Append(ulong lsn, ReadOnlySpan<byte> record)
     {
         Log!.CheckNext(lsn);
@@ -108,7 +108,7 @@ public sealed partial class Keyspace
     /// <summary>What was unknown in the last record that <see cref="Append"/> refused.</summary>
     internal string Refused { get; private set; } = "";
 
-    /// <summary>An empty store that notes accesses as this one does, to load something aside.</summary>
+    /// <summary>An empty store with the same access clock settings, for loading data on the side.</summary>
     internal Keyspace Another()
     {
         var other = new Keyspace { IsStandalone = IsStandalone, Packing = Packing };
@@ -118,8 +118,8 @@ public sealed partial class Keyspace
         return other;
     }
 
-    /// <summary>Takes the contents of <paramref name="other"/>, which nobody may use afterwards, in the place of its own: all slots at once.</summary>
-    /// <returns>False, with nothing changed, if <paramref name="mayAdopt"/> says so under all locks.</returns>
+    /// <summary>Atomically replaces all slots with those of <paramref name="other"/>, consuming it.</summary>
+    /// <returns>False, with nothing changed, if <paramref name="mayAdopt"/> returns false under all locks.</returns>
     internal bool Adopt(Keyspace other, Func<bool>? mayAdopt = null)
     {
         for (var slot = 0; slot < Tables.Count; slot++)
@@ -163,7 +163,8 @@ public sealed partial class Keyspace
         Unlock(tables);
     }
 
-    /// <summary>In slot order. For <see cref="Unlock"/> only: the array is lent, since one of this size would be the large object heap's each time.</summary>
+    /// <summary>Locks all tables in slot order. The result is valid only until <see cref="Unlock"/>: the array is
+    /// pooled to avoid a large object heap allocation per call.</summary>
     private ArraySegment<SlotTable> LockAll()
     {
         while (true)

@@ -3,22 +3,22 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Keys that are here and not this node's (<see cref="HiddenSlots"/>).</summary>
+/// <summary>Keys that this node stores but does not own (<see cref="HiddenSlots"/>).</summary>
 public sealed partial class Keyspace
 {
-    /// <summary>Draws that may meet a hidden slot before all others are weighed: as long as little is hidden the first one does not.</summary>
+    /// <summary>Draws that may hit a hidden slot before falling back to a scan of all slots. With few hidden keys, the
+    /// first draw usually succeeds.</summary>
     private const int QuickDraws = 8;
 
     private volatile HiddenSlots? _hidden;
 
-    /// <summary>The slots that are hidden now; null, as almost always: none.</summary>
+    /// <summary>Null if no slot is hidden, which is the usual case.</summary>
     internal HiddenSlots? Hidden
     {
         get => _hidden;
         set => _hidden = value;
     }
 
-    /// <summary>Whether the keys of this slot are not this node's.</summary>
     internal bool IsHidden(int slot) => _hidden is { } hidden && hidden.Contains(slot);
 
     private long Visible(SlotCounts counts)
@@ -32,7 +32,7 @@ public sealed partial class Keyspace
         return sum;
     }
 
-    /// <summary>A slot that is not hidden, with a chance in proportion to its number; -1 if there is none.</summary>
+    /// <summary>A random slot that is not hidden, weighted by its count; -1 if there is none.</summary>
     private int Draw(SlotCounts counts, Prng random, int end = Tables.Count)
     {
         if (_hidden is not { } hidden)

@@ -8,12 +8,12 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>Walking all keys: SCAN, KEYS, RANDOMKEY.</summary>
 public sealed partial class Keyspace
 {
-    /// <summary>Expired keys that RANDOMKEY steps over before it gives up and returns one anyway (Redis' limit).</summary>
+    /// <summary>Expired keys that RANDOMKEY skips before it returns one anyway (Redis' limit).</summary>
     private const int RandomTries = 100;
 
     private readonly Prng _random;
 
-    /// <summary>Receives one key, under its slot's lock; what it is given is valid for the call.</summary>
+    /// <summary>Receives one key under its slot's lock. The entry is valid only during the call.</summary>
     internal delegate void KeyVisitor(KeyEntry entry);
 
     /// <summary>A generator derived from this keyspace's seed, for one command's draws.</summary>
@@ -25,11 +25,9 @@ public sealed partial class Keyspace
         }
     }
 
-    /// <summary>
-    /// Visits keys from <paramref name="cursor"/> on, at least <paramref name="count"/> if there are so many, and returns the next cursor,
-    /// 0 at the end. A cursor is (slot, hash to go on from): every key present from the first call to the last is visited, whatever
-    /// grew meanwhile. Keys that have expired, and hidden ones, are stepped over.
-    /// </summary>
+    /// <summary>Visits at least <paramref name="count"/> keys from <paramref name="cursor"/>, if there are that many,
+    /// and returns the next cursor, or 0 at the end. A cursor is (slot, next hash), so every key present throughout the
+    /// scan is visited even if tables grow. Skips expired and hidden keys.</summary>
     internal ulong Scan(ulong cursor, int count, long nowMs, KeyVisitor visit, int database = 0)
     {
         var (first, end) = Tables.Of(Layout.Physical(database));
@@ -68,10 +66,9 @@ public sealed partial class Keyspace
         return 0;
     }
 
-    /// <summary>Visits all keys (KEYS), slot by slot.</summary>
     internal void VisitAll(long nowMs, KeyVisitor visit, int database = 0) => Scan(0, int.MaxValue, nowMs, visit, database);
 
-    /// <summary>A key at random as a copy, each with the same chance as far as the slots are concerned; null if there is none.</summary>
+    /// <summary>A copy of a random key, from a slot weighted by key count; null if there are no keys.</summary>
     internal byte[]? RandomKey(long nowMs, int database = 0)
     {
         var random = ForkRandom();

@@ -9,11 +9,9 @@ using Trefoil.Wire.Rdb;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>The keys of this node: one <see cref="SlotTable"/> per slot.</summary>
-/// <remarks>
-/// Tables come into being when first asked for and stay: their identity is the slot's lock. Members here that walk tables take each
-/// lock in turn; no caller may hold one. The counts per slot stand in one array, so that questions about all slots read 64 KiB and not
-/// 16384 objects.
-/// </remarks>
+/// <remarks>Tables are created on first use and never removed, because each is its slot's lock. Members that walk the
+/// tables take each lock in turn, so the caller must hold none. The per-slot counts are in one array, so a query over
+/// all slots reads 64 KiB instead of 16384 objects.</remarks>
 public sealed partial class Keyspace
 {
     private readonly SlotTable?[] _tables = new SlotTable?[Tables.Count];
@@ -26,7 +24,7 @@ public sealed partial class Keyspace
     private volatile bool _isStandalone;
     private volatile IKeyObserver? _tracking;
 
-    /// <summary>An empty keyspace; <paramref name="seed"/> decides what RANDOMKEY and HRANDFIELD draw.</summary>
+    /// <summary>Creates an empty keyspace. <paramref name="seed"/> seeds RANDOMKEY and HRANDFIELD.</summary>
     public Keyspace(ulong seed = 0x7265666f696c)
     {
         _random = new Prng(seed);
@@ -34,25 +32,24 @@ public sealed partial class Keyspace
         Locks = new SlotLocks(this);
     }
 
-    /// <summary>Frees the native memory of a keyspace that nobody can reach any more.</summary>
     ~Keyspace() => Discard();
 
-    /// <summary>Where changes are recorded; null while recovery applies what was recorded before, and in a store that forgets.</summary>
+    /// <summary>The log of changes; null during recovery and in a store without persistence.</summary>
     internal KeyLog? Log { get; set; }
 
-    /// <summary>Told of every change; null while no client tracks keys.</summary>
+    /// <summary>Notified of every change; null while no client tracks keys.</summary>
     internal IKeyObserver? Tracking { get => _tracking; set => _tracking = value; }
 
     /// <summary>Expiry and eviction are left to the source of an import (<c>import-mode</c>).</summary>
     internal bool IsInImportMode { get; set; }
 
-    /// <summary>Taken first by whoever holds more than one table.</summary>
+    /// <summary>Must be taken before locking more than one table.</summary>
     internal SlotLocks Locks { get; }
 
-    /// <summary>Commands may span tables, and database numbers count.</summary>
+    /// <summary>Commands may span tables, and multiple databases are available.</summary>
     internal bool IsStandalone { get => _isStandalone; set => _isStandalone = value; }
 
-    /// <summary>What the catalog says. A sharded cluster has only physical database 0.</summary>
+    /// <summary>The layout stored in the catalog. A sharded cluster has only physical database 0.</summary>
     internal DatabaseLayout Layout => WasSwapped && IsStandalone ? _layout : default;
 
     /// <summary>The layout has been other than the identity, so a key's table can change until it is locked.</summary>
@@ -71,37 +68,37 @@ public sealed partial class Keyspace
 
     internal SliceLimits SliceLimits { get; set; } = SliceLimits.Default;
 
-    /// <summary>LSN of the newest record, 0 if nothing is recorded.</summary>
+    /// <summary>LSN of the newest record; 0 without a log.</summary>
     internal ulong LastLsn => Log?.LastLsn ?? 0;
 
-    /// <summary>Replies that depend on records up to this LSN may leave.</summary>
+    /// <summary>Replies that depend on records up to this LSN may be sent.</summary>
     internal ulong ReleasedLsn => Log?.ReleasedLsn ?? ulong.MaxValue;
 
-    /// <summary>Number of keys of this node, in all databases: those in hidden slots are another node's.</summary>
+    /// <summary>Number of keys in all databases, excluding hidden slots, which belong to another node.</summary>
     public long Count => Visible(_counts);
 
-    /// <summary>Those of them that have an expiry.</summary>
+    /// <summary>Number of keys that have an expiry, excluding hidden slots.</summary>
     public long ExpiringCount => Visible(_expiring);
 
-    /// <summary>Number of keys in all slots.</summary>
+    /// <summary>Number of keys in all slots, including hidden ones.</summary>
     public long TotalCount => _counts.Total;
 
     /// <summary>Counts every <see cref="Clear()"/> that removed something or could have.</summary>
     internal long Flushes => Volatile.Read(ref _flushes);
 
-    /// <summary>Keys removed because their time had come, since start or <see cref="ResetStatistics"/>.</summary>
+    /// <summary>Keys expired since startup or <see cref="ResetStatistics"/>.</summary>
     public long ExpiredCount => Sum(table => table.ExpiredCount) - _before.Expired;
 
-    /// <summary>Keys removed to make room, since then.</summary>
+    /// <summary>Keys evicted since startup or the last statistics reset.</summary>
     public long EvictedCount => Sum(table => table.EvictedCount) - _before.Evicted;
 
-    /// <summary>Lookups by read commands that found their key, since then.</summary>
+    /// <summary>Successful key lookups by read commands since startup or the last statistics reset.</summary>
     public long Hits => Sum(table => table.Hits) - _before.Hits;
 
-    /// <summary>Lookups by read commands that did not, since then.</summary>
+    /// <summary>Failed key lookups by read commands since startup or the last statistics reset.</summary>
     public long Misses => Sum(table => table.Misses) - _before.Misses;
 
-    /// <summary>Begins to count anew. The tables' own counters run on, so nobody's lock is needed.</summary>
+    /// <summary>Resets the statistics. The tables' own counters keep running, so no lock is needed.</summary>
     public void ResetStatistics()
     {
         _before = (
@@ -110,8 +107,8 @@ public sealed partial class Keyspace
         Volatile.Write(ref _expiredFields, 0);
     }
 
-    /// <summary>Number of keys once every command that is running now has finished: takes each slot's lock in turn.</summary>
-    /// <remarks>Whoever refuses writes first and counts afterwards sees every key there will be.</remarks>
+    /// <summary>Number of keys after all running commands have finished. Takes each slot's lock in turn.</summary>
+    /// <remarks>A caller that blocks writes before counting gets the final count.</remarks>
     public long CountSettled()
     {
         using var hold = Locks.Enter();
@@ -144,7 +141,6 @@ public sealed partial class Keyspace
 
     internal WokenTables Woken { get; } = new();
 
-    /// <summary>The number of the table that has a key of a database.</summary>
     internal int SlotOf(int database, ReadOnlySpan<byte> key) => Tables.Of(Layout.Physical(database), key);
 
     /// <summary>How many keys a database has, and how many of them expire.</summary>
@@ -152,7 +148,7 @@ public sealed partial class Keyspace
         ? (_counts[Tables.Of(physical).First], _expiring[Tables.Of(physical).First])
         : (Count - _counts.OtherDatabases, ExpiringCount - _expiring.OtherDatabases);
 
-    /// <summary>To be called when the catalog has changed, under its lock.</summary>
+    /// <summary>Call under the catalog's lock after the catalog has changed.</summary>
     internal void ReadLayout()
     {
         var before = _layout;
@@ -183,11 +179,11 @@ public sealed partial class Keyspace
     /// <summary>Number of keys in <paramref name="slot"/>, without its lock.</summary>
     public int CountIn(int slot) => _counts[slot];
 
-    /// <summary>Removes every key, as one change. The tables let go of their contents; they are freed in the background.</summary>
-    /// <returns>False if the store follows, and keeps them: whoever asked was a primary until just now. Asking beforehand does not tell.</returns>
+    /// <summary>Removes every key as one change. The tables' contents are freed in the background.</summary>
+    /// <returns>False, with the keys kept, if the store has just become a replica. A prior check would race.</returns>
     public bool Clear()
     {
-        // All locks, in slot order: the log says that no slot has a key, so none may get one between its clearing and the record.
+        // Hold all locks: the record states that all slots are empty, so none may gain a key before it is logged.
         var tables = LockAll();
         var leads = !IsFollowing;
         if (leads)
@@ -199,13 +195,11 @@ public sealed partial class Keyspace
         return leads;
     }
 
-    /// <summary>
-    /// Makes the effects of one record true, unless its slot is already in a newer state (<see cref="SlotTable.LastLsn"/>). False if the record
-    /// is of no format that this version knows.
-    /// </summary>
+    /// <summary>Applies a record's effects unless its slot is already newer (<see cref="SlotTable.LastLsn"/>). False if
+    /// this version does not know the record's format.</summary>
     internal bool Apply(ulong lsn, ReadOnlySpan<byte> record) => Apply(lsn, record, out _);
 
-    /// <summary>The same; <paramref name="effect"/> is left at the effect that could not be applied.</summary>
+    /// <summary>Applies a record. On failure, <paramref name="effect"/> is left at the failed effect.</summary>
     internal bool Apply(ulong lsn, ReadOnlySpan<byte> record, out EffectReader effect)
     {
         effect = new EffectReader(record);
@@ -266,7 +260,7 @@ public sealed partial class Keyspace
         }
     }
 
-    /// <summary>A database that was never used gets no LSN, so snapshots do not name it: release 0.1.0 would refuse them.</summary>
+    /// <summary>An unused database gets no LSN, so snapshots omit it; release 0.1.0 would refuse it.</summary>
     private static bool IsFlushed(SlotTable table) =>
         table.Slot < Tables.Catalog || (table.Slot > Tables.Catalog && (table.LastLsn > 0 || table.Count > 0));
 
@@ -298,7 +292,7 @@ public sealed partial class Keyspace
         }
     }
 
-    /// <summary>Read without locks: each number is right, their sum is of no single instant.</summary>
+    /// <summary>Reads without locks, so each term is accurate but the sum is not a point-in-time value.</summary>
     private long Sum(Func<SlotTable, long> of)
     {
         var sum = 0L;

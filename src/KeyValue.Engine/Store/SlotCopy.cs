@@ -7,39 +7,36 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>A slot's contents as records: what makes an empty slot equal to it. For one thread.</summary>
-/// <remarks>
-/// Records of many keys, so that each costs little, and none much longer than <see cref="RecordBytes"/>, so that nobody waits long for whoever applies one: a
-/// value that is larger comes in pieces, as the commands that could have made it. An element or member is never cut, and
-/// a string only by a <c>RecordSink</c>.
-/// How long ago or how often a key was used stays behind.
-/// </remarks>
+/// <summary>Encodes a slot's contents as records that rebuild it in an empty slot. Not thread-safe.</summary>
+/// <remarks>Records batch many keys to cut overhead, but stay near <see cref="RecordBytes"/> so that applying one
+/// blocks the slot only briefly. A larger value is split into the commands that could have built it. An element or
+/// member is never split, and a string only by a <c>RecordSink</c>. LRU and LFU data is not copied.</remarks>
 internal sealed class SlotCopy : IDisposable
 {
-    /// <summary>A record is closed once it is so long.</summary>
+    /// <summary>A record is closed once it reaches this length.</summary>
     public const int RecordBytes = 64 << 10;
 
-    /// <summary>Stands where other records name their slot: an older source cannot go on, and the rest says why.</summary>
+    /// <summary>Replaces the slot number when an older source cannot continue; the reason follows it.</summary>
     private const ushort Excuse = 65533;
 
     private readonly EffectWriter _record = new();
     private readonly RdbWriter _value = new();
     private readonly List<Entry> _entries = [];
 
-    /// <summary>Every collection comes element by element, whatever its size: the form that backups store.</summary>
+    /// <summary>Writes every collection element by element, whatever its size. Backups store this form.</summary>
     public bool IsPlain { get; init; }
 
     /// <summary>Keys, and the elements of unordered collections, are sorted: equal data gives equal bytes.</summary>
     public bool IsSorted { get; init; }
 
-    /// <summary>What the source says instead of a copy, if this is that; null for any other record.</summary>
+    /// <summary>The error message that the source sent instead of a copy; null for any other record.</summary>
     public static string? ExcuseIn(ReadOnlySpan<byte> record)
     {
         var reader = new ByteReader(record);
         return reader.UInt16() == Excuse && reader.Text(MigrationRecord.MaxMessageBytes) is var text && reader.Ended ? text : null;
     }
 
-    /// <summary>Appends all of the slot, framed (<c>[u32 length][record]</c>); the slot's lock is held.</summary>
+    /// <summary>Appends the whole slot as <c>[u32 length][record]</c> frames. The caller holds its lock.</summary>
     public void Write(SlotTable table, ByteWriter target)
     {
         table.Collect(0, int.MaxValue, _entries);
@@ -57,14 +54,13 @@ internal sealed class SlotCopy : IDisposable
         Close(target);
     }
 
-    /// <summary>Appends "the slot has no key", framed.</summary>
+    /// <summary>Appends a framed record that empties the slot.</summary>
     public void WriteEmpty(int slot, ByteWriter target)
     {
         _record.Begin(slot, EffectKind.ClearSlot, default);
         Close(target);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _value.Dispose();
 
     /// <summary>Appends one key; its last record stays open until <see cref="Close"/>.</summary>
@@ -124,7 +120,7 @@ internal sealed class SlotCopy : IDisposable
         }
     }
 
-    /// <summary>Element by element.</summary>
+    /// <summary>Writes a value element by element.</summary>
     private void WritePieces(int slot, KeyEntry entry, ByteWriter target)
     {
         switch (entry.Type)
@@ -198,7 +194,7 @@ internal sealed class SlotCopy : IDisposable
         }
     }
 
-    /// <summary>Begins an effect whose arguments take about so many bytes, and returns where they go.</summary>
+    /// <summary>Begins an effect with about this many bytes of arguments and returns their writer.</summary>
     public EffectWriter Piece(int slot, EffectKind kind, ReadOnlySpan<byte> key, int bytes, ByteWriter target)
     {
         Room(bytes, target);
@@ -206,7 +202,7 @@ internal sealed class SlotCopy : IDisposable
         return _record;
     }
 
-    /// <summary>Closes the record if so much more would make it too long.</summary>
+    /// <summary>Closes the record if this many more bytes would make it too long.</summary>
     private void Room(int bytes, ByteWriter target)
     {
         if (_record.Length > 0 && _record.Length + bytes >= RecordBytes)

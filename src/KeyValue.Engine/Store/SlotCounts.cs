@@ -3,8 +3,9 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>A number per slot, with sums of 128 slots each: counting is two additions, drawing a slot by its weight reads 256 numbers, not 16384.</summary>
-/// <remarks>A slot's number is changed under the slot's lock; the sums are shared and changed atomically. Readers take no lock.</remarks>
+/// <summary>A count per slot, plus a sum per block of 128 slots. An update is two additions, and a weighted draw reads
+/// 256 numbers instead of 16384.</summary>
+/// <remarks>A slot's count changes under its lock; the shared sums change atomically. Readers take no lock.</remarks>
 internal sealed class SlotCounts
 {
     private const int BlockBits = 7;
@@ -14,7 +15,6 @@ internal sealed class SlotCounts
 
     public int this[int slot] => Volatile.Read(ref _slots[slot]);
 
-    /// <summary>The sum over all slots.</summary>
     public long Total
     {
         get
@@ -29,12 +29,12 @@ internal sealed class SlotCounts
         }
     }
 
-    /// <summary>How many slots from this one on are known, by their block's sum, to have zero; 0 if that is not known.</summary>
+    /// <summary>How many slots from this one are known to be zero from their block's sum; 0 if unknown.</summary>
     public int ZerosFrom(int slot) => Volatile.Read(ref _blocks[slot >> BlockBits]) == 0
         ? Math.Min(BlockSlots - (slot & (BlockSlots - 1)), Tables.Count - slot)
         : 0;
 
-    /// <summary>The sum over the tables that are no hash slots. They are the last block.</summary>
+    /// <summary>The sum over the tables that are not hash slots. They form the last block.</summary>
     public long OtherDatabases => Volatile.Read(ref _blocks[^1]);
 
     public void Add(int slot, int delta)
@@ -43,7 +43,7 @@ internal sealed class SlotCounts
         Interlocked.Add(ref _blocks[slot >> BlockBits], delta);
     }
 
-    /// <summary>A slot with a chance in proportion to its number; -1 if all are zero.</summary>
+    /// <summary>A random slot, weighted by its count; -1 if all counts are zero.</summary>
     /// <remarks><paramref name="end"/> is the number of all tables, or of the hash slots.</remarks>
     public int Draw(Prng random, int end = Tables.Count)
     {
@@ -74,11 +74,11 @@ internal sealed class SlotCounts
             }
         }
 
-        // Numbers fell while they were read: any slot that has something.
+        // Counts dropped while they were read, so fall back to any non-empty slot.
         return last >= 0 ? last : Array.FindIndex(_slots, 0, end, count => count > 0);
     }
 
-    /// <summary>As <see cref="Draw"/> among the slots that are not hidden; looks at every number.</summary>
+    /// <summary>Like <see cref="Draw"/>, but excludes hidden slots. Scans every count.</summary>
     public int DrawBut(HiddenSlots hidden, Prng random, int end = Tables.Count)
     {
         var total = 0L;

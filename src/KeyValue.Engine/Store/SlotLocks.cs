@@ -3,11 +3,11 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Holds any number of tables for one command, transaction or script, and logs their effects as one record.</summary>
-/// <remarks>
-/// A keyspace has one. It is its own lock, taken before any table's, and only its holder may hold several tables. So
-/// tables are joined on demand, in any order, without deadlock. They stay locked until the last <see cref="Exit"/>.
-/// </remarks>
+/// <summary>Locks any number of tables for one command, transaction or script, and logs their effects as one
+/// record.</summary>
+/// <remarks>Each keyspace has one instance. It is its own lock, taken before any table's, and only its holder may lock
+/// several tables. Tables can therefore be joined on demand, in any order, without deadlock. They stay locked until the
+/// last <see cref="Exit"/>.</remarks>
 internal sealed class SlotLocks(Keyspace keys)
 {
     private const int KeptBytes = 1 << 20;
@@ -21,7 +21,7 @@ internal sealed class SlotLocks(Keyspace keys)
     private ByteWriter _record = new();
     private int _depth;
 
-    /// <summary>The effects of several tables may share a record. Otherwise each table's are a record of their own.</summary>
+    /// <summary>Whether several tables' effects may share a record. If not, each table gets its own.</summary>
     public bool IsAtomic { get; private set; }
 
     /// <summary>In the order in which they were joined.</summary>
@@ -45,7 +45,7 @@ internal sealed class SlotLocks(Keyspace keys)
         }
     }
 
-    /// <summary>Holds may nest. Unless they do, the caller holds no table.</summary>
+    /// <summary>Holds may nest. On the outermost call, the caller must hold no table lock.</summary>
     public Hold Enter()
     {
         Monitor.Enter(this);
@@ -90,7 +90,6 @@ internal sealed class SlotLocks(Keyspace keys)
         return _openBytes;
     }
 
-    /// <summary>Joins every table of a physical database.</summary>
     public List<SlotTable> JoinDatabase(int database)
     {
         var (first, end) = Tables.Of(database);

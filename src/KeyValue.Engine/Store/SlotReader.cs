@@ -5,11 +5,10 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Reads a slot as it was at one LSN, in slices, between which the slot's lock is free.</summary>
-/// <remarks>
-/// One thread at a time calls <see cref="Read"/> and <see cref="Dispose"/>, which take the lock. The other members are
-/// for <see cref="SlotReaders"/>, which holds it. Every key is given once, expired ones too, in no particular order.
-/// </remarks>
+/// <summary>Reads a slot as of one LSN, in slices, releasing the slot's lock between them.</summary>
+/// <remarks>One thread at a time calls <see cref="Read"/> and <see cref="Dispose"/>, which take the lock. The other
+/// members are for <see cref="SlotReaders"/>, which already holds it. Every key is delivered once, including expired
+/// ones, in no particular order.</remarks>
 internal sealed class SlotReader : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
@@ -50,10 +49,10 @@ internal sealed class SlotReader : IDisposable
         }
     }
 
-    /// <summary>The newest record of the slot that is in what this reads.</summary>
+    /// <summary>LSN of the slot's newest record that this read includes.</summary>
     public ulong Lsn { get; }
 
-    /// <summary>How many keys it gives.</summary>
+    /// <summary>Number of keys that the reader delivers.</summary>
     public int Count { get; }
 
     private long Uses => _table.Hits + _table.Misses + (long)_table.LastLsn;
@@ -93,7 +92,7 @@ internal sealed class SlotReader : IDisposable
             _table.Readers?.Remove(this, _table);
         }
 
-        // Nobody else reaches these any more, so the lock is not needed.
+        // No other thread can reach these now, so the lock is not needed.
         _keysLeft = 0;
         _written.Dispose();
         while (_copies.TryDequeue(out var copy))
@@ -127,10 +126,9 @@ internal sealed class SlotReader : IDisposable
     public ValueWalk? WalkOf(ReadOnlySpan<byte> key) =>
         _following.Count > 0 && Following.TryGetValue(key, out var walk) ? walk : null;
 
-    /// <summary>The key has left the index.</summary>
     public void Removed(ReadOnlySpan<byte> key) => _written.Remove(key);
 
-    /// <summary>The value of the key is leaving it. Returns its walk, if it has one.</summary>
+    /// <summary>The key is losing its value. Returns the value's walk, if it has one.</summary>
     public ValueWalk? Unfollow(ReadOnlySpan<byte> key) =>
         _following.Count > 0 && Following.Remove(key, out _, out var walk) ? walk : null;
 
@@ -142,10 +140,8 @@ internal sealed class SlotReader : IDisposable
     private Dictionary<byte[], ValueWalk>.AlternateLookup<ReadOnlySpan<byte>> Following =>
         _following.GetAlternateLookup<ReadOnlySpan<byte>>();
 
-    /// <summary>
-    /// A monitor is not fair: a thread that leaves it and comes straight back gets in ahead of the thread that it has
-    /// just woken. So the reader gives the lock up for a while if the slot is in use, or any lock was contended.
-    /// </summary>
+    /// <summary>Monitors are unfair: a thread that re-enters at once overtakes the thread it just woke. So the reader
+    /// stays off the lock for a while if the slot is in use or any lock was contended.</summary>
     private void LetOthersIn(long contentions)
     {
         if (_limits.Pauses && _lastSlice is { } last && last != (Uses, contentions))
@@ -156,7 +152,7 @@ internal sealed class SlotReader : IDisposable
         _lastSlice = (Uses, contentions);
     }
 
-    /// <summary>What is saved goes first, which frees it.</summary>
+    /// <summary>Delivers saved values first, which frees them.</summary>
     private long Step(ISlotSink sink, long work)
     {
         if (!_isWithinValue && _copies.TryDequeue(out var copy))

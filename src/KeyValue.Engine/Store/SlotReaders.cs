@@ -55,7 +55,7 @@ internal sealed class SlotReaders
         }
     }
 
-    /// <summary>At a position of a list, so many elements are about to go, and one may come.</summary>
+    /// <summary>This many list elements are about to be removed at a position, and one may be inserted.</summary>
     public void Splicing(ListValue list, int index, int removed, bool inserts)
     {
         foreach (var reader in _readers)
@@ -105,7 +105,6 @@ internal sealed class SlotReaders
         }
     }
 
-    /// <summary>The key has left the index.</summary>
     public void Removed(ReadOnlySpan<byte> key)
     {
         foreach (var reader in _readers)
@@ -114,7 +113,6 @@ internal sealed class SlotReaders
         }
     }
 
-    /// <summary>The value of <paramref name="key"/> is now that of <paramref name="to"/>.</summary>
     public void Renamed(ReadOnlySpan<byte> key, ReadOnlySpan<byte> to)
     {
         foreach (var reader in _readers)
@@ -126,7 +124,7 @@ internal sealed class SlotReaders
         }
     }
 
-    /// <summary>The slot is done with an entry. True if readers need it: then they free it.</summary>
+    /// <summary>The slot no longer needs an entry. True if readers still do; they then free it.</summary>
     public bool Retain(Entry entry)
     {
         Retained? memory = null;
@@ -142,7 +140,7 @@ internal sealed class SlotReaders
         return memory is not null;
     }
 
-    /// <summary>The slot gives up all its keys, and these readers. They free the keys.</summary>
+    /// <summary>Hands all the slot's keys to these readers, which detach from the slot and free the keys.</summary>
     public void Retain(HashIndex keys)
     {
         var memory = new Retained(keys);

@@ -2,13 +2,13 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Taking over what another store holds.</summary>
+/// <summary>Taking over another store's contents.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>The slot that this table is of.</summary>
     internal int Slot => _slot;
 
-    /// <summary>Takes keys, expiries and LSN of <paramref name="other"/>, which is of the same slot and nobody's afterwards, in the place of its own.</summary>
+    /// <summary>Replaces this table's keys, expiries and LSN with those of <paramref name="other"/>, a table of the
+    /// same slot that must not be used afterwards.</summary>
     internal void Become(SlotTable other)
     {
         AbortWatches();
@@ -27,7 +27,7 @@ public sealed partial class SlotTable
         (other._index, other._expiries, other.Bytes, other.ExpiringCount) = (default, null, 0, 0);
     }
 
-    /// <summary>Empties the table, unrecorded. The caller owns the entries.</summary>
+    /// <summary>Empties the table without logging. The caller owns the entries.</summary>
     internal List<Entry> DetachAll()
     {
         var entries = new List<Entry>(Count);

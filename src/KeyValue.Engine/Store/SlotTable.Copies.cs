@@ -4,11 +4,11 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Whole values under another key of the slot. The record names the two keys, not the contents: a replay finds them as they were.</summary>
+/// <summary>Renames and copies within a slot. Only the two keys are logged; replay sees the same contents.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>Gives what <paramref name="key"/> holds another key, in the place of whatever that held; false if there is no such key.</summary>
-    /// <remarks>A collection's contents are not copied, so its size does not matter. The two keys differ.</remarks>
+    /// <summary>Renames a key, overwriting the destination; false if the source does not exist.</summary>
+    /// <remarks>A collection's contents are not copied, so its size is irrelevant. The keys must differ.</remarks>
     internal bool Rename(ReadOnlySpan<byte> key, ReadOnlySpan<byte> to, long nowMs)
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);
@@ -29,7 +29,7 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>Makes <paramref name="to"/> hold a copy of what <paramref name="key"/> holds, whatever it held; false if there is no such key.</summary>
+    /// <summary>Copies a key's value, overwriting the destination; false if the source does not exist.</summary>
     internal bool Copy(ReadOnlySpan<byte> key, ReadOnlySpan<byte> to, long nowMs)
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);

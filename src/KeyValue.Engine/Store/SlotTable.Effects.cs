@@ -4,16 +4,14 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Every mutator records what it made true; <see cref="Apply"/> makes it true again.</summary>
+/// <summary>Every mutator logs its effect; <see cref="Apply"/> replays it.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>The newest record of the log that touched this slot: a reply that depends on the slot may not overtake it.</summary>
+    /// <summary>LSN of the newest record that touched this slot. Replies that depend on it wait for it.</summary>
     public ulong LastLsn { get; internal set; }
 
-    /// <summary>
-    /// Makes one recorded effect true. An effect that finds nothing to act on (a field of a hash that is gone by a later snapshot) does
-    /// nothing. False for a kind that this version does not know.
-    /// </summary>
+    /// <summary>Applies one logged effect; false if this version does not know its kind. An effect without a target
+    /// (such as a field of a hash that a later snapshot no longer has) does nothing.</summary>
     internal bool Apply(ref EffectReader effect)
     {
         switch (effect.Kind)
@@ -57,7 +55,8 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>Takes over an entry of a snapshot as it is, in the place of one of the same key; its access clock, if the snapshot had it.</summary>
+    /// <summary>Takes ownership of a snapshot's entry as is, replacing any with the same key. Sets its access clock if
+    /// the snapshot had one.</summary>
     internal void Load(Entry entry, uint? clock)
     {
         var key = entry.Key;
@@ -112,7 +111,7 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>While effects are applied no key expires: when one had, the log says so.</summary>
+    /// <summary>The time used during replay. No key expires, because expirations are in the log.</summary>
     private const long Replay = long.MinValue;
 
     private void Record(EffectKind kind, ReadOnlySpan<byte> key)
@@ -171,14 +170,14 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>The writer of this effect's arguments, to be followed by <see cref="End"/>; null while nothing is recorded.</summary>
+    /// <summary>The writer for the effect's arguments, or null if logging is off. Finish with <c>End</c>.</summary>
     private EffectWriter? Begin(EffectKind kind, ReadOnlySpan<byte> key)
     {
         Changed(key);
         return BeginEffect(kind, key);
     }
 
-    /// <summary>Tells those who read the slot, watch the key or wait for it.</summary>
+    /// <summary>Notifies the slot's readers and the clients that watch, wait for or track the key.</summary>
     private void Changed(ReadOnlySpan<byte> key)
     {
         Readers?.Changing(key);

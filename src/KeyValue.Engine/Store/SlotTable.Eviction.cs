@@ -7,19 +7,19 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Keys that go because memory is full.</summary>
+/// <summary>Eviction of keys when memory is full.</summary>
 public sealed partial class SlotTable
 {
     [ThreadStatic]
     private static List<Entry>? _sampled;
 
-    /// <summary>Keys removed to make room.</summary>
+    /// <summary>Number of keys evicted.</summary>
     public long EvictedCount { get; private set; }
 
-    /// <summary>Accesses leave no trace: CLIENT NO-TOUCH. Set by whoever holds the lock before it runs a command.</summary>
+    /// <summary>Skips access clock updates (CLIENT NO-TOUCH). The lock holder sets it before a command.</summary>
     internal bool IsUntouched { get; set; }
 
-    /// <summary>Offers up to <paramref name="count"/> keys, drawn at random, as candidates; returns how many it looked at.</summary>
+    /// <summary>Offers up to <paramref name="count"/> random keys to the pool; returns how many it sampled.</summary>
     internal int Sample(EvictionPolicy policy, int count, Prng random, EvictionPool pool)
     {
         if (policy.IsVolatile())
@@ -49,7 +49,8 @@ public sealed partial class SlotTable
         return looked;
     }
 
-    /// <summary>Removes the key of a candidate, as a recorded removal; false if it is gone, or has been used since and another one is better.</summary>
+    /// <summary>Evicts a candidate and logs the removal. False if the key is gone, or was accessed since and another
+    /// candidate is now better.</summary>
     internal bool Evict(EvictionPolicy policy, EvictionPool.Candidate candidate, long nextBest)
     {
         var found = _index.FindByHash(candidate.Hash);
@@ -73,7 +74,7 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>Removes a key drawn at random; false if there is none, or none may go.</summary>
+    /// <summary>Evicts a random key; false if none exists or may be evicted.</summary>
     internal bool EvictAny(EvictionPolicy policy, Prng random)
     {
         if (_owner.IsFollowing || IsQuiet)
@@ -101,7 +102,7 @@ public sealed partial class SlotTable
         return found.Found;
     }
 
-    /// <summary>Gives the key this access clock, whatever its last use was (RESTORE with IDLETIME or FREQ).</summary>
+    /// <summary>Overwrites the key's access clock (RESTORE with IDLETIME or FREQ).</summary>
     internal void SetClock(ReadOnlySpan<byte> key, uint clock)
     {
         var found = _index.Find(KeyHash.Of(key), key);
@@ -112,7 +113,7 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>Every key counts as if it had been made now.</summary>
+    /// <summary>Resets every key's access clock to that of a new key.</summary>
     internal void RestartClocks()
     {
         foreach (var entry in _index)
@@ -121,7 +122,8 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>Bytes of a key, its value, its place in the index and its time; 0 if there is no such key. No use of it, no hit, no miss.</summary>
+    /// <summary>Bytes of a key, its value, its index position and its expiry; 0 if it does not exist. Counts no access,
+    /// hit or miss.</summary>
     internal long BytesOf(ReadOnlySpan<byte> key, long nowMs)
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);
@@ -137,7 +139,7 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>A value is about to take the place of another: a use of the key, unless that was counted when it was looked up.</summary>
+    /// <summary>Counts an overwrite as an access, unless the lookup already counted one.</summary>
     private void Overwriting(HashIndex.Location found, bool looked)
     {
         if (found.Found && !looked)
@@ -160,10 +162,8 @@ public sealed partial class SlotTable
         return looked;
     }
 
-    /// <summary>
-    /// A key with an expiry. Places in the queue may be stale, but outnumber the others at most two to one (and 64): drawing again soon
-    /// finds one that is not.
-    /// </summary>
+    /// <summary>A random key with an expiry. Stale queue items outnumber live ones by at most two to one (plus 64), so
+    /// redrawing soon finds a live one.</summary>
     private HashIndex.Location RandomExpiring(Prng random)
     {
         if (_expiries is null || ExpiringCount == 0)

@@ -5,7 +5,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>When keys of this slot expire. A slot without expiries has no queue and is never visited by the cycle.</summary>
+/// <summary>Key expiry. A slot without expiries has no queue, and the expiry cycle never visits it.</summary>
 public sealed partial class SlotTable
 {
     private ExpiryQueue? _expiries;
@@ -24,13 +24,13 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>Places in the queue, stale ones included; 0 without a queue.</summary>
+    /// <summary>Items in the expiry queue, including stale ones; 0 without a queue.</summary>
     internal int QueuedExpiries => _expiries?.Count ?? 0;
 
-    /// <summary>Keys removed because their time had come.</summary>
+    /// <summary>Number of keys removed by expiry.</summary>
     public long ExpiredCount { get; private set; }
 
-    /// <summary>Sets or, with <see cref="Entry.NoExpiry"/>, takes away the expiry of a key; false if there is no such key.</summary>
+    /// <summary>Sets a key's expiry, or clears it with <see cref="Entry.NoExpiry"/>. False if it is absent.</summary>
     internal bool SetExpiry(ReadOnlySpan<byte> key, long expireAtMs, long nowMs)
     {
         var hash = KeyHash.Of(key);
@@ -56,10 +56,8 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>
-    /// Removes keys and then hash fields whose time has come, the earliest first, <paramref name="limit"/> at most;
-    /// returns how many.
-    /// </summary>
+    /// <summary>Removes up to <paramref name="limit"/> expired keys, then hash fields, earliest first. Returns the
+    /// count.</summary>
     internal int RemoveExpired(long nowMs, int limit)
     {
         if (_owner.IsFollowing || IsQuiet)
@@ -70,7 +68,7 @@ public sealed partial class SlotTable
         var removed = 0;
         while (removed < limit && _expiries is not null && _expiries.NextMs <= nowMs)
         {
-            // Keys that share a hash have a place each.
+            // Keys that share a hash each have their own queue item.
             if (_index.FindByHash(_expiries.Dequeue(), nowMs) is { Found: true } found)
             {
                 Expire(found);
@@ -86,7 +84,7 @@ public sealed partial class SlotTable
     private void PublishNextExpiry() =>
         _owner.NextExpiryChanged(_slot, Math.Min(_expiries?.NextMs ?? Entry.NoExpiry, NextFieldExpiryMs));
 
-    /// <summary>Removes a key that was given a time in the past, as expired. There may be no such key.</summary>
+    /// <summary>Expires a key that was given a time in the past. The key need not exist.</summary>
     internal void ExpireNow(ReadOnlySpan<byte> key, long nowMs)
     {
         if (Locate(KeyHash.Of(key), key, nowMs) is { Found: true } found)
@@ -146,10 +144,8 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>
-    /// The queue keeps a place for every expiry ever set until its time comes. When places that no longer mean anything outnumber the
-    /// others it is built anew, so that a key whose expiry is renewed for ever costs two places, not one per renewal.
-    /// </summary>
+    /// <summary>The queue keeps an item for every expiry ever set until it is due. It is rebuilt when stale items
+    /// outnumber live ones, so a key whose expiry is renewed forever costs two items, not one per renewal.</summary>
     private void DropStaleExpiries()
     {
         if (_expiries!.Count <= ExpiryQueue.SmallestRebuild + (2 * ExpiringCount))

@@ -8,24 +8,18 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>Changes inside hashes, and the expiry of their fields. An empty hash does not exist.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>
-    /// A sorted set of the keys of the hashes that have fields with an expiry, scored by the earliest. It exists only
-    /// while there are such keys.
-    /// </summary>
+    /// <summary>A sorted set of the keys of hashes with expiring fields, scored by earliest expiry. It exists only
+    /// while there are such keys.</summary>
     private Entry _fieldSchedule;
 
-    /// <summary>Hashes that have a field with an expiry.</summary>
     internal int VolatileHashCount => FieldSchedule?.Count ?? 0;
 
     private SortedSetValue? FieldSchedule => SortedSetValue.Of(_fieldSchedule);
 
     private long NextFieldExpiryMs => FieldSchedule is { } schedule ? (long)schedule.At(0).Score : Entry.NoExpiry;
 
-    /// <summary>
-    /// Sets a field and its expiry in the hash at <paramref name="key"/>, which is created if need be; true if the
-    /// field is new.
-    /// </summary>
-    /// <remarks>The key holds a hash or nothing: the caller has looked.</remarks>
+    /// <summary>Sets a field and its expiry, creating the hash if needed; true if the field is new.</summary>
+    /// <remarks>The caller has checked that the key is a hash or absent.</remarks>
     internal bool SetField(
         ReadOnlySpan<byte> key, HashValue? existing, ReadOnlySpan<byte> field, ReadOnlySpan<byte> value,
         long expireAtMs = Entry.NoExpiry)
@@ -51,9 +45,7 @@ public sealed partial class SlotTable
         return created;
     }
 
-    /// <summary>
-    /// Sets or, with <see cref="Entry.NoExpiry"/>, takes away the expiry of a field that exists.
-    /// </summary>
+    /// <summary>Sets an existing field's expiry, or clears it with <see cref="Entry.NoExpiry"/>.</summary>
     internal void SetFieldExpiry(HashValue hash, ReadOnlySpan<byte> field, long expireAtMs)
     {
         Record(EffectKind.SetFieldExpiry, hash.Key, expireAtMs, field);
@@ -63,9 +55,7 @@ public sealed partial class SlotTable
         HashChanged(hash, bytes, nextMs);
     }
 
-    /// <summary>
-    /// Removes a field, expired or not; with the last one goes the key. False if there was no such field.
-    /// </summary>
+    /// <summary>Removes a field, expired or not, and the key with the last field. False if it is absent.</summary>
     internal bool RemoveField(HashValue hash, ReadOnlySpan<byte> field)
     {
         Readers?.ChangingMember(hash.Entry, field, removes: true);
@@ -80,10 +70,9 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>
-    /// Removes up to <paramref name="limit"/> expired fields as one record, and the key with the last field. Returns
-    /// how many. They stay whenever an expired key would: on a replica, while the slot moves, and for an import.
-    /// </summary>
+    /// <summary>Removes up to <paramref name="limit"/> expired fields as one record, and the key with the last field.
+    /// Returns the count. Like expired keys, they are kept on a replica, during slot migration and in import
+    /// mode.</summary>
     internal int ExpireFields(HashValue hash, long nowMs, int limit = Keyspace.ExpiredPerTurn)
     {
         var (nextMs, removed) = (hash.NextExpiryMs, 0);
@@ -113,7 +102,7 @@ public sealed partial class SlotTable
         return removed;
     }
 
-    /// <summary>Removes the key if it has expired, or else a few of its expired fields: for WATCH to see.</summary>
+    /// <summary>Removes the key if it has expired, or else a few of its expired fields, so WATCH sees it.</summary>
     internal void ExpireIfDue(ReadOnlySpan<byte> key, long nowMs)
     {
         if (Look(key, nowMs).Hash is { } hash)

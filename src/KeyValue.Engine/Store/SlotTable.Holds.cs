@@ -2,48 +2,46 @@ using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>A slot on its way to another node.</summary>
+/// <summary>Fencing, freezing and importing during slot migration.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>The bit of <see cref="_bars"/> that says frozen; those below count the fences.</summary>
+    /// <summary>The frozen bit of <see cref="_bars"/>. The lower bits count the fences.</summary>
     private const int HeldBar = 1 << 30;
 
     private int _bars;
     private bool _isImporting;
 
-    /// <summary>Commands may not simply run: whoever has the lock looks why.</summary>
+    /// <summary>The slot is fenced or frozen. The lock holder must check which before running a command.</summary>
     internal bool IsBarred => _bars != 0;
 
-    /// <summary>True while the slot, empty, is being given to another node: nothing may put a key into it.</summary>
+    /// <summary>True while the empty slot is being assigned to another node. No key may be added to it.</summary>
     internal bool IsFenced => Fences > 0;
 
-    /// <summary>How many changes of owner are under way that expect the slot to be empty.</summary>
+    /// <summary>Number of ownership changes in progress that expect the slot to be empty.</summary>
     internal int Fences
     {
         get => _bars & ~HeldBar;
         set => _bars = (_bars & HeldBar) | value;
     }
 
-    /// <summary>Frozen: no command runs on the slot, and no record of it is made, until it is known who owns it.</summary>
+    /// <summary>Frozen: no command runs on the slot and nothing is logged for it until its owner is known.</summary>
     internal bool IsHeld
     {
         get => (_bars & HeldBar) != 0;
         set => _bars = value ? _bars | HeldBar : _bars & ~HeldBar;
     }
 
-    /// <summary>Nothing may go by itself: the slot is frozen, or its keys are not this node's.</summary>
+    /// <summary>Expiry and eviction are suspended, because the slot is frozen or hidden.</summary>
     private bool IsQuiet => IsHeld || _owner.IsHidden(_slot);
 
-    /// <summary>
-    /// Whoever watches or has cached a key of the slot cannot know whether it will be the same value.
-    /// </summary>
+    /// <summary>Breaks all watches and invalidates client caches, since the slot's values may change unseen.</summary>
     internal void AbortWatches()
     {
         _watches?.ForEach(static watch => watch.IsBroken = true);
         Tracking?.Flush();
     }
 
-    /// <summary>Removes all keys of the slot, recorded; nothing if there are none.</summary>
+    /// <summary>Removes all keys of the slot and logs it. Does nothing if the slot is empty.</summary>
     internal void RemoveAll()
     {
         if (_index.Count == 0)
@@ -55,11 +53,9 @@ public sealed partial class SlotTable
         Clear();
     }
 
-    /// <summary>
-    /// Applies another node's record and appends it to the log as it is: effects mean the same everywhere, so none is written anew, and the log is held
-    /// up for a copy of bytes only. False for a kind that this version does not know: then the slot is emptied, recorded, since nobody could
-    /// tell how much of it was applied.
-    /// </summary>
+    /// <summary>Applies another node's record and appends it to the log unchanged. Effects mean the same on every node,
+    /// so the log is locked only for a byte copy. Returns false if this version does not know an effect's kind; the
+    /// record may be partly applied, so the slot is then cleared and the clearing is logged.</summary>
     internal bool Import(ReadOnlySpan<byte> record)
     {
         var effect = new EffectReader(record);

@@ -7,8 +7,8 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>Changes inside lists. An empty list does not exist.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>Puts an element at an end of the list at <paramref name="key"/>, which is created if the key does not exist; returns the list.</summary>
-    /// <remarks>The key holds a list or nothing: the caller has looked. The element may not lie in the list itself.</remarks>
+    /// <summary>Pushes an element onto one end of a list, creating the list if needed, and returns the list.</summary>
+    /// <remarks>The caller has checked that the key is a list or absent. The element must not alias the list.</remarks>
     internal ListValue Push(ReadOnlySpan<byte> key, ListValue? existing, ReadOnlySpan<byte> element, bool atHead)
     {
         Record(atHead ? EffectKind.PushHead : EffectKind.PushTail, key, element);
@@ -27,7 +27,7 @@ public sealed partial class SlotTable
         return list;
     }
 
-    /// <summary>Puts an element before the one at <paramref name="index"/>, which exists.</summary>
+    /// <summary>Inserts an element before the existing one at <paramref name="index"/>.</summary>
     internal void InsertElement(ListValue list, int index, ReadOnlySpan<byte> element)
     {
         Record(EffectKind.InsertElement, list.Key, index, element);
@@ -37,7 +37,6 @@ public sealed partial class SlotTable
         Bytes += list.Bytes - before;
     }
 
-    /// <summary>Puts another element in the place of the one at <paramref name="index"/>.</summary>
     internal void SetElement(ListValue list, int index, ReadOnlySpan<byte> element)
     {
         Record(EffectKind.SetElement, list.Key, index, element);
@@ -48,7 +47,7 @@ public sealed partial class SlotTable
         Bytes += list.Bytes - before;
     }
 
-    /// <summary>Removes <paramref name="count"/> elements from <paramref name="index"/> on; with the last one goes the key.</summary>
+    /// <summary>Removes a range of elements, and the key if the list becomes empty.</summary>
     internal void RemoveElements(ListValue list, int index, int count)
     {
         if (count <= 0)

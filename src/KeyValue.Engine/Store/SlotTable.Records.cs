@@ -2,16 +2,14 @@ using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Collects effects into a record under the slot's lock alone. The log's lock is taken only to append it.</summary>
+/// <summary>Collects effects into a record under the slot's lock. The log's lock is taken only to append it.</summary>
 public sealed partial class SlotTable
 {
     private EffectWriter? _record;
     private byte _openRecords;
 
-    /// <summary>
-    /// The effects up to <see cref="EndRecord"/> are one record; otherwise each is one. The caller holds the slot's lock
-    /// until then. Calls may nest.
-    /// </summary>
+    /// <summary>Groups the effects up to <see cref="EndRecord"/> into one record, instead of one each. The caller holds
+    /// the slot's lock until then. Calls may nest.</summary>
     internal void BeginRecord() => _openRecords++;
 
     /// <summary>Appends the record if there was an effect, which sets <see cref="LastLsn"/>.</summary>

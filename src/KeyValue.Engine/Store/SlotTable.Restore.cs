@@ -6,13 +6,12 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Whole values from elsewhere: RESTORE, snapshots, the log.</summary>
+/// <summary>Loading whole values from RESTORE, snapshots and the log.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>
-    /// Takes over an entry that carries its key and expiry, in the place of whatever the key held. <paramref name="typeAndBody"/> is its RDB form
-    /// (<see cref="ValueCodec.Read"/>), which is what is recorded; it may be empty while nothing is.
-    /// </summary>
+    /// <summary>Takes ownership of an entry with its key and expiry, replacing the key's value.
+    /// <paramref name="typeAndBody"/> is the RDB form to log (<see cref="ValueCodec.Read"/>); it may be empty while
+    /// logging is off.</summary>
     internal void Restore(Entry entry, ReadOnlySpan<byte> typeAndBody)
     {
         var key = entry.Key;
@@ -21,13 +20,11 @@ public sealed partial class SlotTable
         var hash = KeyHash.Of(key);
         Put(hash, _index.Find(hash, key), entry);
 
-        // It is another value, not a newer one of the same: how often the old one was used says nothing.
+        // This is an unrelated value, not an update, so the old one's access history does not apply.
         entry.Clock = _owner.Clock.Initial;
     }
 
-    /// <summary>
-    /// Restores every key of <paramref name="other"/>, which is nobody's afterwards, each as one record.
-    /// </summary>
+    /// <summary>Restores each key of <paramref name="other"/> as one record, consuming that table.</summary>
     internal void RestoreAll(SlotTable other)
     {
         using var value = new RdbWriter();

@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>Walking the keys of a slot.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>Those who read the slot in slices, if any. They must hear of a change before it is made.</summary>
+    /// <summary>The slot's incremental readers, if any. They must be notified before each change.</summary>
     internal SlotReaders? Readers { get; set; }
 
     internal SliceLimits SliceLimits => _owner.SliceLimits;
@@ -16,7 +16,7 @@ public sealed partial class SlotTable
     /// <summary>For reading, until the next mutation.</summary>
     internal HashIndex Index => _index;
 
-    /// <summary>Copies of up to <paramref name="limit"/> keys, expired ones that nobody met yet included (CLUSTER GETKEYSINSLOT).</summary>
+    /// <summary>Copies up to <paramref name="limit"/> keys, even expired ones (CLUSTER GETKEYSINSLOT).</summary>
     public List<byte[]> Keys(int limit)
     {
         var entries = new List<Entry>(Math.Min(limit, Count));
@@ -27,13 +27,11 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>
-    /// Appends entries from hash <paramref name="from"/> on until <paramref name="found"/> has <paramref name="count"/>; returns the hash to
-    /// go on from, 2³² at the end. Expired entries are among them.
-    /// </summary>
+    /// <summary>Appends entries, including expired ones, from hash <paramref name="from"/> until
+    /// <paramref name="found"/> holds <paramref name="count"/>. Returns the next hash, or 2³² at the end.</summary>
     internal ulong Collect(ulong from, int count, List<Entry> found) => _index.Collect(from, count, found);
 
-    /// <summary>All entries, expired ones that nobody met yet included; valid under the lock until the next mutation.</summary>
+    /// <summary>All entries, including expired ones. Valid under the lock until the next mutation.</summary>
     internal IEnumerable<KeyEntry> Entries()
     {
         foreach (var entry in _index)
@@ -42,13 +40,13 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>A key at random; the table is not empty.</summary>
+    /// <summary>The table must not be empty.</summary>
     internal KeyEntry RandomEntry(Prng random) => new(_index.Random(random));
 
     /// <summary>Starts loading the bucket of a key's hash into the processor's cache. It needs no lock.</summary>
     internal void PrefetchBucket(uint hash) => Prefetch(hash, entry: false);
 
-    /// <summary>The same for the entry, once the bucket has arrived.</summary>
+    /// <summary>Prefetches the entry of a key's hash, once its bucket is cached. It needs no lock.</summary>
     internal void PrefetchEntry(uint hash) => Prefetch(hash, entry: true);
 
     /// <summary>Defragments a few keys from a cursor on; lists those whose contents need more steps.</summary>

@@ -6,11 +6,9 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>Changes inside sets. An empty set does not exist.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>
-    /// Adds a member to the set at <paramref name="key"/>, which is created (and given to <paramref name="existing"/>) if the key does not exist;
-    /// false if the member was there.
-    /// </summary>
-    /// <remarks>The key holds a set or nothing: the caller has looked.</remarks>
+    /// <summary>Adds a member; false if it was present. A missing set is created and stored in
+    /// <paramref name="existing"/>.</summary>
+    /// <remarks>The caller has checked that the key is a set or absent.</remarks>
     internal bool AddMember(ReadOnlySpan<byte> key, ref SetValue? existing, ReadOnlySpan<byte> member)
     {
         if (existing is not { } set)
@@ -34,7 +32,7 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>Removes a member; with the last one goes the key. False if there was no such member.</summary>
+    /// <summary>Removes a member, and the key if the set becomes empty. False if the member is absent.</summary>
     internal bool RemoveMember(SetValue set, ReadOnlySpan<byte> member)
     {
         Readers?.ChangingMember(set.Entry, member, removes: true);

@@ -6,11 +6,10 @@ namespace Trefoil.KeyValue.Store;
 /// <summary>Changes inside sorted sets. An empty sorted set does not exist.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>
-    /// Gives a member of the sorted set at <paramref name="key"/> a score (no NaN); the set is created (and given to <paramref name="existing"/>) if
-    /// the key does not exist. True if the member is new.
-    /// </summary>
-    /// <remarks>The key holds a sorted set or nothing: the caller has looked. The member may not lie in the set itself.</remarks>
+    /// <summary>Sets a member's score, which must not be NaN; true if the member is new. A missing set is created and
+    /// stored in <paramref name="existing"/>.</summary>
+    /// <remarks>The caller has checked that the key is a sorted set or absent. The member must not alias the
+    /// set.</remarks>
     internal bool SetScore(ReadOnlySpan<byte> key, ref SortedSetValue? existing, ReadOnlySpan<byte> member, double score)
     {
         Record(EffectKind.SetScore, key, BitConverter.DoubleToInt64Bits(score), member);
@@ -29,7 +28,7 @@ public sealed partial class SlotTable
         return created;
     }
 
-    /// <summary>Removes a member; with the last one goes the key. False if there was no such member.</summary>
+    /// <summary>Removes a member, and the key if the set becomes empty. False if the member is absent.</summary>
     internal bool RemoveScore(SortedSetValue set, ReadOnlySpan<byte> member)
     {
         Readers?.ChangingMember(set.Entry, member, removes: true);
@@ -49,7 +48,7 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>Removes <paramref name="count"/> members from a rank on; with the last one goes the key.</summary>
+    /// <summary>Removes a range of members by rank, and the key if the set becomes empty.</summary>
     internal void RemoveRanks(SortedSetValue set, int rank, int count)
     {
         if (count <= 0)

@@ -14,7 +14,7 @@ public sealed partial class SlotTable
 
     private static ByteWriter StreamArguments => _streamArguments ??= new ByteWriter();
 
-    /// <summary>Makes an empty stream. The key does not exist.</summary>
+    /// <summary>Creates an empty stream. The key must not exist.</summary>
     internal StreamValue CreateStream(ReadOnlySpan<byte> key)
     {
         StreamArguments.StreamIds(default, 0, default);
@@ -48,7 +48,7 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>Returns how many entries it removed: whole blocks only if approximate. A limit of 0 is none.</summary>
+    /// <summary>Returns the number removed: only whole blocks if approximate. A limit of 0 is unlimited.</summary>
     internal long TrimToLength(StreamValue stream, long maxLength, bool approximate, long limit) =>
         Trim(stream, stream.CountBeyond(maxLength, approximate, limit));
 
@@ -119,7 +119,7 @@ public sealed partial class SlotTable
         return pending;
     }
 
-    /// <summary>Moves a group on to an ID. The entries on the way become pending, unless noAck.</summary>
+    /// <summary>Advances a group to an ID. The entries passed become pending, unless <c>noAck</c> is set.</summary>
     internal void Deliver(
         StreamValue stream, ReadOnlySpan<byte> group, ReadOnlySpan<byte> consumer, StreamId lastId, long entriesRead,
         long nowMs, bool noAck)

@@ -5,10 +5,11 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Strings whose form is not what SET would give them. The form shows in OBJECT ENCODING only; the log does not keep it, nor does Redis.</summary>
+/// <summary>Strings whose encoding differs from the one SET would choose. Only OBJECT ENCODING shows it, and neither
+/// the log nor Redis persists it.</summary>
 public sealed partial class SlotTable
 {
-    /// <summary>As <see cref="SetString"/>, but a text stays a text though it may look like an integer: what INCRBYFLOAT leaves.</summary>
+    /// <summary>Like <see cref="SetString"/>, but never encodes the value as an integer (INCRBYFLOAT).</summary>
     internal void SetText(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs)
     {
         Record(EffectKind.SetString, key, expireAtMs, value);
@@ -16,7 +17,7 @@ public sealed partial class SlotTable
         Put(hash, _index.Find(hash, key), Entry.Create(key, value, expireAtMs));
     }
 
-    /// <summary>As <see cref="SetText"/>, for bytes that are no text: what BITOP leaves.</summary>
+    /// <summary>Like <see cref="SetText"/>, for binary data (BITOP).</summary>
     internal void SetRaw(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs)
     {
         Record(EffectKind.SetString, key, expireAtMs, value);
@@ -26,7 +27,7 @@ public sealed partial class SlotTable
         Put(hash, _index.Find(hash, key), entry);
     }
 
-    /// <summary>The string that is there, and stays what it is, counts as written in parts from now on.</summary>
+    /// <summary>Switches an existing string to the raw encoding without changing its value.</summary>
     internal void MakeRaw(ReadOnlySpan<byte> key, long nowMs)
     {
         var hash = KeyHash.Of(key);

@@ -1,11 +1,12 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Keys that blocked clients wait for. As with watches, effects are what makes a key ready; a slot that nobody waits for pays a null check.</summary>
+/// <summary>Keys that blocked clients wait for. As with watches, effects make a key ready. A slot without waiters pays
+/// only a null check.</summary>
 public sealed partial class SlotTable
 {
     private KeyWaits? _waits;
 
-    /// <summary>Somebody waits for a key that has changed: to be served before the lock is given back.</summary>
+    /// <summary>A key with waiters has changed. They must be served before the lock is released.</summary>
     internal bool HasReadyKeys => _waits is { HasReady: true };
 
     internal bool HasSpanningWaits => _waits is { HasSpanning: true };
@@ -28,12 +29,12 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>All keys that somebody waits for are looked at again.</summary>
+    /// <summary>Marks every key that has waiters as ready.</summary>
     internal void Recheck() => _waits?.AllReady();
 
-    /// <summary>The key that changed first, no longer ready; null if there is none.</summary>
+    /// <summary>Dequeues the ready key that changed first; null if there is none.</summary>
     internal byte[]? NextReadyKey() => _waits?.NextReady();
 
-    /// <summary>Who waits for a key, first come first.</summary>
+    /// <summary>The key's waiters in FIFO order.</summary>
     internal IKeyWaiter[] WaitingFor(byte[] key) => _waits?.Of(key) ?? [];
 }

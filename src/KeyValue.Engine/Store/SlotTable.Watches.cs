@@ -2,7 +2,8 @@ using Trefoil.KeyValue.Encodings;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Keys that clients watch. Every change is an effect, so effects are what break a watch; a slot that nobody watches pays a null check.</summary>
+/// <summary>Keys that clients watch. Every change is an effect, so effects break watches. A slot without watches pays
+/// only a null check.</summary>
 public sealed partial class SlotTable
 {
     private List<KeyWatch>? _watches;
@@ -17,7 +18,7 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>Gives up the watches of keys that are not here, not even as expired ones.</summary>
+    /// <summary>Removes and returns the watches of absent keys. An expired key still counts as present.</summary>
     internal List<KeyWatch> TakeWatchesOfAbsentKeys()
     {
         var taken = _watches?.FindAll(IsOfAbsentKey) ?? [];
@@ -36,7 +37,7 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>All keys go: those that are here change.</summary>
+    /// <summary>Before a flush: breaks the watches of existing keys and those that cover the table.</summary>
     private void BreakWatches()
     {
         foreach (var watch in _watches!)

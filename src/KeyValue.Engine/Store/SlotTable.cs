@@ -6,12 +6,9 @@ using Trefoil.KeyValue.Values;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>The keys of one slot: the unit of locking, counting, accounting and scanning.</summary>
-/// <remarks>
-/// The object is its own lock: whoever calls a member other than the counts holds it. Every change of contents passes through
-/// <see cref="SetString"/>, <see cref="SetInteger"/>, <see cref="WriteRange"/>, the mutators of hashes, lists, sets and sorted sets,
-/// <see cref="SetExpiry"/>, <see cref="Remove"/>, the expiries and <see cref="Clear"/>. Each is an effect (what became true, not
-/// what was asked for), so each can become one log record.
-/// </remarks>
+/// <remarks>The object is its own lock, which callers must hold for every member except the counts. Every change goes
+/// through a mutator, such as <see cref="SetString"/>, <see cref="Remove"/>, those of the collection types, or expiry.
+/// Each change is an effect (the outcome, not the request), so each can become one log record.</remarks>
 public sealed partial class SlotTable
 {
     private readonly Keyspace _owner;
@@ -24,18 +21,18 @@ public sealed partial class SlotTable
         _slot = slot;
     }
 
-    /// <summary>Number of keys, expired ones that nobody met yet included.</summary>
+    /// <summary>Number of keys, including expired ones not yet removed.</summary>
     public int Count => _index.Count;
 
     internal Keyspace Owner => _owner;
 
-    /// <summary>The key being inserted takes the place of one just removed, so it raises no <c>new</c>.</summary>
+    /// <summary>The key being inserted replaces one just removed, so it raises no <c>new</c> event.</summary>
     internal bool IsReplacing { get; set; }
 
     /// <summary>Heap bytes of this object.</summary>
     internal const int ObjectSize = 184;
 
-    /// <summary>Bytes allocated for keys, values, the index and the queue of expiries: all that goes when the keys go.</summary>
+    /// <summary>Bytes of keys, values, the index and the expiry queue: all that removing the keys frees.</summary>
     public long Bytes
     {
         get;
@@ -52,10 +49,10 @@ public sealed partial class SlotTable
     /// <summary>Lookups by read commands that found their key.</summary>
     public long Hits { get; private set; }
 
-    /// <summary>Lookups by read commands that did not.</summary>
+    /// <summary>Lookups by read commands that did not find their key.</summary>
     public long Misses { get; private set; }
 
-    /// <summary>Looks a key up for a command that changes it or asks about it; an expired key is removed first.</summary>
+    /// <summary>Looks up a key for a command that changes or inspects it. An expired key is removed first.</summary>
     internal KeyEntry Find(ReadOnlySpan<byte> key, long nowMs) => FindHashed(KeyHash.Of(key), key, nowMs);
 
     /// <summary>As <see cref="Find"/>, for a caller that has the key's hash.</summary>
@@ -86,7 +83,7 @@ public sealed partial class SlotTable
         return entry;
     }
 
-    /// <summary>As <see cref="Read"/>, but no use of the key: for commands that ask about it (TTL, TYPE, EXISTS, OBJECT).</summary>
+    /// <summary>Like <see cref="Read"/>, but does not count as an access (TTL, TYPE, EXISTS, OBJECT).</summary>
     internal KeyEntry Peek(ReadOnlySpan<byte> key, long nowMs, bool notifies = true)
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);
@@ -94,15 +91,15 @@ public sealed partial class SlotTable
         return found.Found ? new KeyEntry(found.Entry) : default;
     }
 
-    /// <summary>As <see cref="Find"/>, but no use of the key: for a command that has counted its use already, and for DEBUG.</summary>
+    /// <summary>Like <see cref="Find"/>, but counts no access: for DEBUG, or if one is already counted.</summary>
     internal KeyEntry Look(ReadOnlySpan<byte> key, long nowMs)
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);
         return found.Found ? new KeyEntry(found.Entry) : default;
     }
 
-    /// <summary>Makes the key hold this string, whatever it held; <see cref="Entry.NoExpiry"/> for no expiry.</summary>
-    /// <remarks><paramref name="looked"/>: the command has looked the key up before and so counted its use.</remarks>
+    /// <summary>Sets the key to a string, replacing any value. Pass <see cref="Entry.NoExpiry"/> for no expiry.
+    /// <paramref name="looked"/> means that an earlier lookup already counted the access.</summary>
     internal void SetString(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, bool looked = false) =>
         SetHashed(KeyHash.Of(key), key, value, expireAtMs, looked);
 
@@ -132,7 +129,7 @@ public sealed partial class SlotTable
         Put(hash, found, Entry.Create(key, value, expireAtMs));
     }
 
-    /// <summary>Makes the key hold this integer, kept as eight bytes.</summary>
+    /// <summary>Sets the key to an integer, stored as eight bytes.</summary>
     internal void SetInteger(ReadOnlySpan<byte> key, long value, long expireAtMs, bool looked = false)
     {
         Record(EffectKind.SetInteger, key, expireAtMs, value);
@@ -148,10 +145,8 @@ public sealed partial class SlotTable
         Put(hash, found, Entry.Create(key, value, expireAtMs));
     }
 
-    /// <summary>
-    /// Adds <paramref name="delta"/> to the integer that the key holds (0 if it does not exist); its expiry stays.
-    /// One lookup, because counters are a reason to use a cache at all.
-    /// </summary>
+    /// <summary>Adds <paramref name="delta"/> to the key's integer (0 if absent) and keeps its expiry. It takes a
+    /// single lookup, because counters are a main use of a cache.</summary>
     internal IncrementOutcome Increment(ReadOnlySpan<byte> key, long delta, long nowMs, out long result)
     {
         result = 0;
@@ -201,10 +196,8 @@ public sealed partial class SlotTable
         return IncrementOutcome.Done;
     }
 
-    /// <summary>
-    /// Writes <paramref name="bytes"/> at <paramref name="offset"/> of the string, which grows with zero bytes as needed and is created if
-    /// the key does not exist; its expiry stays. The key holds a string or nothing. Returns the new length.
-    /// </summary>
+    /// <summary>Writes bytes at an offset of the string, creating or zero-padding it as needed and keeping its expiry.
+    /// The key must be a string or absent. Returns the new length.</summary>
     internal int WriteRange(ReadOnlySpan<byte> key, int offset, ReadOnlySpan<byte> bytes, long nowMs)
     {
         var hash = KeyHash.Of(key);
@@ -217,7 +210,7 @@ public sealed partial class SlotTable
         var length = Math.Max(old.Length, offset + bytes.Length);
         if (!before.Exists || before.IsInteger || !entry.TryGrow(length))
         {
-            // The first write makes an exact value, as most strings are written once; only a value that grows again gets slack.
+            // Most strings are written once, so the first write allocates exactly. Only later growth adds slack.
             entry = Entry.CreateZeroed(key, length, before.ExpireAtMs, grows: before.Exists);
             old.CopyTo(entry.Value);
             Put(entry);
@@ -243,7 +236,7 @@ public sealed partial class SlotTable
         return true;
     }
 
-    /// <summary>Removes all keys. They are freed in the background: nothing is walked here.</summary>
+    /// <summary>Removes all keys without walking them. They are freed in the background.</summary>
     internal void Clear()
     {
         if (_watches is not null)
@@ -275,7 +268,7 @@ public sealed partial class SlotTable
                 return ImportMode.Expired == ExpiredKeys.Visible ? found : default;
             }
 
-            // On a replica it hides until its primary says that it is gone, and so it does while the slot changes its owner.
+            // A replica only hides the key until the primary removes it. It is also hidden during slot migration.
             if (!_owner.IsFollowing && !IsQuiet)
             {
                 Tracking?.Changed(key, Database, isExpiry: true);
@@ -288,14 +281,14 @@ public sealed partial class SlotTable
         return found;
     }
 
-    /// <summary>Takes over the entry, in the place of whatever its key holds.</summary>
+    /// <summary>Takes ownership of the entry, replacing the key's current value.</summary>
     private void Put(Entry entry)
     {
         var hash = KeyHash.Of(entry.Key);
         Put(hash, _index.Find(hash, entry.Key), entry);
     }
 
-    /// <summary>Takes over the entry: inserts it, or puts it in the place of the one that was found.</summary>
+    /// <summary>Takes ownership of the entry and inserts it, or replaces the one that was found.</summary>
     private void Put(uint hash, HashIndex.Location found, Entry entry)
     {
         var before = Entry.NoExpiry;
@@ -337,7 +330,7 @@ public sealed partial class SlotTable
         }
     }
 
-    /// <summary>Gives the index away; the caller replaces it.</summary>
+    /// <summary>Hands the index to the readers or to background freeing. The caller replaces it.</summary>
     private void RetireAll()
     {
         if (Readers is null)
@@ -363,7 +356,7 @@ public sealed partial class SlotTable
         return entry;
     }
 
-    /// <summary>A new entry that takes the value over. The old one stays in the index, to be replaced or taken.</summary>
+    /// <summary>Moves the value to a new entry. The old entry stays in the index until replaced or removed.</summary>
     private Entry Rewrap(Entry entry, ReadOnlySpan<byte> key, long expireAtMs)
     {
         var moved = entry.With(key, expireAtMs);

@@ -1,9 +1,7 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>
-/// The destination of a STORE command: emptied first, then filled by the caller, and announced when disposed.
-/// </summary>
-/// <remarks>To subscribers a replaced key is not new, and an empty result is a <c>del</c> if there was a key.</remarks>
+/// <summary>The destination of a STORE command: cleared, filled by the caller, and notified on dispose.</summary>
+/// <remarks>A replaced key raises no <c>new</c>. An empty result raises <c>del</c> if the key existed.</remarks>
 internal readonly ref struct StoredResult
 {
     private readonly SlotTable _table;

@@ -3,15 +3,11 @@ using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>
-/// Raises keyspace notifications where there is a table but no command: expiry, eviction, a served pop.
-/// </summary>
-/// <remarks>
-/// The caller holds the table's lock, so the events of one key are published in the order of its changes.
-/// </remarks>
+/// <summary>Raises keyspace notifications outside a command: for expiry, eviction or a served pop.</summary>
+/// <remarks>The caller holds the table's lock, so a key's events are published in the order of its changes.</remarks>
 internal static class TableEvents
 {
-    /// <summary>Raises the event <paramref name="name"/> if its class is switched on.</summary>
+    /// <summary>Raises the event <paramref name="name"/> if its class is enabled.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Notify(this SlotTable table, KeyEvents kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
@@ -21,9 +17,7 @@ internal static class TableEvents
         }
     }
 
-    /// <summary>
-    /// As <see cref="Notify"/>, after elements were removed: <c>del</c> follows if the key went with them.
-    /// </summary>
+    /// <summary>As <see cref="Notify"/>, for removed elements. Adds <c>del</c> if the key is gone.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void NotifyRemoval(
         this SlotTable table, KeyEvents kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
@@ -34,9 +28,7 @@ internal static class TableEvents
         }
     }
 
-    /// <summary>
-    /// Before RENAME, COPY or RESTORE overwrites a key in place: what they create is <c>new</c> all the same.
-    /// </summary>
+    /// <summary>Raises <c>new</c> before RENAME, COPY or RESTORE overwrites an existing key in place.</summary>
     public static void NotifyIfReplaced(this SlotTable table, ReadOnlySpan<byte> key, long nowMs)
     {
         if (table.Owner.Events != 0 && table.Contains(key, nowMs))

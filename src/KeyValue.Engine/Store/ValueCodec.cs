@@ -5,11 +5,10 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Values as RDB: what DUMP, MIGRATE and snapshots write, and what RESTORE, the log and snapshots read.</summary>
-/// <remarks>
-/// Written in plain forms only, which every Redis since 4.0 reads; read in all of them. Where the type byte goes differs (a payload: in front
-/// of the body; a file: in front of the key), so it is apart from the body.
-/// </remarks>
+/// <summary>Encodes values as RDB for DUMP, MIGRATE and snapshots; decodes them for RESTORE, the WAL and
+/// snapshots.</summary>
+/// <remarks>Writes only the plain encodings, which every Redis since 4.0 reads, but reads all encodings. The type byte
+/// is separate from the body: it precedes the body in a payload, but the key in a file.</remarks>
 internal static class ValueCodec
 {
     /// <summary>The type byte under which <see cref="WriteBody"/> writes this value.</summary>
@@ -32,7 +31,7 @@ internal static class ValueCodec
     /// <summary>The lowest <see cref="RdbVersion"/> that can hold this value.</summary>
     public static int VersionOf(Entry entry) => RdbVersion.OfType(TypeOf(new KeyEntry(entry)));
 
-    /// <summary>The value without its type, key and expiry.</summary>
+    /// <summary>Writes the value without its type, key and expiry.</summary>
     public static void WriteBody(RdbWriter writer, KeyEntry entry)
     {
         switch (entry.Type)
@@ -58,11 +57,11 @@ internal static class ValueCodec
         }
     }
 
-    /// <summary>What follows each value of a <see cref="RdbType.HashExpiring"/>.</summary>
+    /// <summary>Writes the expiry that follows each value of a <see cref="RdbType.HashExpiring"/>.</summary>
     public static void WriteFieldExpiry(RdbWriter writer, long expireAtMs) =>
         writer.UInt64(expireAtMs == Entry.NoExpiry ? ulong.MaxValue : (ulong)expireAtMs);
 
-    /// <summary>Type, body, version and checksum: what DUMP answers.</summary>
+    /// <summary>Writes a DUMP payload: type, body, version and checksum.</summary>
     public static void WritePayload(RdbWriter writer, KeyEntry entry)
     {
         writer.Byte(TypeOf(entry));
@@ -70,19 +69,16 @@ internal static class ValueCodec
         DumpPayload.Seal(writer);
     }
 
-    /// <summary>
-    /// Reads a body into an entry that carries <paramref name="key"/> and <paramref name="expireAtMs"/> (<see cref="Entry.NoExpiry"/>
-    /// for none), ready for <see cref="SlotTable.Restore"/>; null with the reader's failure set if it is malformed, empty, holds something
-    /// twice, or is of a kind that this server does not have. The caller owns the entry.
-    /// </summary>
-    /// <exception cref="InsufficientMemoryException">
-    /// The heap is full and <paramref name="needsRoom"/>. That is for clients: logs and snapshots have their own limit.
-    /// </exception>
+    /// <summary>Reads a body into a new entry for <see cref="SlotTable.Restore"/>, with the given key and expiry
+    /// (<see cref="Entry.NoExpiry"/> for none). The caller owns the entry. Returns null and sets the reader's failure
+    /// if the body is malformed, is empty, contains duplicates or has an unsupported type.</summary>
+    /// <exception cref="InsufficientMemoryException">The heap is full and <paramref name="needsRoom"/> is set. It is
+    /// set for client payloads; logs and snapshots have their own limit.</exception>
     public static Entry? ReadBody(
         scoped ref RdbReader reader, byte type, ReadOnlySpan<byte> key, long expireAtMs, bool needsRoom = false,
         PackingLimits? limits = null)
     {
-        // A stream is none of the kinds that are read element by element.
+        // Streams are not read element by element.
         RdbKind? kind = !RdbStream.IsStream(type, reader.Dialect) && reader.TryBegin(type, out var begun) ? begun : null;
         if (reader.Failure is not null)
         {
@@ -128,7 +124,8 @@ internal static class ValueCodec
         return entry;
     }
 
-    /// <summary>Reads type and body that fill <paramref name="bytes"/> exactly, as a payload without its footer; null as for <see cref="ReadBody"/>.</summary>
+    /// <summary>Reads a payload without its footer: a type and body that fill <paramref name="bytes"/> exactly. Returns
+    /// null as <see cref="ReadBody"/> does.</summary>
     public static Entry? Read(
         ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, long expireAtMs, bool needsRoom = false, PackingLimits? limits = null)
     {
@@ -195,7 +192,7 @@ internal static class ValueCodec
         }
     }
 
-    /// <summary>Highest first, as Redis does: its skip list then inserts every member at the head.</summary>
+    /// <summary>Writes in descending order, as Redis does, so its skip list always inserts at the head.</summary>
     private static void WriteSortedSet(RdbWriter writer, SortedSetValue set)
     {
         writer.Count((ulong)set.Count);

@@ -3,14 +3,12 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Copies and moves values between tables, whose locks the caller holds.</summary>
-/// <remarks>
-/// Within a table an effect names the two keys. Between tables the contents are logged, because a snapshot may have
-/// the source from a later LSN than the target.
-/// </remarks>
+/// <summary>Copies and moves values between tables. The caller holds their locks.</summary>
+/// <remarks>Within a table, the effect only names the two keys. Between tables the contents are logged, because a
+/// snapshot may hold the source at a later LSN than the target.</remarks>
 internal static class ValueTransfer
 {
-    /// <summary>The source key exists. The target gets its value and expiry, whatever it held.</summary>
+    /// <summary>Overwrites the target with the value and expiry of the source key, which must exist.</summary>
     public static void Copy(SlotTable from, ReadOnlySpan<byte> key, SlotTable to, ReadOnlySpan<byte> name, long nowMs)
     {
         SlabHeap.RequireRoom(from.BytesOf(key, nowMs));

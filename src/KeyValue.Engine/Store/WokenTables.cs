@@ -1,9 +1,7 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Tables in which a key that somebody waits for has changed. Thread-safe.</summary>
-/// <remarks>
-/// A command serves the waiters of its own tables. This finds those of expiry, eviction, flushes and replication.
-/// </remarks>
+/// <summary>The tables in which a key with blocked clients has changed. Thread-safe.</summary>
+/// <remarks>A command serves its own tables' waiters. This covers expiry, eviction, flushes and replication.</remarks>
 internal sealed class WokenTables
 {
     private readonly Lock _lock = new();

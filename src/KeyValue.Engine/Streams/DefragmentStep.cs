@@ -11,10 +11,10 @@ internal struct DefragmentStep(ulong cursor)
 
     public ulong Cursor { get; private set; } = cursor;
 
-    /// <summary>The child with which to go on at this depth.</summary>
+    /// <summary>The child at which to resume at this depth.</summary>
     public readonly int First(int depth) => depth < Levels ? (int)(Cursor >> Shift(depth)) & ((1 << Bits) - 1) : 0;
 
-    /// <summary>Goes to the start of a further child. False if the step should end there.</summary>
+    /// <summary>Moves the cursor to the start of a later child. False if the step should end there.</summary>
     public bool MoveTo(int depth, int child)
     {
         if (depth >= Levels)

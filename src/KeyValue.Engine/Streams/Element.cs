@@ -2,11 +2,9 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Streams;
 
-/// <summary>A field name or value as it is stored: a text, or the integer that it spells.</summary>
-/// <remarks>
-/// A varint of up to 65 bits comes first. If its lowest bit is set, the rest is the integer in zigzag form. Otherwise
-/// the rest is the length of the text that follows.
-/// </remarks>
+/// <summary>A stored field name or value: text, or the integer that the text represents.</summary>
+/// <remarks>It starts with a varint of up to 65 bits. If the lowest bit is set, the rest is the zigzag-encoded integer.
+/// Otherwise the rest is the length of the text that follows.</remarks>
 internal readonly ref struct Element
 {
     private Element(ReadOnlySpan<byte> text) => Text = text;
@@ -46,7 +44,7 @@ internal readonly ref struct Element
             : new Element((long)(rest >> 1) ^ -(long)(rest & 1));
     }
 
-    /// <summary>An integer is written into <paramref name="digits"/>.</summary>
+    /// <summary>The element as text. An integer is formatted into <paramref name="digits"/>.</summary>
     public ReadOnlySpan<byte> Spell(Span<byte> digits) =>
         IsInteger ? digits[..IntegerText.Format(Integer, digits)] : Text;
 }

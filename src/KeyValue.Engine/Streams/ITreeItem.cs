@@ -10,6 +10,6 @@ internal interface ITreeItem<out TKey>
 
     void Release();
 
-    /// <summary>Defragments what it owns. False if the step ended before all was visited.</summary>
+    /// <summary>Defragments the memory that the item owns. False if the step ended first.</summary>
     bool Defragment(ref DefragmentStep step, int depth);
 }

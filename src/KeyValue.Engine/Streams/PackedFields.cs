@@ -50,7 +50,7 @@ internal readonly ref struct PackedFields(ReadOnlySpan<byte> names, ReadOnlySpan
         return bytes;
     }
 
-    /// <summary>What the elements would take in a listpack.</summary>
+    /// <summary>The size of the elements in a listpack.</summary>
     public static long ListpackBytes(ReadOnlySpan<byte> elements, out int count)
     {
         var bytes = 0L;

@@ -5,7 +5,7 @@ namespace Trefoil.KeyValue.Streams;
 /// <summary>When an entry was last delivered, and how often.</summary>
 internal readonly record struct Delivery(StreamId Id, long DeliveredMs, long Deliveries);
 
-/// <summary>An entry that was delivered to a consumer and is not acknowledged. The consumer owns the name.</summary>
+/// <summary>An entry that was delivered but not acknowledged. The consumer owns the name's memory.</summary>
 internal readonly struct PendingEntry(Delivery delivery, StreamName owner) : ITreeItem<StreamId>
 {
     public Delivery Delivery => delivery;

@@ -7,7 +7,7 @@ internal static class Scratch
 {
     private const int KeptBytes = 64 << 10;
 
-    /// <summary>What was written, valid until the next write. The writer is emptied, or replaced if large.</summary>
+    /// <summary>The written bytes, valid until the next write. Clears the writer, or replaces it if large.</summary>
     public static ReadOnlySpan<byte> Take(ref ByteWriter writer)
     {
         var written = writer.Written;

@@ -14,7 +14,7 @@ internal struct SharedTree<TKey, TItem>
     where TKey : unmanaged, IComparable<TKey>
     where TItem : unmanaged, ITreeItem<TKey>
 {
-    /// <summary>Neighbours with no more items than this between them become one node.</summary>
+    /// <summary>Adjacent nodes merge when they have at most this many items in total.</summary>
     private const int MergedItems = 48;
 
     private Shared _root;
@@ -35,18 +35,18 @@ internal struct SharedTree<TKey, TItem>
         where TProbe : IComparable<TKey>, allows ref struct =>
         Locate(probe, out var leaf, out var index) ? leaf.Items<TItem>()[index] : null;
 
-    /// <summary>The items from this key on.</summary>
+    /// <summary>Enumerates the items, starting at this key.</summary>
     public readonly Cursor From(TKey key) =>
         Locate(key, out var leaf, out var index) ? new(_root, leaf, index, 1) : new(_root, leaf, index + 1, 1);
 
-    /// <summary>The items from the last one that is not above the key, in either direction.</summary>
+    /// <summary>Enumerates in either direction, starting at the last item at or below the key.</summary>
     public readonly Cursor FromFloor(TKey key, bool reverse)
     {
         Locate(key, out var leaf, out var index);
         return reverse ? new(_root, leaf, index, -1) : new(_root, leaf, Math.Max(index, 0), 1);
     }
 
-    /// <summary>The last item that is not above the probe, which exists, to be changed but for its key.</summary>
+    /// <summary>The last item at or below the probe, which must exist. The caller may change all but its key.</summary>
     public ref TItem Edit<TProbe>(scoped TProbe probe)
         where TProbe : IComparable<TKey>, allows ref struct
     {
@@ -61,7 +61,7 @@ internal struct SharedTree<TKey, TItem>
         return ref leaf.Items<TItem>()[TreeNode<TKey, TItem>.Floor(leaf, probe)];
     }
 
-    /// <summary>Takes the item over, unless there is one with its key.</summary>
+    /// <summary>Adds the item and takes ownership of it, unless its key already exists.</summary>
     public bool TryAdd(in TItem item, ref long bytes)
     {
         Shared right = default;
@@ -86,7 +86,7 @@ internal struct SharedTree<TKey, TItem>
         return true;
     }
 
-    /// <summary>Takes an item out. The caller then owns what it points to.</summary>
+    /// <summary>Removes an item. The caller then owns the memory it points to.</summary>
     public bool TryRemove<TProbe>(scoped TProbe probe, ref long bytes, out TItem item)
         where TProbe : IComparable<TKey>, allows ref struct
     {
@@ -207,7 +207,7 @@ internal struct SharedTree<TKey, TItem>
         return true;
     }
 
-    /// <summary>Empties a child into its left neighbour, if both exist and are small.</summary>
+    /// <summary>Merges a child into its left neighbour if both exist and are small.</summary>
     private static bool TryMerge(Span<Branch> branches, int index, ref long bytes)
     {
         if (index == 0 || index == branches.Length
@@ -253,7 +253,7 @@ internal struct SharedTree<TKey, TItem>
         return nodes;
     }
 
-    /// <summary>Finds the last item that is not above the probe (index -1 if none). True if it is equal.</summary>
+    /// <summary>Finds the last item at or below the probe (index -1 if none). True on an exact match.</summary>
     private readonly bool Locate<TProbe>(scoped TProbe probe, out Shared leaf, out int index)
         where TProbe : IComparable<TKey>, allows ref struct
     {
@@ -278,7 +278,7 @@ internal struct SharedTree<TKey, TItem>
 
         public bool MoveNext() => _leaf.Exists && ((uint)(_index += step) < (uint)_leaf.Count || MoveToNextLeaf());
 
-        /// <summary>Leaves have no links, since a link would make a change copy all of them.</summary>
+        /// <summary>Leaves are not linked, because copy-on-write would then copy them all on every change.</summary>
         private bool MoveToNextLeaf()
         {
             var key = _leaf.Items<TItem>()[0].Key;

@@ -3,7 +3,7 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Streams;
 
-/// <summary>The parts of the arguments of stream effects. Every number is a varint.</summary>
+/// <summary>Encodes the arguments of stream effects. Every number is a varint.</summary>
 internal static class StreamArguments
 {
     public static void Id(this ByteWriter writer, StreamId id)
@@ -14,7 +14,7 @@ internal static class StreamArguments
 
     public static StreamId Id(this ref ByteReader reader) => new(reader.Varint(), reader.Varint());
 
-    /// <summary>In zigzag form.</summary>
+    /// <summary>Writes a zigzag-encoded number.</summary>
     public static void Signed(this ByteWriter writer, long value) =>
         writer.Varint((ulong)((value << 1) ^ (value >> 63)));
 
@@ -24,7 +24,7 @@ internal static class StreamArguments
         return (long)(zigzag >> 1) ^ -(long)(zigzag & 1);
     }
 
-    /// <summary>An ID of a list, relative to the one before it (0-0 for the first).</summary>
+    /// <summary>Writes an ID of a list as a delta from the previous one (0-0 for the first).</summary>
     public static void NextId(this ByteWriter writer, StreamId id, ref StreamId previous)
     {
         writer.Signed((long)(id.Ms - previous.Ms));
@@ -35,7 +35,7 @@ internal static class StreamArguments
     public static StreamId NextId(this ref ByteReader reader, StreamId previous) =>
         new(previous.Ms + (ulong)reader.Signed(), reader.Varint());
 
-    /// <summary>A delivery of a list, relative to the one before it (all zero for the first).</summary>
+    /// <summary>Writes a delivery of a list as a delta from the previous one (all zero for the first).</summary>
     public static void NextDelivery(this ByteWriter writer, Delivery delivery, ref Delivery previous)
     {
         var id = previous.Id;

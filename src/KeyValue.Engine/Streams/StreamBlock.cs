@@ -21,7 +21,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
 {
     private const int MaxListpackBytes = 1 << 30;
 
-    /// <summary>A block that follows a full one starts with that one's size, up to this.</summary>
+    /// <summary>The cap on a new block's initial capacity, which is the size of the full block before it.</summary>
     private const int MaxReserve = 4096;
 
     private Shared _data;
@@ -40,7 +40,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
     /// <summary>The offset of the first entry.</summary>
     public readonly int Start => Head.Start;
 
-    /// <summary>The offset behind the last entry.</summary>
+    /// <summary>The offset just past the last entry.</summary>
     public readonly int End => _data.Count;
 
     private static int HeaderBytes => Unsafe.SizeOf<Header>();
@@ -75,7 +75,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
             && (limits.MaxEntries == 0 || head.Appended < limits.MaxEntries);
     }
 
-    /// <summary>Whether its size, and its node's, would still fit an <c>int</c>. No setting lifts this limit.</summary>
+    /// <summary>Whether the block and its RDB node would still fit an <c>int</c>, whatever the settings.</summary>
     public readonly bool CanHold(ReadOnlySpan<byte> packed) =>
         Head.ListpackBytes + (2L * packed.Length) < MaxListpackBytes;
 
@@ -102,7 +102,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
         (head.LastAppended, head.Count, head.Appended) = (id, head.Count + 1, head.Appended + 1);
     }
 
-    /// <summary>Reads the entry at an offset, and moves the offset behind it.</summary>
+    /// <summary>Reads the entry at an offset and advances the offset past it.</summary>
     public readonly StreamEntry Read(scoped ref int offset)
     {
         var reader = new ByteReader(_data.Items<byte>()[offset..]);
@@ -116,7 +116,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
             (head & 1) == 0 ? new PackedFields(Names, reader.Rest) : PackedFields.Of(reader.Rest));
     }
 
-    /// <summary>The offset of the entry that ends at this one.</summary>
+    /// <summary>The offset of the entry that ends at the given offset.</summary>
     public readonly int Before(int offset)
     {
         var bytes = _data.Items<byte>();
@@ -131,7 +131,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
         }
     }
 
-    /// <summary>The offset of the first entry from an ID on, or <see cref="End"/>; and how many precede it.</summary>
+    /// <summary>The offset of the first entry at or above an ID, or <see cref="End"/>, and the count before.</summary>
     public readonly int Seek(StreamId id, out int skipped)
     {
         if (id > LastAppended)
@@ -147,7 +147,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
         return id > Key && sought - first > last - sought ? SeekBack(id, out skipped) : SeekOn(id, out skipped);
     }
 
-    /// <summary>Removes fewer entries than it has from its start.</summary>
+    /// <summary>Removes the first entries. At least one entry must remain.</summary>
     public void RemoveFirst(int count)
     {
         Own();
@@ -158,7 +158,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
         }
     }
 
-    /// <summary>Removes an entry that it has, and that is not its only one.</summary>
+    /// <summary>Removes an existing entry, which must not be the only one.</summary>
     public void Remove(StreamId id)
     {
         Own();
@@ -175,7 +175,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
         }
     }
 
-    /// <summary>Gives spare capacity back.</summary>
+    /// <summary>Frees spare capacity.</summary>
     public void Shrink()
     {
         if (_data.Room<byte>().Length - End > End / 16)
@@ -251,7 +251,7 @@ internal struct StreamBlock : ITreeItem<StreamId>
     {
         if (End + (long)bytes > _data.Room<byte>().Length)
         {
-            // Trimmed bytes are dropped here, so a capped stream in a single block does not grow for ever.
+            // Trimmed bytes are dropped here, so a capped stream in a single block does not grow forever.
             Own();
             var start = HeaderBytes + Head.NamesLength;
             _data.Items<byte>()[Start..].CopyTo(_data.Items<byte>()[start..]);

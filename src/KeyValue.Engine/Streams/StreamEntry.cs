@@ -6,7 +6,7 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Streams;
 
-/// <summary>An entry where it lies: valid until the stream changes.</summary>
+/// <summary>A view of a stored entry, valid until the stream changes.</summary>
 internal readonly ref struct StreamEntry(StreamId id, PackedFields fields)
 {
     public StreamId Id { get; } = id;

@@ -2,7 +2,7 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Streams;
 
-/// <summary>A consumer group. A copy of it is valid until the stream changes, and only for reading.</summary>
+/// <summary>A consumer group. A copy is read-only, and valid until the stream changes.</summary>
 internal struct StreamGroup : ITreeItem<StreamName>
 {
     /// <summary>The <see cref="EntriesRead"/> of a group whose position cannot be counted.</summary>
@@ -23,7 +23,7 @@ internal struct StreamGroup : ITreeItem<StreamName>
 
     public long EntriesRead { get; set; }
 
-    /// <summary>Bytes allocated for all that it owns.</summary>
+    /// <summary>Bytes allocated for everything the group owns.</summary>
     public readonly long Bytes => _bytes;
 
     public readonly int PendingCount => _pending.Count;
@@ -48,7 +48,7 @@ internal struct StreamGroup : ITreeItem<StreamName>
     public readonly ConsumerCursor Pending(StreamConsumer consumer, StreamId from) =>
         new(_pending, consumer.PendingIds.From(from));
 
-    /// <summary>The consumer, created if need be. It is valid until a consumer is added or removed.</summary>
+    /// <summary>Gets or creates a consumer. The reference is valid until a consumer is added or removed.</summary>
     public ref StreamConsumer EditConsumer(scoped ReadOnlySpan<byte> name)
     {
         if (Consumer(name) is null)
@@ -73,7 +73,7 @@ internal struct StreamGroup : ITreeItem<StreamName>
         consumer.Release();
     }
 
-    /// <summary>Makes an entry pending for a consumer from <see cref="EditConsumer"/>, whoever had it.</summary>
+    /// <summary>Makes an entry pending for a consumer from <see cref="EditConsumer"/>, replacing any owner.</summary>
     public void Assign(ref StreamConsumer consumer, Delivery delivery)
     {
         var entry = new PendingEntry(delivery, consumer.Key);

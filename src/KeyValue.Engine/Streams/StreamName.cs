@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Streams;
 
-/// <summary>The name of a group or consumer, which owns it.</summary>
+/// <summary>The name of a group or consumer. The group or consumer owns its memory.</summary>
 internal readonly struct StreamName(Shared data) : IComparable<StreamName>
 {
     public Shared Data => data;

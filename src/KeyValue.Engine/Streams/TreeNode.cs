@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Streams;
 
-/// <summary>What leaves and inner nodes of a <see cref="SharedTree{TKey, TItem}"/> do alike.</summary>
+/// <summary>Operations shared by the leaves and inner nodes of a <see cref="SharedTree{TKey, TItem}"/>.</summary>
 /// <remarks>Methods that take <c>bytes</c> add to it what they allocate, and subtract what they free.</remarks>
 internal static class TreeNode<TKey, T>
     where T : unmanaged, ITreeItem<TKey>
@@ -30,7 +30,7 @@ internal static class TreeNode<TKey, T>
         return low - 1;
     }
 
-    /// <summary>Makes the caller the node's sole owner, by copying it if need be.</summary>
+    /// <summary>Makes the caller the node's sole owner, copying the node if it is shared.</summary>
     public static Span<T> Own(ref Shared node)
     {
         if (node.HasOtherOwners)
@@ -95,7 +95,7 @@ internal static class TreeNode<TKey, T>
         return right;
     }
 
-    /// <summary>Takes an item out of an owned node, without releasing it. An empty node is freed.</summary>
+    /// <summary>Removes an item from an owned node without releasing the item. Frees the node if empty.</summary>
     public static void Remove(ref Shared node, int index, ref long bytes)
     {
         var items = node.Items<T>();

@@ -2,11 +2,10 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>The fields of one hash that have an expiry, the earliest first.</summary>
-/// <remarks>
-/// It points to the entries of the hash's index, which carry the times. The tree counts, so the number of expired
-/// fields is known without visiting them. A mutable struct, embedded in its owner.
-/// </remarks>
+/// <summary>The fields of one hash that have an expiry, earliest first. A mutable struct, embedded in its
+/// owner.</summary>
+/// <remarks>It points to the entries of the hash's index, which store the times. The tree keeps subtree counts, so
+/// expired fields can be counted without visiting them.</remarks>
 internal struct FieldExpiries()
 {
     private ScoreTree _order = new();
@@ -27,7 +26,7 @@ internal struct FieldExpiries()
 
     public void Remove(Entry field)
     {
-        // Expiry takes the first, and searching among equal times would read many fields.
+        // Expiry always removes the first field, and a search among equal times would read many fields.
         _order.RemoveAt(At(0).Is(field) ? 0 : RankOf(field));
         Count--;
     }

@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>Frees what has left the store: not before the running command ends, and in the background if large.</summary>
+/// <summary>Frees data removed from the store: after the current command, and in the background if large.</summary>
 internal static class Garbage
 {
     /// <summary>A value of more bytes than this may have too many parts to free while a client waits.</summary>
@@ -22,7 +22,7 @@ internal static class Garbage
     [ThreadStatic]
     private static List<Entry>? _retired;
 
-    /// <summary>Values and slots that wait for the background thread.</summary>
+    /// <summary>The number of values and slots queued for the background thread.</summary>
     public static int PendingCount => Volatile.Read(ref _pendingCount);
 
     /// <summary>Until the scope ends, handles to what this thread retires stay valid. Scopes nest.</summary>
@@ -32,7 +32,7 @@ internal static class Garbage
         return default;
     }
 
-    /// <summary>Takes over an entry that is in no index.</summary>
+    /// <summary>Takes ownership of an entry that is not in any index.</summary>
     public static void Retire(Entry entry)
     {
         if (_depth == 0)
@@ -54,7 +54,7 @@ internal static class Garbage
         return value;
     }
 
-    /// <summary>Takes over a slot's index with its entries. No handle to them may be in use.</summary>
+    /// <summary>Takes ownership of a slot's index and its entries. No handle to them may be in use.</summary>
     public static void Retire(HashIndex index)
     {
         if (index.Count > 0)
@@ -63,7 +63,7 @@ internal static class Garbage
         }
     }
 
-    /// <summary>Frees a part of a value that takes so many bytes, and to which no handle is in use.</summary>
+    /// <summary>Frees a part of a value, of the given size. No handle to it may be in use.</summary>
     public static void Free(long bytes, Action free)
     {
         if (bytes <= InlineBytes)
@@ -104,7 +104,7 @@ internal static class Garbage
         index.Free();
     });
 
-    /// <summary>One thread at a time does the work. It is not the pool's, which a large flush would hold up.</summary>
+    /// <summary>Runs work on one thread at a time, outside the pool, which a large flush would stall.</summary>
     private static void Post(Action work)
     {
         if (HeapChecks.FreesAtOnce)
@@ -120,7 +120,6 @@ internal static class Garbage
         }
     }
 
-    /// <summary>See <see cref="Defer"/>.</summary>
     internal readonly ref struct Scope
     {
         [SuppressMessage("Performance", "CA1822", Justification = "For using.")]

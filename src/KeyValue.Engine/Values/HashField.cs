@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A field with its value, as copies.</summary>
+/// <summary>A copy of a field and its value.</summary>
 internal readonly record struct HashField(byte[] Field, byte[] Value, long ExpireAtMs = Entry.NoExpiry)
 {
     public static HashField Of(Entry entry) => new(entry.Key.ToArray(), entry.Value.ToArray(), entry.ExpireAtMs);

@@ -8,12 +8,10 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>Finds entries by key: extendible hashing (Fagin et al. 1979) over <see cref="BucketPage"/>s.</summary>
-/// <remarks>
-/// The first bits of a hash choose the page, and the next 16 are the tag. A page grows by about a quarter at a time,
-/// and splits once it is 16 KiB, so no step rehashes the whole index. Sparse pages merge again. Entries can be walked
-/// in hash order, which gives SCAN its guarantee: a cursor means "every lower hash was returned", at any size.
-/// This is a mutable struct, embedded in its owner. A copy takes over its memory.
-/// </remarks>
+/// <remarks>The first bits of a hash select the page, and the next 16 are the tag. A page grows by about a quarter at a
+/// time and splits at 16 KiB, so no step rehashes the whole index. Sparse pages merge again. Iteration in hash order
+/// gives SCAN its guarantee: at any index size, a cursor means "every lower hash was returned". This is a mutable
+/// struct, embedded in its owner. A copy takes ownership of its memory.</remarks>
 internal struct HashIndex
 {
     /// <summary>The cursor after the last entry.</summary>
@@ -24,7 +22,7 @@ internal struct HashIndex
 
     private const int SplitBuckets = 256;
 
-    /// <summary>Two halves merge at this many entries: a quarter of what splits a page.</summary>
+    /// <summary>Two halves merge at this many entries, a quarter of the split threshold.</summary>
     private const int MergeCount = SplitBuckets * (BucketPage.BucketWords - 1) / 4;
     private const int DepthLimit = 32 - BucketPage.TagBits;
 
@@ -57,7 +55,7 @@ internal struct HashIndex
 
     public readonly Location Find(ReadOnlySpan<byte> key) => Find(KeyHash.Of(key), key);
 
-    /// <summary>An entry whose key has this hash and that expires no later than this.</summary>
+    /// <summary>Finds an entry with this key hash that expires no later than the given time.</summary>
     public readonly Location FindByHash(uint hash, long expiresByMs = Entry.NoExpiry)
     {
         foreach (var word in Candidates(hash))
@@ -92,7 +90,7 @@ internal struct HashIndex
         Count++;
     }
 
-    /// <summary>Takes an entry out without freeing it.</summary>
+    /// <summary>Removes an entry without freeing it.</summary>
     public void Remove(Location location)
     {
         ref var page = ref FirstCopyOf(location.Hash);
@@ -112,11 +110,9 @@ internal struct HashIndex
         }
     }
 
-    /// <summary>
-    /// Appends the entries from hash <paramref name="from"/> on, until <paramref name="found"/> has
-    /// <paramref name="count"/>. It takes a few more if a cursor cannot point between them. Returns the hash to go on
-    /// from, or <see cref="End"/>.
-    /// </summary>
+    /// <summary>Appends entries, starting at hash <paramref name="from"/>, until <paramref name="found"/> has
+    /// <paramref name="count"/>, or a few more if no cursor can separate them. Returns the next cursor, or
+    /// <see cref="End"/>.</summary>
     public readonly ulong Collect(ulong from, int count, List<Entry> found)
     {
         Span<BucketPage.Word> words = stackalloc BucketPage.Word[4 * BucketPage.BucketWords];
@@ -147,10 +143,10 @@ internal struct HashIndex
         return End;
     }
 
-    /// <summary>All entries, in no useful order.</summary>
+    /// <summary>Enumerates all entries in unspecified order.</summary>
     public readonly Enumerator GetEnumerator() => new(this);
 
-    /// <summary>An entry at random, nearly uniform. The index is not empty.</summary>
+    /// <summary>A nearly uniform random entry. The index must not be empty.</summary>
     public readonly Entry Random(Prng random)
     {
         while (true)
@@ -163,7 +159,7 @@ internal struct HashIndex
         }
     }
 
-    /// <summary>Needs the lock only if <paramref name="isLocked"/>; without it, only a flat index is helped.</summary>
+    /// <summary>Needs the lock only if <paramref name="isLocked"/>. Without it, only a flat index benefits.</summary>
     public readonly void Prefetch(uint hash, bool entry, bool isLocked)
     {
         var page = isLocked ? PageAt(hash) : new Page { Buckets = _root.Buckets };
@@ -218,10 +214,10 @@ internal struct HashIndex
         this = default;
     }
 
-    /// <summary>Buckets for so many entries at a load of about 0.7.</summary>
+    /// <summary>The number of buckets for this many entries at a load factor of about 0.7.</summary>
     private static int BucketsFor(int count) => (count * 2 / 11) + 1;
 
-    /// <summary>Lists the words of one home from a tag on. The order, by tag, never depends on addresses.</summary>
+    /// <summary>Lists a home bucket's words, starting at a tag. They are ordered by tag, never by address.</summary>
     private static int Gather(BucketPage page, int home, uint lowest, ref Span<BucketPage.Word> words)
     {
         var length = 0;
@@ -337,7 +333,7 @@ internal struct HashIndex
         _depth++;
     }
 
-    /// <summary>Undoes <see cref="Split"/> if both halves are sparse. Tags only lose a bit, so no key is read.</summary>
+    /// <summary>Undoes <see cref="Split"/> if both halves are sparse. Reads no keys: tags just lose a bit.</summary>
     private bool TryMerge(uint hash)
     {
         if (PageOf(hash) is not { Count: <= MergeCount, Depth: var depth })
@@ -400,7 +396,7 @@ internal struct HashIndex
         Bytes += _directory.Bytes;
     }
 
-    /// <summary>Where an entry is; valid until the next insertion or removal.</summary>
+    /// <summary>The location of an entry, valid until the next insertion or removal.</summary>
     internal readonly record struct Location(BucketPage.Word Word, uint Hash)
     {
         public bool Found => Word.Exists;
@@ -413,11 +409,9 @@ internal struct HashIndex
         }
     }
 
-    /// <summary>Walks the entries; valid until the next insertion or removal.</summary>
-    /// <remarks>
-    /// Each round takes one far-off part of every page. In hash order, entries copied to another index would pile up
-    /// in a few of its buckets.
-    /// </remarks>
+    /// <summary>Enumerates the entries. Valid until the next insertion or removal.</summary>
+    /// <remarks>Each round visits one distant part of every page. In hash order, entries copied to another index would
+    /// pile up in a few of its buckets.</remarks>
     internal struct Enumerator(HashIndex index)
     {
         private readonly int _rounds =

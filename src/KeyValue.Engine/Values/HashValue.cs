@@ -5,13 +5,11 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A hash: small ones packed in one array in insertion order, larger ones indexed.</summary>
-/// <remarks>
-/// As in Valkey, a hash within the <see cref="PackingLimits"/> keeps the order in
-/// which its fields came, which users have come to rely on; a hash that outgrew the packed form never returns to it.
-/// A field with an expiry needs the indexed form. Only members that take the time hide expired fields.
-/// Not thread-safe: the slot's lock covers it. Mutated only by the slot's table, which keeps the accounts.
-/// </remarks>
+/// <summary>A hash: packed in one array in insertion order while small, indexed when larger.</summary>
+/// <remarks>As in Valkey, a hash within the <see cref="PackingLimits"/> keeps insertion order, which users rely on. An
+/// indexed hash never becomes packed again. A field with an expiry needs the indexed form. Only members with a time
+/// parameter hide expired fields. Not thread-safe: guarded by the slot's lock. Only the slot's table may mutate it,
+/// because the table does the accounting.</remarks>
 internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
 {
     /// <summary>Number of fields, expired ones included.</summary>
@@ -20,16 +18,15 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
     public long Bytes => entry.Bytes + (IsPacked ? State.Packed.Bytes : State.Indexed.Bytes + Members.Bytes)
         + (HasExpiries ? State.Expiries.Bytes + Expiries.Bytes : 0);
 
-    /// <summary>Whether any field has an expiry.</summary>
     public bool HasExpiries => !IsPacked && State.Expiries.Exists;
 
     /// <summary>The earliest expiry of a field, or <see cref="Entry.NoExpiry"/>.</summary>
     public long NextExpiryMs => HasExpiries ? Expiries.At(0).ExpireAtMs : Entry.NoExpiry;
 
-    /// <summary>The field that expires then; only if <see cref="HasExpiries"/>.</summary>
+    /// <summary>The field that expires first; only if <see cref="HasExpiries"/>.</summary>
     public ReadOnlySpan<byte> NextToExpire => Expiries.At(0).Key;
 
-    /// <summary>True while the packed form holds (OBJECT ENCODING says listpack).</summary>
+    /// <summary>True in the packed form, which OBJECT ENCODING reports as listpack.</summary>
     public bool IsPacked => !State.Indexed.Exists;
 
     /// <summary>The fields of a hash that is not packed.</summary>
@@ -74,7 +71,7 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
     public bool TryGet(ReadOnlySpan<byte> field, long nowMs, out ReadOnlySpan<byte> value) =>
         TryGet(field, nowMs, out value, out _);
 
-    /// <summary>The same, with its expiry. For a field that is absent or has expired, that is none.</summary>
+    /// <summary>Also gets the expiry, which is <c>NoExpiry</c> for a missing or expired field.</summary>
     public bool TryGet(ReadOnlySpan<byte> field, long nowMs, out ReadOnlySpan<byte> value, out long expireAtMs)
     {
         expireAtMs = Entry.NoExpiry;
@@ -94,15 +91,13 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
         return false;
     }
 
-    /// <summary>
-    /// The expiry of a field, even one that has passed; <see cref="Entry.NoExpiry"/> if there is none.
-    /// </summary>
+    /// <summary>A field's expiry, even if it has passed; <see cref="Entry.NoExpiry"/> if it has none.</summary>
     public long ExpiryOf(ReadOnlySpan<byte> field) =>
         HasExpiries && Members.Index.Find(field) is { Found: true } found
             ? found.Entry.ExpireAtMs
             : Entry.NoExpiry;
 
-    /// <summary>Sets a field and its expiry; true if it is new. The value may not lie in this hash.</summary>
+    /// <summary>Sets a field and its expiry; true if it is new. The value must not point into this hash.</summary>
     public bool Set(
         ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAtMs = Entry.NoExpiry, PackingLimits? limits = null)
     {
@@ -125,7 +120,7 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
         return !found.Found;
     }
 
-    /// <summary>Gives a field another expiry, or none. Nothing happens if there is no such field.</summary>
+    /// <summary>Sets or clears a field's expiry. Does nothing if the field does not exist.</summary>
     public void SetExpiry(ReadOnlySpan<byte> field, long expireAtMs)
     {
         if (IsPacked)
@@ -156,10 +151,10 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
         return Members.Remove(found);
     }
 
-    /// <summary>All fields with their values: in insertion order while packed, else in no order that means anything.</summary>
+    /// <summary>Enumerates the fields: in insertion order while packed, otherwise in unspecified order.</summary>
     public FieldEnumerator GetEnumerator() => new(this);
 
-    /// <summary>A field at random that has not expired; there is one.</summary>
+    /// <summary>A random unexpired field. At least one must exist.</summary>
     public HashField Random(Prng random, long nowMs)
     {
         if (IsPacked)
@@ -183,10 +178,8 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
         }
     }
 
-    /// <summary>
-    /// Fields from <paramref name="cursor"/> on, at least <paramref name="count"/> if there are so many; a packed hash is returned whole, as
-    /// Redis does. Returns the next cursor, 0 at the end. Every field present from the first call to the last is returned.
-    /// </summary>
+    /// <summary>Adds at least <paramref name="count"/> fields if available, or all of a packed hash, as in Redis.
+    /// Returns the next cursor, 0 at the end. A full scan returns every field that is present throughout.</summary>
     public ulong Scan(ulong cursor, int count, List<HashField> found)
     {
         if (!IsPacked)
@@ -256,7 +249,7 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
         }
     }
 
-    /// <summary>Takes a field out of the order of expiries; false if it was not there.</summary>
+    /// <summary>Removes a field from the expiry order; false if it was not there.</summary>
     private bool Unlist(HashIndex.Location found)
     {
         var isListed = found.Found && found.Entry.ExpireAtMs != Entry.NoExpiry;
@@ -287,7 +280,7 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
         packed.Free();
     }
 
-    /// <summary>Walks the fields; valid until the next mutation.</summary>
+    /// <summary>Enumerates the fields. Valid until the next mutation.</summary>
     public ref struct FieldEnumerator(HashValue hash)
     {
         private readonly bool _isPacked = hash.IsPacked;
@@ -295,12 +288,10 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
         private HashIndex.Enumerator _entries = hash.IsPacked ? default : hash.Members.Index.GetEnumerator();
         private PackedPairs.Pair _pair;
 
-        /// <summary>The field under the enumerator.</summary>
         public readonly HashFieldView Current => _isPacked
             ? new HashFieldView { Field = _packed.FieldOf(_pair), Value = _packed.ValueOf(_pair) }
             : HashFieldView.Of(_entries.Current);
 
-        /// <summary>Steps to the next field; false at the end.</summary>
         public bool MoveNext()
         {
             if (!_isPacked)
@@ -313,7 +304,7 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
         }
     }
 
-    /// <summary>An indexed hash has no use for <see cref="Packed"/>, so its expiries take that room.</summary>
+    /// <summary>An indexed hash does not use <see cref="Packed"/>, so its expiries overlay that space.</summary>
     [StructLayout(LayoutKind.Explicit, Pack = 4)]
     private struct Header
     {

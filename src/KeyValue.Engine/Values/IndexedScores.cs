@@ -3,13 +3,14 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>The large form of a sorted set: an index by member, an order by score. Both hold the same entries: member, 8 bytes of score.</summary>
+/// <summary>The large form of a sorted set: an index by member and a tree by score, which share their entries (the
+/// member and 8 bytes of score).</summary>
 internal struct IndexedScores()
 {
-    /// <summary>For reading.</summary>
+    /// <summary>Callers must not modify it.</summary>
     public MemberIndex Members;
 
-    /// <summary>For reading.</summary>
+    /// <summary>Callers must not modify it.</summary>
     public ScoreTree Order = new();
 
     public readonly int Count => Members.Count;
@@ -58,7 +59,6 @@ internal struct IndexedScores()
         return Members.Remove(found);
     }
 
-    /// <summary>Removes <paramref name="count"/> members from a rank on.</summary>
     public void RemoveRange(int rank, int count)
     {
         for (; count > 0; count--)
@@ -73,7 +73,7 @@ internal struct IndexedScores()
     public readonly ulong Scan(ulong cursor, int count, List<ScoredMember> found) =>
         Members.Scan(cursor, count, found, static entry => new ScoredMember(entry.Key.ToArray(), ScoreOf(entry)));
 
-    /// <summary>Moves entries, index pages and the arrays of leaves. The few inner nodes stay.</summary>
+    /// <summary>Moves entries, index pages and leaf arrays. The few inner nodes are not moved.</summary>
     public ulong Defragment(ulong cursor)
     {
         var scores = this;

@@ -3,17 +3,15 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>Sorted integers in one array, two, four or eight bytes each as the widest needs: Redis' intset.</summary>
-/// <remarks>A mutable struct, embedded in its owner: never copy it. An integer once widened stays so.</remarks>
+/// <summary>Redis' intset: sorted integers in one array, all 2, 4 or 8 bytes wide as the largest requires.</summary>
+/// <remarks>A mutable struct, embedded in its owner: never copy it. The width never shrinks.</remarks>
 internal struct IntegerSet
 {
     private NativeArray<byte> _bytes;
     private int _width;
 
-    /// <summary>Number of integers.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Bytes allocated.</summary>
     public readonly long Bytes => _bytes.Bytes;
 
     public readonly IntegerSet Copy() => this with { _bytes = _bytes.Copy() };

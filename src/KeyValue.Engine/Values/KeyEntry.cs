@@ -3,10 +3,10 @@ using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>What a lookup found: a view of the entry, valid under the slot's lock until the table's next mutation.</summary>
+/// <summary>A lookup result: a view of the entry, valid under the slot's lock until the table next changes.</summary>
 internal readonly struct KeyEntry(Entry item)
 {
-    /// <summary>The allocation; only if it exists.</summary>
+    /// <summary>The allocation; only if the key exists.</summary>
     public Entry Entry => item;
 
     public bool Exists => item.Exists;
@@ -18,7 +18,7 @@ internal readonly struct KeyEntry(Entry item)
     /// <summary>Unix milliseconds; <see cref="Entry.NoExpiry"/> if it has none or the key does not exist.</summary>
     public long ExpireAtMs => item.Exists ? item.ExpireAtMs : Entry.NoExpiry;
 
-    /// <summary>What stands beside the key about its use (<see cref="AccessClock"/>); only if it exists.</summary>
+    /// <summary>The key's access metadata (<see cref="AccessClock"/>); only if the key exists.</summary>
     public uint Clock => item.Clock;
 
     public bool IsString => Type == EntryType.String;
@@ -51,7 +51,7 @@ internal readonly struct KeyEntry(Entry item)
     /// <summary>The string as an integer; only if <see cref="IsInteger"/>.</summary>
     public long Integer => item.Integer;
 
-    /// <summary>The string's bytes; only for a string. An integer is written into <paramref name="digits"/> (20 bytes).</summary>
+    /// <summary>Only for a string. An integer is formatted into <paramref name="digits"/> (20 bytes).</summary>
     public ReadOnlySpan<byte> Text(Span<byte> digits) =>
         IsInteger ? digits[..IntegerText.Format(Integer, digits)] : item.Value;
 

@@ -15,7 +15,7 @@ internal interface IKeyedValue<TSelf>
     long Bytes { get; }
 }
 
-/// <summary>What can be done to a key's entry and its contents, whatever its type.</summary>
+/// <summary>Operations on a key's entry and its contents, for any value type.</summary>
 internal static class KeyedValue
 {
     public static long BytesOf(Entry entry) => entry.Type switch
@@ -50,7 +50,7 @@ internal static class KeyedValue
         entry.Free();
     }
 
-    /// <summary>Defragments a few of the contents from a cursor on. Returns the next cursor, 0 at the end.</summary>
+    /// <summary>Defragments a few elements, starting at a cursor. Returns the next cursor, 0 at the end.</summary>
     public static ulong Defragment(Entry entry, ulong cursor) => entry.Type switch
     {
         EntryType.Hash => new HashValue(entry).Defragment(cursor),

@@ -2,19 +2,18 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>The chunks of a long list in a ring: adding and removing at either end moves nothing.</summary>
+/// <summary>A ring buffer of a long list's chunks. Adding or removing at either end moves no chunks.</summary>
 internal struct ListChunks
 {
     private NativeArray<PackedStrings> _ring;
     private int _first;
 
-    /// <summary>Number of chunks.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Elements in all chunks; kept by the list.</summary>
+    /// <summary>The number of elements in all chunks, maintained by the list.</summary>
     public int Elements { get; set; }
 
-    /// <summary>Bytes of the chunks; kept by the list.</summary>
+    /// <summary>The size of the chunks, maintained by the list.</summary>
     public long ChunkBytes { get; set; }
 
     /// <summary>Bytes of the ring and the chunks.</summary>
@@ -28,7 +27,7 @@ internal struct ListChunks
 
     public void Defragment() => _ring.Defragment();
 
-    /// <summary>Puts a chunk at a position (0..<see cref="Count"/>): the shorter side moves.</summary>
+    /// <summary>Inserts a chunk at a position (0..<see cref="Count"/>) by shifting the shorter side.</summary>
     public void Insert(int position, PackedStrings chunk)
     {
         if (Count == _ring.Length)
@@ -56,7 +55,6 @@ internal struct ListChunks
         this[position] = chunk;
     }
 
-    /// <summary>Takes the chunk at a position out.</summary>
     public void RemoveAt(int position)
     {
         if (position < Count / 2)

@@ -3,14 +3,12 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A list: packed strings while they fit one chunk, beyond that a ring of chunks.</summary>
-/// <remarks>
-/// Like Valkey's listpack and quicklist. <see cref="PackingLimits"/> bounds a chunk, and a longer element has its own.
-/// Both ends are reached at once, a position by counting chunks from the nearer end. Not thread-safe: the slot's lock covers it.
-/// </remarks>
+/// <summary>A list: packed strings while they fit one chunk, otherwise a ring of chunks.</summary>
+/// <remarks>Like Valkey's listpack and quicklist. <see cref="PackingLimits"/> bounds a chunk, and a longer element gets
+/// its own. Both ends are reached in constant time, and an index by counting chunks from the nearer end. Not
+/// thread-safe: guarded by the slot's lock.</remarks>
 internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
 {
-    /// <summary>Number of elements.</summary>
     public int Count => IsChunked ? Chunks.Elements : State.Packed.Count;
 
     public long Bytes => entry.Bytes + (IsChunked ? State.Chunks.Bytes + Chunks.Bytes : State.Packed.Bytes);
@@ -61,7 +59,7 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
         }
     }
 
-    /// <summary>Puts an element before the one at <paramref name="index"/> (0..<see cref="Count"/>); it may not lie in this list.</summary>
+    /// <summary>Inserts at an index (0..<see cref="Count"/>). The element must not point into this list.</summary>
     public void Insert(int index, ReadOnlySpan<byte> element, PackingLimits? limits = null)
     {
         limits ??= PackingLimits.Default;
@@ -87,7 +85,7 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
             return;
         }
 
-        // Full: make room before, behind, or in the middle of it.
+        // The chunk is full: make room before it, after it or in its middle.
         if (position == 0 && chunk > 0 && Fits(chunk - 1, element, limits))
         {
             InsertIn(chunk - 1, Strings(chunk - 1).Count, element);
@@ -114,7 +112,6 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
         InsertIn(chunk, position, element);
     }
 
-    /// <summary>Puts another element in the place of the one at <paramref name="index"/>.</summary>
     public void Replace(int index, ReadOnlySpan<byte> element, PackingLimits? limits = null)
     {
         limits ??= PackingLimits.Default;
@@ -139,7 +136,7 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
         Insert(index, element, limits);
     }
 
-    /// <summary>Gives up the ring once one half-full chunk is left. The gap keeps a list at the limit from changing back and forth.</summary>
+    /// <summary>Drops the ring when one half-full chunk is left. The margin avoids flapping at the limit.</summary>
     public void Shrink(PackingLimits limits)
     {
         if (IsChunked && Chunks.Count == 1 && Chunks[0].End <= limits.ChunkBytes / 2 && Count <= limits.ChunkElements / 2)
@@ -151,8 +148,8 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
         }
     }
 
-    /// <summary>Takes out <paramref name="count"/> elements from <paramref name="index"/> on.</summary>
-    /// <remarks>They are appended to <paramref name="into"/>, if given. Whole chunks move without a copy.</remarks>
+    /// <summary>Removes a range and appends it to <paramref name="into"/>, if any. Whole chunks move without a
+    /// copy.</summary>
     public void RemoveRange(int index, int count, ListValue? into = null)
     {
         if (count == 0)
@@ -184,10 +181,9 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
         }
     }
 
-    /// <summary>Walks all elements from the head.</summary>
     public Enumerator GetEnumerator() => new(this, 0, forward: true);
 
-    /// <summary>Walks from the element at <paramref name="index"/> towards the tail, or towards the head.</summary>
+    /// <summary>Enumerates from <paramref name="index"/> towards the tail or the head.</summary>
     public Enumerator From(int index, bool forward) => new(this, index, forward);
 
     /// <inheritdoc cref="KeyedValue.Defragment"/>
@@ -357,7 +353,7 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
         position = index - first;
     }
 
-    /// <summary>Walks elements; valid until the next mutation.</summary>
+    /// <summary>Enumerates elements. Valid until the next mutation.</summary>
     public ref struct Enumerator
     {
         private readonly ListValue _list;
@@ -379,13 +375,10 @@ internal readonly struct ListValue(Entry entry) : IKeyedValue<ListValue>
             _offset = list.Strings(_chunk).OffsetOf(position);
         }
 
-        /// <summary>The element under the enumerator.</summary>
         public readonly ReadOnlySpan<byte> Current => _list.Strings(_chunk).At(_offset);
 
-        /// <summary>For <c>foreach</c>.</summary>
         public readonly Enumerator GetEnumerator() => this;
 
-        /// <summary>Steps to the next element; false at the end.</summary>
         public bool MoveNext()
         {
             if (!_started)

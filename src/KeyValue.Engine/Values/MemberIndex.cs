@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Values;
 /// <remarks>A mutable struct, embedded in its owner.</remarks>
 internal struct MemberIndex
 {
-    /// <summary>For reading. Changes go through the methods here, which keep <see cref="Bytes"/>.</summary>
+    /// <summary>Callers must not modify it directly: the methods here maintain <see cref="Bytes"/>.</summary>
     public HashIndex Index;
 
     private long _entryBytes;
@@ -50,7 +50,7 @@ internal struct MemberIndex
         return entry;
     }
 
-    /// <summary>Takes over an entry whose member is not here.</summary>
+    /// <summary>Adds an entry for a new member and takes ownership of it.</summary>
     public void Add(uint hash, Entry entry)
     {
         Index.Insert(hash, entry);

@@ -49,7 +49,7 @@ internal struct PackedPairs
         return pair.Exists;
     }
 
-    /// <summary>Sets a pair; false, and nothing done, if it is new and there is no room.</summary>
+    /// <summary>Sets a pair. Returns false and changes nothing if it is new and there is no room.</summary>
     public bool TrySet(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, bool hasRoom, out bool created)
     {
         var pair = Find(field);
@@ -118,7 +118,7 @@ internal struct PackedPairs
         return pair;
     }
 
-    /// <summary>Makes the pair's value <paramref name="length"/> bytes long, moving what follows it; returns its place.</summary>
+    /// <summary>Resizes a pair's value, shifting the bytes after it, and returns the value's span.</summary>
     private Span<byte> Resize(Pair pair, int length)
     {
         var valueAt = pair.At + HeaderSize + _bytes[pair.At];

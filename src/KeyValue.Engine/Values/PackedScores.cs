@@ -17,13 +17,11 @@ internal struct PackedScores
 
     private NativeArray<byte> _bytes;
 
-    /// <summary>Number of members.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Bytes in use, which is also the offset behind the last member.</summary>
+    /// <summary>Bytes in use, which is also the offset just past the last member.</summary>
     public int End { get; private set; }
 
-    /// <summary>Bytes allocated.</summary>
     public readonly long Bytes => _bytes.Bytes;
 
     public readonly PackedScores Copy() => this with { _bytes = _bytes.Copy() };
@@ -69,7 +67,7 @@ internal struct PackedScores
         return -1;
     }
 
-    /// <summary>The rank of the first member that does not lie before the bound, and its offset.</summary>
+    /// <summary>The rank and offset of the first member that is not before the bound.</summary>
     public readonly int RankOf(in ScoreBound bound, out int offset)
     {
         var rank = 0;
@@ -81,7 +79,7 @@ internal struct PackedScores
         return rank;
     }
 
-    /// <summary>Puts in a member that is not here.</summary>
+    /// <summary>Inserts a member that is not yet present.</summary>
     public void Insert(double score, ReadOnlySpan<byte> member)
     {
         RankOf(ScoreBound.At(score, member), out var offset);
@@ -110,7 +108,7 @@ internal struct PackedScores
         Count++;
     }
 
-    /// <summary>Takes out <paramref name="count"/> members from an offset on.</summary>
+    /// <summary>Removes <paramref name="count"/> members, starting at an offset.</summary>
     public void Remove(int offset, int count)
     {
         var end = offset;

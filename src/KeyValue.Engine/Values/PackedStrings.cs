@@ -14,7 +14,7 @@ internal struct PackedStrings
 {
     private const int LongLength = 255;
 
-    /// <summary>Bytes of slack at most; never so many that a full chunk of a list keeps more than this for nothing.</summary>
+    /// <summary>The most spare bytes allocated on growth, which bounds the waste in a full list chunk.</summary>
     private const int SlackLimit = 256;
 
     private NativeArray<byte> _bytes;
@@ -22,13 +22,11 @@ internal struct PackedStrings
     /// <summary>Where offset 0 is in the array.</summary>
     private int _start;
 
-    /// <summary>Number of strings.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Bytes in use, which is also the offset behind the last string.</summary>
+    /// <summary>Bytes in use, which is also the offset just past the last string.</summary>
     public int End { get; private set; }
 
-    /// <summary>Bytes allocated.</summary>
     public readonly long Bytes => _bytes.Bytes;
 
     private readonly Span<byte> Used => _bytes.Span.Slice(_start, End);
@@ -51,17 +49,17 @@ internal struct PackedStrings
             : rest.Slice(1 + sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(rest[1..]));
     }
 
-    /// <summary>The offset of the string behind this one, or <see cref="End"/>.</summary>
+    /// <summary>The offset of the next string, or <see cref="End"/>.</summary>
     public readonly int Next(int offset) => offset + SizeOf(At(offset).Length);
 
-    /// <summary>The offset of the string before this offset, which is not 0.</summary>
+    /// <summary>The offset of the previous string. The given offset must not be 0.</summary>
     public readonly int Previous(int offset)
     {
         int length = Used[offset - 1];
         return offset - SizeOf(length < LongLength ? length : BinaryPrimitives.ReadInt32LittleEndian(Used[(offset - 1 - sizeof(int))..]));
     }
 
-    /// <summary>The offset of the string at a position (0..<see cref="Count"/>), walked to from the nearer end.</summary>
+    /// <summary>The offset of a position (0..<see cref="Count"/>), found by scanning from the nearer end.</summary>
     public readonly int OffsetOf(int position)
     {
         if (position > Count / 2)
@@ -98,7 +96,7 @@ internal struct PackedStrings
         return -1;
     }
 
-    /// <summary>Puts a string before the one at <paramref name="offset"/>; it may not lie in this array.</summary>
+    /// <summary>Inserts a string at <paramref name="offset"/>. It must not point into this array.</summary>
     public void Insert(int offset, ReadOnlySpan<byte> text)
     {
         var size = SizeOf(text.Length);
@@ -119,7 +117,7 @@ internal struct PackedStrings
         Count++;
     }
 
-    /// <summary>Takes out <paramref name="count"/> strings from an offset on.</summary>
+    /// <summary>Removes <paramref name="count"/> strings, starting at an offset.</summary>
     public void Remove(int offset, int count)
     {
         var end = offset;
@@ -145,10 +143,9 @@ internal struct PackedStrings
         }
     }
 
-    /// <summary>Allocates for so many bytes in all, ahead of need.</summary>
+    /// <summary>Grows the total capacity to at least this many bytes.</summary>
     public void Reserve(int bytes) => _bytes.Resize(Math.Max(bytes, _bytes.Length));
 
-    /// <summary>Puts another string in the place of the one at <paramref name="offset"/>.</summary>
     public void Replace(int offset, ReadOnlySpan<byte> text)
     {
         if (At(offset).Length == text.Length)
@@ -161,7 +158,7 @@ internal struct PackedStrings
         Insert(offset, text);
     }
 
-    /// <summary>Cuts off everything from a position on and returns it.</summary>
+    /// <summary>Removes and returns the strings from a position to the end.</summary>
     public PackedStrings Split(int position)
     {
         var offset = OffsetOf(position);
@@ -201,8 +198,8 @@ internal struct PackedStrings
         var needed = checked(End + more);
         if (needed > _bytes.Length)
         {
-            // The first string is given its own size: many lists and sets never get a second. Later a sixteenth more: slack is what a key
-            // takes more than in Redis, and moving 8 KiB costs less than it saves.
+            // The first string gets no slack, because many lists and sets never get a second. Later growth adds only a
+            // sixteenth: slack is memory overhead relative to Redis, and moving 8 KiB is cheap by comparison.
             var slack = _bytes.Length == 0 ? 0 : Math.Min(needed >> 4, SlackLimit);
             _bytes.Resize(Math.Min(needed + slack, Array.MaxLength));
         }

@@ -4,13 +4,13 @@ namespace Trefoil.KeyValue.Values;
 /// <remarks>A change applies to later writes. The form is not logged, so copies of a value may differ in it.</remarks>
 internal sealed class PackingLimits
 {
-    /// <summary>Packed collections are searched by walking, so no setting lets them grow beyond this.</summary>
+    /// <summary>Packed collections are searched linearly, so no setting lets them grow beyond this.</summary>
     public const int MaxEntries = 1 << 16;
 
     /// <summary>Bytes of a list's chunk when the setting counts elements.</summary>
     private const int CountedChunkBytes = 8192;
 
-    /// <summary>For values that no key holds. Never changed.</summary>
+    /// <summary>For values that are not stored under a key. Never modified.</summary>
     public static PackingLimits Default { get; } = new();
 
     public long HashEntries { get; set; } = 512;
@@ -30,7 +30,7 @@ internal sealed class PackingLimits
     /// <summary>Elements in a chunk of a list, or -1 to -5 for 4 to 64 KiB.</summary>
     public long ListSize { get; set; } = -2;
 
-    /// <summary>Bytes of a chunk at most, unless one element alone takes more.</summary>
+    /// <summary>The maximum size of a chunk, unless a single element is larger.</summary>
     public int ChunkBytes => ListSize < 0 ? 2048 << (int)Math.Min(-ListSize, 5) : CountedChunkBytes;
 
     public int ChunkElements => ListSize < 0 ? int.MaxValue : (int)Math.Max(ListSize, 1);

@@ -75,7 +75,7 @@ internal static class RdbStreamWriter
         }
     }
 
-    /// <summary>Returns the node's ID, which is that of the first entry that is left.</summary>
+    /// <summary>Returns the node's ID, which is the ID of its first remaining entry.</summary>
     private static StreamId WriteNode(ListpackWriter listpack, StreamBlock block)
     {
         var offset = block.Start;

@@ -2,8 +2,8 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A cut through a sorted set: whatever lies before it, by score, by member, or by both.</summary>
-/// <remarks>By member alone is only a cut where all scores are equal, which is what the commands that use it demand of their users.</remarks>
+/// <summary>A cut point in a sorted set, by score, by member or by both.</summary>
+/// <remarks>A bound by member alone is valid only if all scores are equal, as its commands require.</remarks>
 internal readonly ref struct ScoreBound
 {
     private readonly double _score;
@@ -26,26 +26,26 @@ internal readonly ref struct ScoreBound
         AboveMember,
     }
 
-    /// <summary>Before this very place of the order.</summary>
+    /// <summary>Just before this (score, member) position.</summary>
     public static ScoreBound At(double score, ReadOnlySpan<byte> member) => new(Kind.AtMember, score, member);
 
     /// <summary>Before all members with this score.</summary>
     public static ScoreBound Below(double score) => new(Kind.BelowScore, score, default);
 
-    /// <summary>Behind all members with this score.</summary>
+    /// <summary>After all members with this score.</summary>
     public static ScoreBound Above(double score) => new(Kind.AboveScore, score, default);
 
-    /// <summary>Before this member, scores not looked at.</summary>
+    /// <summary>Before this member, ignoring scores.</summary>
     public static ScoreBound Below(ReadOnlySpan<byte> member) => new(Kind.BelowMember, 0, member);
 
-    /// <summary>Behind this member, scores not looked at.</summary>
+    /// <summary>After this member, ignoring scores.</summary>
     public static ScoreBound Above(ReadOnlySpan<byte> member) => new(Kind.AboveMember, 0, member);
 
     /// <summary>As the overload below, but reads the entry only if the score does not decide.</summary>
     public bool IsAbove(double score, Entry entry) =>
         _kind < Kind.BelowMember && score != _score ? score < _score : IsAbove(score, entry.Key);
 
-    /// <summary>True if that place of the order lies before the cut.</summary>
+    /// <summary>True if this (score, member) position is before the bound.</summary>
     public bool IsAbove(double score, ReadOnlySpan<byte> member) => _kind switch
     {
         Kind.BelowScore => score < _score,

@@ -2,13 +2,13 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A node of a <see cref="ScoreTree"/>. A leaf has entries; an inner node owns a separator per child.</summary>
+/// <summary>A <see cref="ScoreTree"/> node. A leaf has entries; an inner node owns one separator per child.</summary>
 /// <remarks>Methods add what they allocate to <c>bytes</c>, and subtract what they free.</remarks>
 internal struct ScoreNode
 {
     private const int Capacity = 64;
 
-    /// <summary>Two neighbours are merged when both fit this: room is left, or the next insertion would split them again.</summary>
+    /// <summary>Neighbours merge when both fit in this. The spare room avoids a split on the next insert.</summary>
     private const int MergedCount = Capacity * 3 / 4;
 
     private NativeArray<Item> _items;
@@ -67,7 +67,7 @@ internal struct ScoreNode
             var position = node.LowerBound(bound);
             if (node.Count == Capacity)
             {
-                // Scores often only ascend (times, counters): then full leaves stay full.
+                // Scores often only ascend (timestamps, counters). In that case, keep full leaves full.
                 right = Split(self, isLast && position == Capacity ? Capacity : Capacity / 2, ref bytes);
             }
 
@@ -110,7 +110,7 @@ internal struct ScoreNode
         self.Free();
     }
 
-    /// <summary>How many entries (or separators) lie before the bound.</summary>
+    /// <summary>The number of entries (or separators) before the bound.</summary>
     public readonly int LowerBound(in ScoreBound bound)
     {
         var items = Items;
@@ -131,10 +131,9 @@ internal struct ScoreNode
         return low;
     }
 
-    /// <summary>The child in which the bound lies.</summary>
     public readonly int ChildFor(in ScoreBound bound) => Math.Max(0, LowerBound(bound) - 1);
 
-    /// <summary>The child that holds a rank, which becomes the rank inside it.</summary>
+    /// <summary>Returns the child that holds a rank, and makes the rank relative to that child.</summary>
     public readonly int ChildAt(ref int rank)
     {
         var children = Children;
@@ -147,7 +146,6 @@ internal struct ScoreNode
         return child;
     }
 
-    /// <summary>Takes the entry at a rank out.</summary>
     public void RemoveAt(int rank, ref long bytes)
     {
         if (IsLeaf)
@@ -165,7 +163,7 @@ internal struct ScoreNode
         }
     }
 
-    /// <summary>Takes a position out. An inner node frees its separator, but not its child.</summary>
+    /// <summary>Removes a position. An inner node frees the separator, but not the child.</summary>
     public void Cut(int position, ref long bytes)
     {
         if (!IsLeaf)
@@ -189,7 +187,7 @@ internal struct ScoreNode
         return node;
     }
 
-    /// <summary>Moves everything from a position on into a new node to the right.</summary>
+    /// <summary>Moves the items from a position onward into a new right neighbour.</summary>
     private static Native<ScoreNode> Split(Native<ScoreNode> self, int from, ref long bytes)
     {
         ref var node = ref self.Value;
@@ -213,7 +211,7 @@ internal struct ScoreNode
         }
     }
 
-    /// <summary>Joins a child with its right neighbour if both have become small or one is empty.</summary>
+    /// <summary>Merges a child with its right neighbour if both are small or one is empty.</summary>
     private bool TryMerge(int child, ref long bytes)
     {
         if (child < 0 || child + 1 >= Count)
@@ -235,7 +233,7 @@ internal struct ScoreNode
         return true;
     }
 
-    /// <summary>Moves what a node of the same level has from a position on to the end of this one.</summary>
+    /// <summary>Moves the items of a node of the same level, from a position onward, to the end of this one.</summary>
     private void TakeTail(ref ScoreNode other, int from, ref long bytes)
     {
         Reserve(Count + other.Count - from, ref bytes);
@@ -279,7 +277,7 @@ internal struct ScoreNode
 
     internal record struct Item(double Score, Entry Entry);
 
-    /// <summary>A child, and how many entries lie below it.</summary>
+    /// <summary>A child and the number of entries in its subtree.</summary>
     internal record struct Child(nint Address, int Size)
     {
         public readonly Native<ScoreNode> Node => Native<ScoreNode>.FromUntyped(Address);

@@ -2,13 +2,13 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>Walks members of a sorted set in order; valid until the next mutation.</summary>
+/// <summary>Enumerates members of a sorted set in order. Valid until the next mutation.</summary>
 internal ref struct ScoreRange
 {
     private readonly ref PackedScores _packed;
     private readonly bool _reverse;
 
-    /// <summary>Packed and downwards: where the members begin, since they can only be walked upwards.</summary>
+    /// <summary>Member offsets for a reverse scan of a packed set, which can only be read forwards.</summary>
     private readonly int[]? _offsets;
     private readonly bool _isPacked;
     private Native<ScoreNode> _leaf;
@@ -43,7 +43,6 @@ internal ref struct ScoreRange
         _reverse = reverse;
     }
 
-    /// <summary>The member under the enumerator.</summary>
     public readonly ScoredMemberView Current
     {
         get
@@ -59,10 +58,8 @@ internal ref struct ScoreRange
         }
     }
 
-    /// <summary>For <c>foreach</c>.</summary>
     public readonly ScoreRange GetEnumerator() => this;
 
-    /// <summary>Steps to the next member; false at the end.</summary>
     public bool MoveNext()
     {
         if (_left == 0)

@@ -2,12 +2,11 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>The order of a large sorted set: a B-tree over (score, member) whose inner nodes count what lies below them.</summary>
-/// <remarks>
-/// Rank and range in O(log n), as with Redis' skip list, in a third of its room: a leaf holds scores and references side by side. Its shape
-/// depends only on what was put in and taken out, so nothing here is random. Leaves point to the entries of the member index.
-/// A separator is a copy, which outlives the entry it was taken from. A mutable struct, embedded in its owner.
-/// </remarks>
+/// <summary>The order of a large sorted set: a B-tree over (score, member) with subtree counts.</summary>
+/// <remarks>Rank and range take O(log n), as with Redis' skip list, in a third of the memory, because a leaf stores
+/// scores and references side by side. The shape is deterministic: it depends only on the insertions and removals.
+/// Leaves point to the entries of the member index. A separator is a copy, so it can outlive its entry. A mutable
+/// struct, embedded in its owner.</remarks>
 internal struct ScoreTree()
 {
     private Native<ScoreNode> _root = new(default);
@@ -16,7 +15,7 @@ internal struct ScoreTree()
     /// <summary>Bytes of the nodes and separators.</summary>
     public readonly long Bytes => _root.Bytes + _bytes;
 
-    /// <summary>Puts in an entry that is not here.</summary>
+    /// <summary>Inserts an entry that is not yet present.</summary>
     public void Insert(double score, Entry entry)
     {
         var bound = ScoreBound.At(score, entry.Key);
@@ -26,7 +25,7 @@ internal struct ScoreTree()
         }
     }
 
-    /// <summary>Takes the entry at a rank out, without freeing it.</summary>
+    /// <summary>Removes the entry at a rank without freeing it.</summary>
     public void RemoveAt(int rank)
     {
         _root.Value.RemoveAt(rank, ref _bytes);
@@ -39,7 +38,7 @@ internal struct ScoreTree()
         }
     }
 
-    /// <summary>How many entries lie before the bound: the rank of the first that does not.</summary>
+    /// <summary>The number of entries before the bound, which is the rank of the first entry after it.</summary>
     public readonly int RankOf(in ScoreBound bound)
     {
         var rank = 0;
@@ -58,7 +57,7 @@ internal struct ScoreTree()
         return rank + node.LowerBound(bound);
     }
 
-    /// <summary>The leaf that holds a rank, and where in it.</summary>
+    /// <summary>The leaf that holds a rank, and the position within it.</summary>
     public readonly Native<ScoreNode> Leaf(int rank, out int position)
     {
         var node = _root;

@@ -4,17 +4,14 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A set: integers sorted in one array, few short members packed, larger ones indexed.</summary>
-/// <remarks>
-/// OBJECT ENCODING calls them intset, listpack and hashtable. A form once left (<see cref="PackingLimits"/>) does not come
-/// back. Not thread-safe: the slot's lock covers it.
-/// </remarks>
+/// <summary>A set: a sorted array of integers, a packed array of a few short members, or an index.</summary>
+/// <remarks>OBJECT ENCODING reports these as intset, listpack and hashtable. A set never returns to a form that it has
+/// outgrown (<see cref="PackingLimits"/>). Not thread-safe: guarded by the slot's lock.</remarks>
 internal readonly struct SetValue(Entry entry) : IKeyedValue<SetValue>
 {
-    /// <summary>No setting packs a longer member, which keeps a packed set far below the size of an array.</summary>
+    /// <summary>No setting packs a longer member, which keeps a packed set far below the array size limit.</summary>
     public const int MaxPackedLength = 4096;
 
-    /// <summary>Number of members.</summary>
     public int Count => IsIndexed ? Members.Count : State.Integers.Count + State.Packed.Count;
 
     public long Bytes =>
@@ -134,10 +131,10 @@ internal readonly struct SetValue(Entry entry) : IKeyedValue<SetValue>
         return offset >= 0;
     }
 
-    /// <summary>All members: ascending while integers, as added while packed, else in no order that means anything.</summary>
+    /// <summary>Order: ascending for integers, insertion order while packed, otherwise unspecified.</summary>
     public Enumerator GetEnumerator() => new(this);
 
-    /// <summary>A copy of a member at random; the set is not empty.</summary>
+    /// <summary>A copy of a random member. The set must not be empty.</summary>
     public byte[] Random(Prng random)
     {
         if (IsIndexed)
@@ -154,10 +151,8 @@ internal readonly struct SetValue(Entry entry) : IKeyedValue<SetValue>
         return digits[..IntegerText.Format(State.Integers[random.Below(State.Integers.Count)], digits)].ToArray();
     }
 
-    /// <summary>
-    /// Members from <paramref name="cursor"/> on, at least <paramref name="count"/> if there are so many; a small set is returned whole.
-    /// Returns the next cursor, 0 at the end. Every member present from the first call to the last is returned.
-    /// </summary>
+    /// <summary>Adds at least <paramref name="count"/> members if available, or all of a small set. Returns the next
+    /// cursor, 0 at the end. A full scan returns every member that is present throughout.</summary>
     public ulong Scan(ulong cursor, int count, List<byte[]> found)
     {
         if (IsIndexed)
@@ -220,7 +215,7 @@ internal readonly struct SetValue(Entry entry) : IKeyedValue<SetValue>
         State = after;
     }
 
-    /// <summary>Walks the members; valid until the next mutation. What <see cref="Current"/> gives is valid until the next step.</summary>
+    /// <summary>Valid until the next mutation. <see cref="Current"/> is valid until the next step.</summary>
     public ref struct Enumerator(SetValue set)
     {
         private readonly ref Header _state = ref set.State;
@@ -229,12 +224,10 @@ internal readonly struct SetValue(Entry entry) : IKeyedValue<SetValue>
         private int _position = -1;
         private int _length;
 
-        /// <summary>The member under the enumerator.</summary>
         public readonly ReadOnlySpan<byte> Current => _state.Indexed.Exists ? _entries.Current.Key
             : _digits is not null ? _digits.AsSpan(0, _length)
             : _state.Packed.At(_position);
 
-        /// <summary>Steps to the next member; false at the end.</summary>
         public bool MoveNext()
         {
             if (_state.Indexed.Exists)

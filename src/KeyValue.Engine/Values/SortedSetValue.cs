@@ -3,20 +3,17 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A sorted set: small ones packed in one array, larger ones indexed by member and ordered by a tree.</summary>
-/// <remarks>
-/// A set that outgrew the packed form (<see cref="PackingLimits"/>) never returns to it. All
-/// questions of range come down to ranks: <see cref="RankOf(in ScoreBound)"/> of a bound, then <see cref="Range"/>. As Redis' listpack does,
-/// the packed form turns -0 into 0. Not thread-safe: the slot's lock covers it.
-/// </remarks>
+/// <summary>A sorted set: packed in one array while small, otherwise indexed by member and ordered by a tree.</summary>
+/// <remarks>A set that outgrew the packed form (<see cref="PackingLimits"/>) never returns to it. Every range query
+/// uses ranks: <see cref="RankOf(in ScoreBound)"/> of a bound, then <see cref="Range"/>. Like Redis' listpack, the
+/// packed form turns -0 into 0. Not thread-safe: guarded by the slot's lock.</remarks>
 internal readonly struct SortedSetValue(Entry entry) : IKeyedValue<SortedSetValue>
 {
-    /// <summary>Number of members.</summary>
     public int Count => IsPacked ? State.Packed.Count : Indexed.Count;
 
     public long Bytes => entry.Bytes + (IsPacked ? State.Packed.Bytes : State.Indexed.Bytes + Indexed.Bytes);
 
-    /// <summary>True while the packed form holds (OBJECT ENCODING says listpack, else skiplist).</summary>
+    /// <summary>True in the packed form, which OBJECT ENCODING reports as listpack (otherwise skiplist).</summary>
     public bool IsPacked => !State.Indexed.Exists;
 
     /// <summary>The members of a set that is not packed.</summary>
@@ -64,7 +61,7 @@ internal readonly struct SortedSetValue(Entry entry) : IKeyedValue<SortedSetValu
         return offset >= 0;
     }
 
-    /// <summary>Sets a member's score, which is no NaN; true if the member is new. The member may not lie in this set.</summary>
+    /// <summary>Sets a score (not NaN); true if the member is new. The member must not point into this set.</summary>
     public bool Set(ReadOnlySpan<byte> member, double score, PackingLimits? limits = null)
     {
         if (!IsPacked)
@@ -106,7 +103,6 @@ internal readonly struct SortedSetValue(Entry entry) : IKeyedValue<SortedSetValu
         return offset >= 0;
     }
 
-    /// <summary>Removes <paramref name="count"/> members from a rank on.</summary>
     public void RemoveRange(int rank, int count)
     {
         if (!IsPacked)
@@ -119,7 +115,7 @@ internal readonly struct SortedSetValue(Entry entry) : IKeyedValue<SortedSetValu
         }
     }
 
-    /// <summary>How many members lie before the bound.</summary>
+    /// <summary>The number of members before the bound.</summary>
     public int RankOf(in ScoreBound bound) => IsPacked ? State.Packed.RankOf(bound, out _) : Indexed.Order.RankOf(bound);
 
     /// <summary>The member at a rank (0..<see cref="Count"/> − 1).</summary>
@@ -133,7 +129,7 @@ internal readonly struct SortedSetValue(Entry entry) : IKeyedValue<SortedSetValu
     /// <summary>All members, ascending.</summary>
     public ScoreRange GetEnumerator() => Range(0, Count, reverse: false);
 
-    /// <summary>Walks <paramref name="count"/> members from a rank on, upwards, or downwards if <paramref name="reverse"/>; there are so many.</summary>
+    /// <summary>Enumerates <paramref name="count"/> members from a rank, up or down. That many must exist.</summary>
     public ScoreRange Range(int rank, int count, bool reverse)
     {
         if (count <= 0)
@@ -150,10 +146,8 @@ internal readonly struct SortedSetValue(Entry entry) : IKeyedValue<SortedSetValu
         return new ScoreRange(leaf, position, count, reverse);
     }
 
-    /// <summary>
-    /// Members from <paramref name="cursor"/> on, at least <paramref name="count"/> if there are so many; a packed set is returned whole.
-    /// Returns the next cursor, 0 at the end. Every member present from the first call to the last is returned.
-    /// </summary>
+    /// <summary>Adds at least <paramref name="count"/> members if available, or all of a packed set. Returns the next
+    /// cursor, 0 at the end. A full scan returns every member that is present throughout.</summary>
     public ulong Scan(ulong cursor, int count, List<ScoredMember> found)
     {
         if (!IsPacked)

@@ -10,10 +10,9 @@ internal static class StreamEffects
 {
     public static bool Includes(EffectKind kind) => kind is >= EffectKind.AddEntry and <= EffectKind.Acknowledge;
 
-    /// <summary>Whether the effect makes a stream where there is none.</summary>
+    /// <summary>Whether the effect creates the stream if it does not exist.</summary>
     public static bool Creates(EffectKind kind) => kind is EffectKind.AddEntry or EffectKind.SetStreamIds;
 
-    /// <summary>Whether the arguments are well-formed.</summary>
     public static bool IsValid(EffectKind kind, ReadOnlySpan<byte> arguments)
     {
         var reader = new ByteReader(arguments);
@@ -69,7 +68,7 @@ internal static class StreamEffects
             : kind != EffectKind.SetStreamIds || !stream.HasEntryAbove(reader.Id());
     }
 
-    /// <summary>Applies a valid effect; without its entry, group or consumer it does nothing.</summary>
+    /// <summary>Applies a valid effect. Does nothing if its entry, group or consumer is missing.</summary>
     /// <returns>For <see cref="EffectKind.Acknowledge"/>, how many entries were pending.</returns>
     public static long Apply(StreamValue stream, EffectKind kind, ReadOnlySpan<byte> arguments)
     {

@@ -67,7 +67,7 @@ internal sealed class StreamLoader(StreamValue stream, long? payloadBytes) : Rdb
 
     public override bool Owned(StreamId id) => Assign(id, _consumer);
 
-    /// <summary>It goes to the consumer with the empty name, from which any other can claim it.</summary>
+    /// <summary>Assigns the entry to the consumer with the empty name, from which any other can claim it.</summary>
     public override bool Released(StreamId id) => Assign(id, []);
 
     private bool Assign(StreamId id, byte[] consumer) =>

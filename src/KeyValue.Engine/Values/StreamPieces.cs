@@ -6,7 +6,7 @@ using Piece = (Trefoil.KeyValue.Effects.EffectKind Kind, System.ReadOnlyMemory<b
 
 namespace Trefoil.KeyValue.Values;
 
-/// <summary>A stream as the small effects that build it. Equal streams give equal pieces.</summary>
+/// <summary>Splits a stream into the small effects that rebuild it. Equal streams give equal pieces.</summary>
 /// <remarks>The stream must not change meanwhile. A piece is valid until the next is read.</remarks>
 internal static class StreamPieces
 {

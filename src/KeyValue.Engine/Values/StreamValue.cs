@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Values;
 /// <summary>A stream: blocks of entries in the order of their IDs, and consumer groups. It may be empty.</summary>
 internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>
 {
-    /// <summary>The most that the names and values of one entry may take together.</summary>
+    /// <summary>The maximum total size of one entry's names and values.</summary>
     public const int MaxEntryBytes = RdbStreamNode.MaxEntryBytes;
 
     /// <summary>A change of one group. Its arguments are passed, so that it need not be a closure.</summary>
@@ -22,7 +22,7 @@ internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>
 
     public long Length => Head.Length;
 
-    /// <summary>How many entries it ever had.</summary>
+    /// <summary>The number of entries ever added.</summary>
     public long EntriesAdded => Head.EntriesAdded;
 
     /// <summary>New entries must be above this ID.</summary>
@@ -71,7 +71,6 @@ internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>
 
     public bool Contains(StreamId id) => TryGet(id, out _);
 
-    /// <summary>Whether an entry has a higher ID.</summary>
     public bool HasEntryAbove(StreamId id) => id.Next is { } next && Range(next, StreamId.Max).MoveNext();
 
     public StreamGroup? Group(ReadOnlySpan<byte> name) => Head.Groups.Find(new StreamName.Probe(name));
@@ -80,7 +79,7 @@ internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>
     public bool NeedsBlockFor(ReadOnlySpan<byte> packed, StreamLimits limits) =>
         Length == 0 || !Head.Blocks.Last.HasRoomFor(PackedFields.Of(packed), limits);
 
-    /// <summary>How many entries trimming to a length would remove. A limit of 0 is none.</summary>
+    /// <summary>How many entries trimming to a length would remove. A limit of 0 means unlimited.</summary>
     public long CountBeyond(long maxLength, bool wholeBlocks, long limit)
     {
         var (excess, count) = (Math.Max(0, Length - maxLength), 0L);
@@ -98,7 +97,7 @@ internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>
         return count;
     }
 
-    /// <summary>How many entries trimming to an ID would remove. A limit of 0 is none.</summary>
+    /// <summary>How many entries trimming to an ID would remove. A limit of 0 means unlimited.</summary>
     public long CountBefore(StreamId minId, bool wholeBlocks, long limit)
     {
         var count = 0L;
@@ -151,7 +150,7 @@ internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>
         (head.LastId, head.Length, head.EntriesAdded) = (id, head.Length + 1, head.EntriesAdded + 1);
     }
 
-    /// <summary>Gives back the room that was reserved for further entries.</summary>
+    /// <summary>Frees the capacity reserved for further entries.</summary>
     public void Shrink()
     {
         if (Length > 0)
@@ -204,7 +203,7 @@ internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>
         }
     }
 
-    /// <summary>No entry is above <paramref name="lastId"/>.</summary>
+    /// <summary>No entry may be above <paramref name="lastId"/>.</summary>
     public void SetIds(StreamId lastId, long entriesAdded, StreamId maxDeletedId) =>
         (Head.LastId, Head.EntriesAdded, Head.MaxDeletedId) = (lastId, entriesAdded, maxDeletedId);
 
@@ -243,7 +242,7 @@ internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>
         return result;
     }
 
-    /// <summary>The stream as it is now, in constant time. It is read-only, and any thread may free it.</summary>
+    /// <summary>Takes a read-only snapshot in constant time. Any thread may free it.</summary>
     public StreamValue Snapshot()
     {
         Head.Blocks.Retain();

@@ -115,7 +115,7 @@ internal sealed class AclCommands(Guard guard)
         }
     }
 
-    /// <summary>Redis' fields, then the names of tokens and the rights on the other ports, if the user has any.</summary>
+    /// <summary>Replies with Redis' fields, then any token names and rights on the other ports.</summary>
     private void GetUser(CommandContext context)
     {
         var reply = context.Reply;
@@ -264,8 +264,8 @@ internal sealed class AclCommands(Guard guard)
         + "command and then issue a CONFIG REWRITE (assuming you have a configuration file set) in order to store "
         + "users in the configuration.");
 
-    /// <summary>The caller's name, whether it gave a credential, and its rules for commands, keys and channels.</summary>
-    /// <remarks>Without a login it answers as it would a new connection, since a gateway's stands for new clients.</remarks>
+    /// <summary>Replies with the caller's name, whether it logged in, and its command, key and channel rules.</summary>
+    /// <remarks>Without a login it replies as to a new connection, since a gateway's represents new clients.</remarks>
     private void OwnRights(CommandContext context)
     {
         var client = context.Client;

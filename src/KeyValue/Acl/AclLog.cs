@@ -4,10 +4,10 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Acl;
 
-/// <summary>This node's latest refusals, for ACL LOG. Thread-safe.</summary>
+/// <summary>This node's most recent denials, for ACL LOG. Thread-safe.</summary>
 internal sealed class AclLog
 {
-    /// <summary>Equal refusals within this time are one entry.</summary>
+    /// <summary>Identical denials within this time are grouped into one entry.</summary>
     private const int GroupingMs = 60_000;
 
     private readonly Lock _lock = new();
@@ -15,7 +15,7 @@ internal sealed class AclLog
     private readonly Dictionary<string, long> _refusals = [];
     private long _nextId;
 
-    /// <summary>A lower number counts from the next entry on (acllog-max-len).</summary>
+    /// <summary>The acllog-max-len setting. Lowering it takes effect when the next entry is added.</summary>
     public int MaxEntries { get; set; } = 128;
 
     public void Add(Connection client, Denial denial, string user)
@@ -42,7 +42,7 @@ internal sealed class AclLog
         }
     }
 
-    /// <summary>How many there were for a <see cref="Denial.Reason"/>. ACL LOG RESET does not change it.</summary>
+    /// <summary>The number of denials for a <see cref="Denial.Reason"/>. ACL LOG RESET does not reset it.</summary>
     public long Refusals(string reason)
     {
         lock (_lock)

@@ -4,7 +4,7 @@ using Trefoil.Security;
 
 namespace Trefoil.KeyValue.Acl;
 
-/// <summary>Writes admin commands to the audit log: their names and those of users or parameters, never values.</summary>
+/// <summary>Audits admin commands. Logs the names of commands, users and parameters, but never values.</summary>
 internal sealed class AdminAudit(AuditLog audit, Func<string, bool> isParameter)
 {
     public void Record(CommandContext context, CommandSpec spec)

@@ -9,9 +9,7 @@ namespace Trefoil.KeyValue.Acl;
 /// <summary>Which numbered databases a command uses, for users that may use only some.</summary>
 internal static class DatabaseAccess
 {
-    /// <summary>
-    /// Null if the rules allow them all. A number that names no database is left to the command's own error.
-    /// </summary>
+    /// <summary>Null if the rules allow every database used. The command itself rejects invalid numbers.</summary>
     public static Denial? Check(Permissions rules, CommandSpec spec, CommandArguments words, int selected, int offset)
     {
         var (first, last) = spec.Name switch
@@ -37,9 +35,7 @@ internal static class DatabaseAccess
         return isAllowed ? null : new("database", Encoding.Latin1.GetString(words[offset]));
     }
 
-    /// <summary>
-    /// The database to check a command in. One on hash slots ignores SELECT, and gets whichever is stored by slot.
-    /// </summary>
+    /// <summary>The database to check. Hash slot commands ignore SELECT and use the one stored by slot.</summary>
     public static int Of(CommandSpec spec, int selected, Keyspace keys) =>
         IsOnSlots(spec) ? keys.Layout.Logical(0) : selected;
 

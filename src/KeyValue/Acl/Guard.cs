@@ -11,10 +11,9 @@ using Trefoil.Security;
 namespace Trefoil.KeyValue.Acl;
 
 /// <summary>Logins, permission checks and revocation on the RESP port.</summary>
-/// <remarks>
-/// If <c>requirepass</c> was given at start, it belongs to <see cref="Access"/> and guards every port. Otherwise
-/// <see cref="ServerSettings.Password"/> is the port password: one more password of the default user, on this port only.
-/// </remarks>
+/// <remarks>A <c>requirepass</c> given at startup belongs to <see cref="Access"/> and guards every port. Otherwise
+/// <see cref="ServerSettings.Password"/> is the port password: an additional password of the default user, valid on
+/// this port only.</remarks>
 internal sealed class Guard(
     ShardMember member, ClientRegistry clients, Monitors monitors, PubSubHub hub, AccessControl access)
 {
@@ -57,7 +56,7 @@ internal sealed class Guard(
     public bool IsToken(ReadOnlySpan<byte> secret) =>
         access.Users.OwnerOfToken(Convert.ToHexStringLower(SHA256.HashData(secret))) is { IsEnabled: true };
 
-    /// <summary>Whether an anonymous client of another port, who sent this password, may reach the keys.</summary>
+    /// <summary>Whether this password lets an anonymous client of another port access the keys.</summary>
     public bool AdmitsByPortPassword(ReadOnlySpan<byte> secret, IPAddress? from)
     {
         var isThrottled = _throttle.IsThrottled(from, User.DefaultName);
@@ -70,15 +69,13 @@ internal sealed class Guard(
         return false;
     }
 
-    /// <summary>True, with the error written, if the client may not run the command in the context.</summary>
+    /// <summary>Writes the error and returns true if the client may not run the current command.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec) =>
         !(context.Client.Granted is (var users, Permissions granted) && users == access.Users
             && (granted.IsUnrestricted || granted.PlainlyAllows(spec, context.Words)))
         && Check(context, spec);
 
-    /// <summary>
-    /// Why the client may not run a command of its script, which has selected a database; null if it may.
-    /// </summary>
+    /// <summary>Why the client may not run a script's command in the script's database; null if it may.</summary>
     public Denial? DenialOf(Connection client, CommandSpec spec, CommandArguments words, int database) =>
         client.Granted is (var users, Permissions granted) && users == access.Users
             && (granted.IsUnrestricted || granted.PlainlyAllows(spec, words)) ? null
@@ -86,7 +83,7 @@ internal sealed class Guard(
             ? Permissions.Of(user).Check(spec, words, DatabaseAccess.Of(spec, database, member.Store))
         : new("command", spec.Name);
 
-    /// <summary>Tells ACL LOG and the audit log.</summary>
+    /// <summary>Records a denial in ACL LOG and the audit log.</summary>
     public void NoteRefusal(Connection client, CommandSpec spec, Denial denial, string user)
     {
         Log.Add(client,
@@ -94,8 +91,8 @@ internal sealed class Guard(
         access.Audit.Refused(user, (client.ScriptCaller ?? client).Ip, spec.Name, $"no permission for the {denial.Reason}");
     }
 
-    /// <summary>Checks credentials, at once or deferred, and then calls back on the client's flow with any error.</summary>
-    /// <remarks>A token names its own user, so it may be sent as the default user's password.</remarks>
+    /// <summary>Checks credentials, inline or deferred, then calls back on the event loop with any error.</summary>
+    /// <remarks>A token identifies its own user, so it may be sent as the default user's password.</remarks>
     public void LogIn(CommandContext context, string name, ReadOnlySpan<byte> secret, Action<string?> answer)
     {
         var client = context.Client;
@@ -151,7 +148,7 @@ internal sealed class Guard(
         }
     }
 
-    /// <summary>Whether the client may be told of this key.</summary>
+    /// <summary>Whether the client may see this key's name.</summary>
     public bool MayRead(Connection client, byte[] key, int database) =>
         UserOf(client) is { } user && Permissions.Of(user).MayRead(key, database);
 
@@ -159,8 +156,8 @@ internal sealed class Guard(
     public bool MayReadAllKeys(CommandContext context) => UserOf(context.Client) is { } user
         && Permissions.Of(user).MayReadAllKeys(context.Command, context.Client.Database);
 
-    /// <summary>After a change of users, ends what open connections may no longer do.</summary>
-    /// <remarks>The next call sweeps once more, for a command that another thread had checked but not yet run.</remarks>
+    /// <summary>After users change, revokes what open connections are no longer allowed to do.</summary>
+    /// <remarks>The next call sweeps again, for a command that another thread had checked but not yet run.</remarks>
     public void Sweep()
     {
         var users = access.Users;
@@ -185,7 +182,7 @@ internal sealed class Guard(
         }
     }
 
-    /// <summary>The client's own change of users has ended. If that revoked its login, it still gets its reply.</summary>
+    /// <summary>Completes the client's own change of users. It gets its reply even if its login was revoked.</summary>
     public void EndChange(Connection client)
     {
         Sweep();

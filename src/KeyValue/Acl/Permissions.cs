@@ -6,8 +6,8 @@ using Trefoil.Security;
 
 namespace Trefoil.KeyValue.Acl;
 
-/// <summary>A user's rules for commands, keys, channels and databases, compiled. Immutable.</summary>
-/// <remarks>A member is about one set of rules, unless it says that it looks at all <see cref="Sets"/>.</remarks>
+/// <summary>A user's compiled rules for commands, keys, channels and databases. Immutable.</summary>
+/// <remarks>A member applies to one rule set, unless it is documented to check all <see cref="Sets"/>.</remarks>
 internal sealed class Permissions
 {
     /// <summary>In Redis' order.</summary>
@@ -74,7 +74,7 @@ internal sealed class Permissions
 
     public static Permissions Of(User user) => Compiled.GetValue(user, static user => new(user));
 
-    /// <summary>Why a user's command rules are wrong; null if they are right.</summary>
+    /// <summary>Why a user's command rules are invalid; null if they are valid.</summary>
     public static string? Problem(User user) => user.Selectors.Prepend(user).SelectMany(set => set.Commands)
         .Where(rule => !RowsOf(rule).Any() && FirstArgumentOf(rule) is null)
         .Select(rule => $"Error in ACL SETUSER modifier '{rule}': " + rule.Split('|') switch
@@ -88,7 +88,7 @@ internal sealed class Permissions
 
     public bool MayRun(CommandSpec spec) => _commands[spec.Index] || spec.Has(CommandFlags.NoAuth);
 
-    /// <summary>The fast path for keys at fixed positions under prefix patterns. False means: use <see cref="Check"/>.</summary>
+    /// <summary>Fast path for fixed-position keys and prefix patterns. If false, use <see cref="Check"/>.</summary>
     public bool PlainlyAllows(CommandSpec spec, CommandArguments words)
     {
         var keys = spec.Keys;
@@ -130,10 +130,8 @@ internal sealed class Permissions
         return _allChannels;
     }
 
-    /// <summary>
-    /// Checks the command that begins at argument <paramref name="offset"/>; null if one set of rules allows it.
-    /// </summary>
-    /// <remarks>Otherwise the denial is that of the set which came closest.</remarks>
+    /// <summary>Checks the command that starts at argument <paramref name="offset"/>. Returns null if any rule set
+    /// allows it, otherwise the denial of the set that came closest.</summary>
     public Denial? Check(CommandSpec spec, CommandArguments words, int database, int offset = 0)
     {
         var closest = CheckSet(spec, words, database, offset);
@@ -146,14 +144,12 @@ internal sealed class Permissions
         return closest;
     }
 
-    /// <summary>
-    /// Whether one set of rules allows the command and reading every key, as SORT with patterns needs.
-    /// </summary>
+    /// <summary>Whether one rule set allows both the command and reading all keys, for SORT with patterns.</summary>
     public bool MayReadAllKeys(CommandSpec spec, int database) =>
         Sets.Any(set => set.MayRun(spec) && set.MayUseDatabase(database)
             && set._keys.Any(key => key.Rights.HasFlag(Rights.Read) && key.Pattern is [(byte)'*']));
 
-    /// <summary>Whether any set of rules may read the key (in this database), and so be told its name.</summary>
+    /// <summary>Whether any rule set may read the key (in this database), and therefore see its name.</summary>
     public bool MayRead(ReadOnlySpan<byte> key, int? database = null)
     {
         var isAllowed = false;
@@ -187,9 +183,7 @@ internal sealed class Permissions
         return false;
     }
 
-    /// <summary>
-    /// The parts of a rule that allows a command without subcommands for one first argument; else null.
-    /// </summary>
+    /// <summary>Splits a rule that allows one first argument of a command without subcommands; else null.</summary>
     private static (CommandSpec Command, string Argument)? FirstArgumentOf(string rule) =>
         rule.Split('|') is [['+', not '@', ..] name, [_, ..] argument] && RowsOf(name).ToList() is [var row]
             ? (row, argument)
@@ -219,7 +213,7 @@ internal sealed class Permissions
         {
             var flags = VariableKeyFlags.Of(words, offset, specification.Flags);
 
-            // The table calls HGETEX a mere access, but it can make fields expire.
+            // The command table marks HGETEX as read access only, but it can make fields expire.
             var needed = (flags.Contains("access") ? Rights.Read : Rights.None)
                 | (flags.Contains("update") || flags.Contains("insert") || flags.Contains("delete")
                     || spec.Name == "hgetex"

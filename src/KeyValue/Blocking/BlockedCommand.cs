@@ -4,11 +4,10 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;
 
-/// <summary>A client's command that waits for something that others do, or for its timeout. Thread-safe.</summary>
-/// <remarks>
-/// Whoever first claims it answers it, once: the one who made the wait's condition true, its timer, CLIENT UNBLOCK, the loss of the slot, the
-/// end of the connection. The answer is written by the client's own flow, later.
-/// </remarks>
+/// <summary>A client's command that is blocked until another party acts or it times out. Thread-safe.</summary>
+/// <remarks>Only the first party to claim it completes it: the code that satisfied its condition, its timer, CLIENT
+/// UNBLOCK, the loss of the slot or the connection closing. The reply is written later, in the connection's event-loop
+/// context.</remarks>
 internal class BlockedCommand(Connection client, BlockedCommands all, Action<RespWriter> timedOut) : IBlockedCommand
 {
     private readonly TaskCompletionSource<Action<RespWriter>> _answer = new(client.Parking.Completions);
@@ -24,17 +23,16 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
     /// <summary>A copy of the command, to check it again when permissions change.</summary>
     public QueuedCommand? Command { get; private set; }
 
-    /// <summary>Answered, or about to be.</summary>
+    /// <summary>True once it has been claimed: it is completed, or about to be.</summary>
     public bool IsOver => Volatile.Read(ref _claimed) != 0;
 
-    /// <summary>It ends by itself.</summary>
     public bool HasTimeout => _timer is not null;
 
-    /// <summary>What the command's reply waits for.</summary>
+    /// <summary>Completes with the action that writes the reply.</summary>
     public ValueTask<Action<RespWriter>> Answer => new(_answer.Task);
 
-    /// <summary>On the client's flow: from here on it can end.</summary>
-    /// <param name="timeout">After which it is answered as timed out; <see cref="Timeout.InfiniteTimeSpan"/>: never.</param>
+    /// <summary>Starts the wait, after which the command can be completed. Call in the connection's event-loop context.
+    /// A timeout of <see cref="Timeout.InfiniteTimeSpan"/> never expires.</summary>
     public void Begin(TimeSpan timeout)
     {
         Command = client.Context.Keep(client.Context.Command);
@@ -53,7 +51,7 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
     /// <summary>True for one caller, who must then <see cref="Complete"/> it.</summary>
     public bool TryClaim() => Interlocked.Exchange(ref _claimed, 1) == 0;
 
-    /// <summary>Hands the answer to the client's flow; takes no lock, runs nothing of the flow.</summary>
+    /// <summary>Passes the reply to the connection's event loop. Takes no lock and runs nothing inline.</summary>
     public void Complete(Action<RespWriter> answer)
     {
         _timer?.Dispose();
@@ -74,15 +72,15 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
         return true;
     }
 
-    /// <summary>Ends it as its timeout does.</summary>
+    /// <summary>Ends the wait as if it had timed out.</summary>
     public bool End() => End(timedOut);
 
     public void Abandon() => End(_ => client.CloseAfterReply = true);
 
-    /// <summary>The error with which this node no longer serves what it waits for; null while it does.</summary>
+    /// <summary>The error to reply with if this node can no longer serve the wait; otherwise null.</summary>
     public virtual string? Redirection() => null;
 
-    /// <summary>Takes it out of whatever it waits in.</summary>
+    /// <summary>Removes the command from the queues that it waits in.</summary>
     protected virtual void Leave()
     {
     }

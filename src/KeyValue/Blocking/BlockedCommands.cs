@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Blocking;
 
-/// <summary>All commands of this node that wait. Thread-safe.</summary>
+/// <summary>All blocked commands on this node. Thread-safe.</summary>
 internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
 {
     private readonly ConcurrentDictionary<BlockedCommand, bool> _waiting = new();
@@ -12,10 +12,10 @@ internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
 
     public KeysInFlight InFlight => inFlight;
 
-    /// <summary>How many of them will end by themselves.</summary>
+    /// <summary>The number of blocked commands that have a timeout.</summary>
     public int WithTimeout => _waiting.Keys.Count(blocked => blocked.HasTimeout);
 
-    /// <summary>How many different keys they wait for; or only those whose deletion would end a wait.</summary>
+    /// <summary>Counts the distinct keys waited for, optionally only those whose deletion would end a wait.</summary>
     public int CountKeys(bool onlyEndedByDeletion) => _waiting.Keys.OfType<BlockedOnKeys>()
         .Where(blocked => !onlyEndedByDeletion || blocked.EndsOnDeletion)
         .SelectMany(blocked => blocked.Keys.Select(key => (blocked.Client.Database, Convert.ToBase64String(key))))
@@ -25,7 +25,8 @@ internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
 
     public void Remove(BlockedCommand blocked) => _waiting.TryRemove(blocked, out _);
 
-    /// <summary>This node is a replica now: who waits for something that only a primary says is sent away, as by Redis. Pops are sent on by <see cref="DropMoved"/>.</summary>
+    /// <summary>Called when this node becomes a replica. As in Redis, fails the waits that only a primary can satisfy.
+    /// <see cref="DropMoved"/> redirects the blocked pops.</summary>
     public void EndWaits()
     {
         foreach (var (blocked, _) in _waiting)
@@ -37,7 +38,7 @@ internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
         }
     }
 
-    /// <summary>Sends those on whose slot is no longer served here. To be called now and then; takes locks of slots.</summary>
+    /// <summary>Redirects commands whose slot is no longer served here. Call periodically. Takes slot locks.</summary>
     public void DropMoved()
     {
         foreach (var (blocked, _) in _waiting)

@@ -7,7 +7,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Blocking;
 
 /// <summary>A command that waits in the queues of its keys until <see cref="ReadyKeys"/> serves it.</summary>
-/// <remarks><paramref name="target"/> is a further key that it writes to.</remarks>
+/// <remarks><paramref name="target"/> is an additional key that it writes to.</remarks>
 internal abstract class BlockedOnKeys(Connection client, BlockedCommands all, byte[][] keys, byte[]? target = null)
     : BlockedCommand(client, all, static reply => reply.NullArray()), IKeyWaiter
 {
@@ -20,27 +20,24 @@ internal abstract class BlockedOnKeys(Connection client, BlockedCommands all, by
     public bool SpansSlots { get; } =
         keys.Append(target ?? keys[0]).Any(key => HashSlot.Of(key) != HashSlot.Of(keys[0]));
 
-    /// <summary>Serving it changes data.</summary>
+    /// <summary>Whether serving the command changes data.</summary>
     public virtual bool Writes => true;
 
     public virtual bool EndsOnDeletion => false;
 
-    /// <summary>This node is a replica that may answer it.</summary>
+    /// <summary>Whether this node is a replica that may serve the command.</summary>
     public bool MayReadReplica => !Writes && Client.ReadOnly && Member.View is var view
         && view.Topology.OwnerOf(HashSlot.Of(keys[0])) is { } owner && Member.HasCopyOf(owner, view);
 
-    /// <summary>Whether it has an answer now that one of its keys has changed. The key may be gone.</summary>
+    /// <summary>Whether the command can be served now that this key has changed. The key may be gone.</summary>
     public abstract bool IsReady(byte[] key, KeyEntry entry);
 
-    /// <summary>
-    /// Does its work and writes the reply. The key's table is locked; others can be joined if there are locks.
-    /// </summary>
+    /// <summary>Runs the command and writes the reply. The key's table is locked; <c>locks</c>, if given, can join
+    /// others.</summary>
     public abstract void Serve(
         SlotTable table, SlotLocks? locks, byte[] key, KeyEntry entry, RespWriter reply, long nowMs);
 
-    /// <summary>
-    /// Starts waiting, under the locks under which the command found nothing, so that no write is missed.
-    /// </summary>
+    /// <summary>Starts waiting. Call under the locks held when the command found nothing, to miss no write.</summary>
     public void Wait(TimeSpan timeout)
     {
         Array.ForEach(keys, key => Await(key));
@@ -48,7 +45,7 @@ internal abstract class BlockedOnKeys(Connection client, BlockedCommands all, by
         Client.Context.Defer(Answer);
     }
 
-    /// <summary>Queues for one of its keys. The caller holds the lock of the table, which is returned.</summary>
+    /// <summary>Queues the command for one of its keys. Returns the key's table, whose lock the caller holds.</summary>
     public SlotTable Await(byte[] key)
     {
         var table = _store.Table(SlotOf(key));
@@ -57,9 +54,8 @@ internal abstract class BlockedOnKeys(Connection client, BlockedCommands all, by
         return table;
     }
 
-    /// <summary>
-    /// Leaves all queues. The caller holds <see cref="SlotLocks"/>, or the table of one that spans no slots.
-    /// </summary>
+    /// <summary>Leaves all queues. The caller holds <see cref="SlotLocks"/>, or just the table's lock if the command
+    /// does not span slots.</summary>
     public void Forget(SlotTable? held = null)
     {
         if (held is not null && !SpansSlots)
@@ -77,16 +73,14 @@ internal abstract class BlockedOnKeys(Connection client, BlockedCommands all, by
         }
     }
 
-    /// <inheritdoc/>
     public override string? Redirection() => MayReadReplica ? null : Member.Redirection(HashSlot.Of(keys[0]));
 
-    /// <summary>The table that has a key of its database now.</summary>
+    /// <summary>The table that currently holds a key of the command's database.</summary>
     protected int SlotOf(byte[] key) => _store.SlotOf(_database, key);
 
     /// <summary>A change to a key that MIGRATE is sending would be lost with it.</summary>
     protected bool IsInFlight(byte[] key) => All.InFlight.Any && All.InFlight.Contains(key);
 
-    /// <inheritdoc/>
     protected override void Leave()
     {
         lock (_store.Locks)

@@ -2,17 +2,15 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;
 
-/// <summary>WAIT or WAITAOF: until enough copies of what the client has written are there.</summary>
-/// <param name="client">Who waits.</param>
-/// <param name="all">The blocked commands of this node.</param>
-/// <param name="isMet">Whether it has waited long enough; asked on any thread, whenever a copy has grown.</param>
-/// <param name="answer">The counts as they are by then, reached or not.</param>
+/// <summary>WAIT or WAITAOF: blocks until enough copies of the client's writes exist. <paramref name="isMet"/> tests
+/// that, on any thread, whenever a copy advances. <paramref name="answer"/> writes the counts at that time, sufficient
+/// or not.</summary>
 internal sealed class BlockedWait(Connection client, BlockedCommands all, Func<bool> isMet, Action<RespWriter> answer)
     : BlockedCommand(client, all, answer)
 {
     private const string Unblocked = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
 
-    /// <summary>On the client's flow, in place of <see cref="BlockedCommand.Begin"/>.</summary>
+    /// <summary>Call in the connection's event-loop context instead of <see cref="BlockedCommand.Begin"/>.</summary>
     public void Wait(TimeSpan timeout)
     {
         Begin(timeout);
@@ -23,11 +21,11 @@ internal sealed class BlockedWait(Connection client, BlockedCommands all, Func<b
             view.Remove(Look); // It left before it was there.
         }
 
-        // What came between the first look and this line told nobody.
+        // Check again: progress between the first check and the registration raised no callback.
         Look();
     }
 
-    /// <summary>Any thread: ends it if there is nothing left to wait for.</summary>
+    /// <summary>Ends the wait if its condition is met. Callable from any thread.</summary>
     public void Look()
     {
         if (!IsOver && isMet())
@@ -36,9 +34,8 @@ internal sealed class BlockedWait(Connection client, BlockedCommands all, Func<b
         }
     }
 
-    /// <summary>A node that copies another one counts no copies.</summary>
+    /// <summary>A replica has no copies to count, so the wait fails.</summary>
     public override string? Redirection() => Member.View.IsReplica ? Unblocked : null;
 
-    /// <inheritdoc/>
     protected override void Leave() => Member.Replication.Remove(Look);
 }

@@ -4,13 +4,13 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Blocking;
 
-/// <summary>How long a command may wait, as Redis reads it.</summary>
+/// <summary>Parses the timeout of a blocking command as Redis does.</summary>
 internal static class BlockingTimeout
 {
-    /// <summary>Longest that a timer takes, about 49 days: who waits longer waits for ever.</summary>
+    /// <summary>The longest timer interval, about 49 days. A longer timeout is treated as infinite.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
 
-    /// <summary>Seconds with a fraction, rounded up to milliseconds; 0 means for ever.</summary>
+    /// <summary>Parses fractional seconds, rounded up to milliseconds; 0 means no timeout.</summary>
     public static bool TryReadSeconds(CommandContext context, int index, out TimeSpan timeout)
     {
         timeout = Timeout.InfiniteTimeSpan;
@@ -24,7 +24,7 @@ internal static class BlockingTimeout
         return TryAccept(context, milliseconds, out timeout);
     }
 
-    /// <summary>Whole milliseconds; 0 means for ever.</summary>
+    /// <summary>Parses whole milliseconds; 0 means no timeout.</summary>
     public static bool TryReadMilliseconds(CommandContext context, int index, out TimeSpan timeout)
     {
         timeout = Timeout.InfiniteTimeSpan;

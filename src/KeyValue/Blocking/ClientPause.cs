@@ -2,10 +2,10 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Blocking;
 
-/// <summary>CLIENT PAUSE: commands, or only those that may change something, wait as if they had not been sent. Thread-safe.</summary>
+/// <summary>CLIENT PAUSE: all commands, or only possible writes, wait as if not yet sent. Thread-safe.</summary>
 internal sealed class ClientPause(TimeProvider time) : IDisposable
 {
-    /// <summary>Longest that a timer takes; when it rings and the pause is not over it is wound up again.</summary>
+    /// <summary>The longest timer interval. The timer is rearmed if it fires before the pause ends.</summary>
     private const long MaxTimerMs = uint.MaxValue - 1;
 
     private readonly Lock _lock = new();
@@ -15,10 +15,10 @@ internal sealed class ClientPause(TimeProvider time) : IDisposable
     private bool _all;
     private long _untilMs;
 
-    /// <summary>Whether one is under way: the only thing a command pays for.</summary>
+    /// <summary>Whether a pause is active. This check is the only per-command cost.</summary>
     public bool IsOn => _on;
 
-    /// <summary>What is paused, in INFO's words, and for how much longer.</summary>
+    /// <summary>What is paused, as INFO reports it, and the remaining time.</summary>
     public (string Actions, long LeftMs) State(long nowMs)
     {
         lock (_lock)
@@ -27,7 +27,7 @@ internal sealed class ClientPause(TimeProvider time) : IDisposable
         }
     }
 
-    /// <summary>Pauses until then. One that is under way grows: it ends at the later time, and once it is for all it stays so.</summary>
+    /// <summary>Starts or extends a pause. The later end time wins, and a pause of all commands stays one.</summary>
     public void Begin(bool all, long untilMs, long nowMs)
     {
         lock (_lock)
@@ -45,7 +45,7 @@ internal sealed class ClientPause(TimeProvider time) : IDisposable
         }
     }
 
-    /// <summary>Everybody goes on, in the order in which they came.</summary>
+    /// <summary>Resumes all paused commands in arrival order.</summary>
     public void End()
     {
         TaskCompletionSource[] waiting;
@@ -64,7 +64,8 @@ internal sealed class ClientPause(TimeProvider time) : IDisposable
         }
     }
 
-    /// <summary>What the command must wait for before it is looked at again; null if it may run. Monitors and the cluster's own commands are never paused.</summary>
+    /// <summary>The task to await before retrying the command; null if it may run. Monitors and the cluster's internal
+    /// commands are never paused.</summary>
     public Task? Obstacle(CommandContext context, CommandSpec spec)
     {
         if (context.Client.IsMonitor || spec.Name.StartsWith("trefoil.", StringComparison.Ordinal))
@@ -85,7 +86,6 @@ internal sealed class ClientPause(TimeProvider time) : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => End();
 
     private static bool MayChange(CommandContext context, CommandSpec spec) =>

@@ -6,11 +6,9 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.KeyValue.Blocking;
 
-/// <summary>The keys that are on their way to another node, and whoever waits for them. Thread-safe.</summary>
-/// <remarks>
-/// A key is added, asked about and taken out under its slot's lock, so whoever holds that lock sees the truth. Waiters are woken whenever a
-/// key lands, and look again: there are few of them, for few milliseconds.
-/// </remarks>
+/// <summary>The keys being migrated to another node, and the commands waiting for them. Thread-safe.</summary>
+/// <remarks>A key is added, tested and removed under its slot's lock, so its state is stable under that lock. All
+/// waiters retry whenever any key's transfer ends, because they are few and wait only for milliseconds.</remarks>
 internal sealed class KeysInFlight
 {
     private readonly Lock _lock = new();
@@ -18,7 +16,7 @@ internal sealed class KeysInFlight
     private TaskCompletionSource? _landing;
     private int _count;
 
-    /// <summary>Whether there is any: the one thing that every command pays for.</summary>
+    /// <summary>Whether any key is in flight. This check is the only per-command cost.</summary>
     public bool Any => Volatile.Read(ref _count) > 0;
 
     /// <summary>False if the key is in flight already.</summary>
@@ -32,7 +30,6 @@ internal sealed class KeysInFlight
         }
     }
 
-    /// <summary>Whether this key is.</summary>
     public bool Contains(ReadOnlySpan<byte> key)
     {
         lock (_lock)
@@ -41,7 +38,7 @@ internal sealed class KeysInFlight
         }
     }
 
-    /// <summary>Whether a key of these slots, which ascend, is.</summary>
+    /// <summary>Whether a key of these slots is in flight. The ranges must be in ascending order.</summary>
     public bool AnyIn(IReadOnlyList<SlotRange> slots)
     {
         lock (_lock)
@@ -50,7 +47,7 @@ internal sealed class KeysInFlight
         }
     }
 
-    /// <summary>The fate of these keys is decided: wakes all who wait.</summary>
+    /// <summary>Ends the transfer of these keys, whatever its outcome, and wakes all waiters.</summary>
     public void Land(IEnumerable<byte[]> keys)
     {
         TaskCompletionSource? landing;
@@ -64,12 +61,12 @@ internal sealed class KeysInFlight
         landing?.SetResult();
     }
 
-    /// <summary>What a command must wait for before it looks again; null if it may run. <paramref name="context"/> has its arguments.</summary>
+    /// <summary>The task to await before retrying the command in the context; null if it may run.</summary>
     public Task? Obstacle(CommandContext context, CommandSpec spec)
     {
         if (context.Slot < 0)
         {
-            // Without a key and yet a write: FLUSHALL and its like touch every key there is.
+            // A write without keys, such as FLUSHALL, touches every key.
             return spec.Has(CommandFlags.Write) ? Landing(always: true) : null;
         }
 

@@ -5,17 +5,14 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;
 
-/// <summary>Gives what a command has put into keys to those who wait for it: right after the command, before anybody else sees it.</summary>
+/// <summary>Serves blocked clients right after a command fills their keys, before others see the data.</summary>
 internal static class ReadyKeys
 {
-    /// <summary>
-    /// Under the slot's lock, after a command or a whole transaction: keys in the order in which they changed, at each key those who came first.
-    /// Each pop is a record of its own, as if its client had sent it now. A replica serves only readers, and a frozen slot nobody.
-    /// </summary>
-    /// <remarks>If a pop there spans slots, the keys stay ready for <see cref="ServeUnlocked"/>.</remarks>
-    /// <param name="member">This node.</param>
-    /// <param name="table">The slot.</param>
-    /// <param name="term">Of the gate in which this happens: a pop's answer may leave in no other.</param>
+    /// <summary>Serves ready keys in the order they changed, and each key's waiters in arrival order. Call under the
+    /// slot's lock, after a command or a whole transaction. Each pop is its own record, as if its client had just sent
+    /// it, and its reply may be sent only in the gate's <paramref name="term"/>. A replica serves only readers, and a
+    /// frozen slot serves no waiters.</summary>
+    /// <remarks>If a waiting pop spans slots, the keys stay ready for <see cref="ServeUnlocked"/>.</remarks>
     public static void Serve(ShardMember member, SlotTable table, int term)
     {
         if (table.HasReadyKeys && !table.HasSpanningWaits)
@@ -24,7 +21,7 @@ internal static class ReadyKeys
         }
     }
 
-    /// <summary>The same for all joined tables, after their commit, and for those that the pops push to.</summary>
+    /// <summary>Serves all joined tables after their commit, and the tables that the pops push to.</summary>
     public static void Serve(ShardMember member, SlotLocks locks, int term)
     {
         for (var again = true; again;)
@@ -37,7 +34,7 @@ internal static class ReadyKeys
         }
     }
 
-    /// <summary>For a caller that holds no lock. At a shut gate the keys stay ready: whoever next has the lock serves them.</summary>
+    /// <summary>For a caller with no lock. If the gate is closed, keys stay ready for the next lock holder.</summary>
     public static void ServeUnlocked(ShardMember member, SlotTable table)
     {
         var locks = member.Store.Locks;
@@ -49,7 +46,7 @@ internal static class ReadyKeys
         }
     }
 
-    /// <summary>Serves the keys that changed outside a command on them. The caller holds no table alone.</summary>
+    /// <summary>Serves keys that changed outside a command on them. The caller holds no single-table lock.</summary>
     public static void ServeWoken(ShardMember member)
     {
         var woken = member.Store.Woken;
@@ -115,7 +112,7 @@ internal static class ReadyKeys
 
         if (!isComplete)
         {
-            // They are about to be redirected, unless this node becomes the primary first.
+            // The skipped waiters are about to be redirected, unless this node becomes the primary first.
             table.Recheck();
         }
 

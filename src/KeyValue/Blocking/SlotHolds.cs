@@ -7,36 +7,34 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.KeyValue.Blocking;
 
-/// <summary>The slots whose commands wait because their owner is about to change: frozen at the source, parked at the target. Thread-safe.</summary>
-/// <remarks>
-/// A frozen slot is owned here: its table says so, under its lock, and nothing that is in it changes. A parked one is not: who would be sent to the
-/// source waits instead. What touches all slots (FLUSHALL) waits for both, under a lock of its own that is taken before those of slots: so it runs
-/// before a freeze or after a thaw. Commands pay nothing for this: the table's flag is one that they ask anyway.
-/// </remarks>
+/// <summary>Holds commands on slots about to change owner: frozen at the source, parked at the target.
+/// Thread-safe.</summary>
+/// <remarks>A frozen slot is owned here. Its table is flagged under its lock, and its contents do not change. A parked
+/// slot is not owned here, and its commands wait instead of being redirected to the source. A write to all slots
+/// (FLUSHALL) waits for both kinds, under a separate lock taken before slot locks, so it runs before a freeze or after
+/// a thaw. Commands pay nothing extra, because they check the table's flag anyway.</remarks>
 internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
 {
     private readonly ParkedCommands _waiting = new();
 
-    /// <summary>Guards <see cref="_isParked"/> against who looks whether to wait.</summary>
+    /// <summary>Guards <see cref="_isParked"/> against commands that are checking whether to wait.</summary>
     private readonly Lock _parking = new();
 
     private readonly bool[] _isParked = new bool[HashSlot.Count];
     private int _frozen;
     private int _parked;
 
-    /// <summary>Held while slots are frozen or thawed, and by whatever changes all slots at once. Taken before any slot's lock.</summary>
+    /// <summary>Held to freeze or thaw slots, and to change all slots at once. Taken before any slot lock.</summary>
     public Lock AllSlots { get; } = new();
 
     /// <summary>Whether a slot is frozen or parked.</summary>
     public bool Any => Volatile.Read(ref _frozen) + Volatile.Read(ref _parked) > 0;
 
-    /// <summary>Whether a slot is frozen: then memory that is in it cannot be got.</summary>
+    /// <summary>Whether any slot is frozen. A frozen slot's memory cannot be reclaimed.</summary>
     public bool AnyFrozen => Volatile.Read(ref _frozen) > 0;
 
-    /// <summary>
-    /// Holds commands on these slots, which end first if they run. False, and nothing is held, while keys of them are on their way elsewhere
-    /// (MIGRATE). Nobody who has watched a key of them can go on: the key will be another node's.
-    /// </summary>
+    /// <summary>Holds new commands on these slots once running ones finish, and aborts watches on their keys, which are
+    /// changing owner. Returns false and holds nothing while MIGRATE is sending any of their keys.</summary>
     public bool TryFreeze(IReadOnlyList<SlotRange> ranges)
     {
         lock (AllSlots)
@@ -48,7 +46,7 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
 
             Mark(ranges, isHeld: true);
 
-            // Again, now that no MIGRATE can begin.
+            // Check again, now that no MIGRATE can begin.
             if (!inFlight.AnyIn(ranges))
             {
                 return true;
@@ -61,7 +59,7 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         return false;
     }
 
-    /// <summary>Commands on these slots look again. Those that are not frozen stay as they are.</summary>
+    /// <summary>Unfreezes these slots and retries their commands. Slots that are not frozen are unchanged.</summary>
     public void Thaw(IReadOnlyList<SlotRange> ranges)
     {
         lock (AllSlots)
@@ -72,7 +70,7 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         _waiting.Release();
     }
 
-    /// <summary>Commands on these slots wait instead of being sent to their owner, or look again.</summary>
+    /// <summary>Makes commands on these slots wait instead of being redirected; if off, retries them.</summary>
     public void Park(IReadOnlyList<SlotRange> ranges, bool on)
     {
         lock (AllSlots)
@@ -93,7 +91,7 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         }
     }
 
-    /// <summary>Nothing is frozen or parked any more.</summary>
+    /// <summary>Thaws and unparks all slots.</summary>
     public void ReleaseAll()
     {
         SlotRange[] all = [new(0, HashSlot.Count - 1)];
@@ -105,10 +103,8 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         Park(all, on: false);
     }
 
-    /// <summary>
-    /// Runs a command that reads or changes keys without naming one. A change waits while a slot is on its way to another node: then false, as after
-    /// <see cref="Wait"/>.
-    /// </summary>
+    /// <summary>Runs a command that reads or changes keys without naming any. While a slot is changing owner, a write
+    /// calls <see cref="Wait"/> instead and the result is false.</summary>
     public bool TryRunOnAll(CommandContext context, CommandSpec spec)
     {
         if (!spec.Has(CommandFlags.Write))
@@ -130,7 +126,7 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         }
     }
 
-    /// <summary>As <see cref="TryRunOnAll"/> for a write by a caller that holds slots' locks, and so may not wait.</summary>
+    /// <summary>As <see cref="TryRunOnAll"/>, for a write whose caller holds slot locks and so cannot wait.</summary>
     public bool TryRunOnAllNow(CommandContext context, CommandSpec spec)
     {
         if (!AllSlots.TryEnter())
@@ -148,7 +144,8 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         }
     }
 
-    /// <summary>Any thread, without a lock: whether a command on a slot that this node does not own has to wait; then as <see cref="Wait"/>.</summary>
+    /// <summary>Calls <see cref="Wait"/> and returns true if this slot, which another node owns, is parked. Callable
+    /// from any thread, without a lock.</summary>
     public bool IsParked(CommandContext context, int slot)
     {
         if (Volatile.Read(ref _parked) == 0)
@@ -168,10 +165,8 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         return false;
     }
 
-    /// <summary>
-    /// The command has to wait, or has waited long enough: <see cref="CommandContext.Parked"/> is set, or the error is written. Asked under the lock
-    /// under which the hold was seen, so that its end is not missed.
-    /// </summary>
+    /// <summary>Sets <see cref="CommandContext.Parked"/>, or writes the error if the command has timed out. Call under
+    /// the lock under which the hold was observed, so that its release is not missed.</summary>
     public void Wait(CommandContext context)
     {
         context.Parked = _waiting.Park(context.Client.Parking, member.Time);
@@ -181,7 +176,7 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         }
     }
 
-    /// <summary>Now and then.</summary>
+    /// <summary>Called periodically to time out waiting commands.</summary>
     public void Tick(long now) => _waiting.Tick(now);
 
     private void Mark(IReadOnlyList<SlotRange> ranges, bool isHeld)
@@ -210,7 +205,7 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
         }
     }
 
-    /// <summary>What became ready just before the freeze and was not served; at a shut gate it stays so.</summary>
+    /// <summary>Serves keys that became ready just before the freeze. If the gate is closed, they stay ready.</summary>
     private void ServeReady(SlotTable table)
     {
         var term = member.Gate.Term;

@@ -4,7 +4,7 @@ namespace Trefoil.KeyValue.Cluster;
 
 internal static unsafe partial class BootClock
 {
-    /// <summary>Time since the machine was started, its sleep included (CLOCK_BOOTTIME), in units of 100 ns.</summary>
+    /// <summary>Time since boot, including suspend (CLOCK_BOOTTIME), in units of 100 ns.</summary>
     public static long Ticks()
     {
         const int BootTime = 7;

@@ -7,8 +7,8 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>One topology, prepared for the question every request asks: is this slot served here?</summary>
-/// <remarks>Immutable; replaced whole when the topology or somebody's health changes. A request reads it once.</remarks>
+/// <summary>One topology, prepared for the per-request check of whether a slot is served here.</summary>
+/// <remarks>Immutable. Replaced when the topology or a node's health changes. A request reads it once.</remarks>
 internal sealed class ClusterView
 {
     private readonly int _self;
@@ -32,36 +32,35 @@ internal sealed class ClusterView
     /// <summary>Standalone mode is about to end: only database 0 takes writes.</summary>
     public bool IsClosing { get; }
 
-    /// <summary>False while no slot of any node is open, which is almost always: the one question the hot path asks.</summary>
+    /// <summary>Whether any slot is marked migrating or importing. Rarely true; the hot path's only check.</summary>
     public bool HasMarks { get; private init; }
 
-    /// <summary>Slots of living, suspected and dead owners.</summary>
+    /// <summary>Slot counts by the owner's health: alive, suspected and dead.</summary>
     public int SlotsOk { get; private init; }
 
     public int SlotsSuspect { get; private init; }
 
     public int SlotsFailed { get; private init; }
 
-    /// <summary>Primaries that own slots.</summary>
+    /// <summary>The number of primaries that own slots.</summary>
     public int Size { get; private init; }
 
-    /// <summary>
-    /// <c>cluster_state:ok</c>: with full coverage required, every slot has an owner that is not dead, or one about to be replaced by a living
-    /// member of its replica set; a majority of the shards is in reach (in a managed cluster, any shard).
-    /// </summary>
-    /// <remarks>A shard that changes its primary must not stop the others: whether anybody serves is decided by leases, not here.</remarks>
+    /// <summary><c>cluster_state:ok</c>: a majority of shards is reachable (any shard, in a managed cluster). If full
+    /// coverage is required, every slot's owner must also be not dead, or about to be replaced by a live in-sync
+    /// replica.</summary>
+    /// <remarks>A failover in one shard must not stop the others. Leases, not this flag, decide who serves.</remarks>
     public bool IsUp { get; private init; }
 
-    /// <summary>Slots of unfinished migrations whose keys may be here and are not this shard's; null: none.</summary>
+    /// <summary>Slots of unfinished migrations whose keys may be here but belong elsewhere; null if none.</summary>
     public HiddenSlots? Hidden { get; private init; }
 
-    /// <summary>This node follows another one.</summary>
     public bool IsReplica { get; private init; }
 
-    /// <summary>Whom it follows; none for a primary.</summary>
+    /// <summary>The primary that this node replicates; none on a primary.</summary>
     public NodeId Primary { get; private init; }
 
-    /// <summary>This node has caught up with its shard and is in its replica set, as far as it knows; of a map from a file everybody is.</summary>
+    /// <summary>Whether this node knows itself to be caught up and in its shard's in-sync replica set. Always true with
+    /// a map loaded from a file.</summary>
     public bool IsInSet { get; private init; }
 
     /// <summary>The <see cref="FeatureLevel"/> of what this node may log.</summary>
@@ -83,16 +82,16 @@ internal sealed class ClusterView
     };
 
     /// <summary>True when this node owns <paramref name="slot"/>.</summary>
-    /// <remarks>Asks the topology's own map: a table of this node's slots would cost a walk over all slots at every change.</remarks>
+    /// <remarks>Uses the topology's map, because a separate table would need a scan of all slots per change.</remarks>
     public bool Owns(int slot) => _self >= 0 && Topology.OwnerPositionOf(Tables.SlotOf(slot)) == _self;
 
-    /// <summary>True when this node answers for <paramref name="slot"/>, as its owner or as the one who is about to be.</summary>
+    /// <summary>True when this node owns <paramref name="slot"/> or is importing it.</summary>
     public bool Serves(int slot) => Owns(slot) || MarkOf(slot) is { Kind: SlotMarkKind.Importing };
 
     /// <summary>The mark of this node on <paramref name="slot"/>, or null.</summary>
     public SlotMark? MarkOf(int slot) => HasMarks ? Topology.Marks.Find(slot, Self) : null;
 
-    /// <summary>The view of <paramref name="source"/> now.</summary>
+    /// <summary>Builds the current view of <paramref name="source"/>.</summary>
     public static ClusterView Of(IClusterSource source, bool requireFullCoverage)
     {
         var topology = source.Topology;
@@ -143,7 +142,7 @@ internal sealed class ClusterView
         };
     }
 
-    /// <summary>Those that a migration which is not clean moves into this node's shard or out of it, and that another shard owns.</summary>
+    /// <summary>The slots that another shard owns, of unfinished migrations into or out of this node's shard.</summary>
     private static HiddenSlots? HiddenIn(Topology topology, NodeId self)
     {
         if (topology.Migrations.Count == 0 || topology.Find(self)?.ShardId is not { } shard)
@@ -160,7 +159,7 @@ internal sealed class ClusterView
         return hidden.Slots.Count == 0 ? null : hidden;
     }
 
-    /// <summary>A dead primary's replica set has somebody else who lives, and there is a majority to elect one.</summary>
+    /// <summary>Whether a dead primary has a live in-sync replica, and a majority exists to elect one.</summary>
     private static bool HasSuccessor(IClusterSource source, Topology topology, NodeId primary)
     {
         if (!source.HasMajority)

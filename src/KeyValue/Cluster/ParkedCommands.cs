@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>One client's part in <see cref="ParkedCommands"/>.</summary>
+/// <summary>One client's state in <see cref="ParkedCommands"/>.</summary>
 internal sealed class Parking
 {
     /// <summary>The timestamp at which its parked commands fail; 0 if none of its current batch has waited.</summary>
@@ -10,18 +10,18 @@ internal sealed class Parking
     public TaskCreationOptions Completions { get; set; } = TaskCreationOptions.RunContinuationsAsynchronously;
 }
 
-/// <summary>Commands that wait as if they had not been sent, until somebody lets them look again, or until they have waited long enough. Thread-safe.</summary>
-/// <remarks>One that looks and has to wait again keeps its deadline, and what came with it in one piece shares it.</remarks>
+/// <summary>Commands that wait, as if not yet sent, until released to retry or timed out. Thread-safe.</summary>
+/// <remarks>A command that is parked again keeps its deadline, which the rest of its batch shares.</remarks>
 internal sealed class ParkedCommands
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<(long Until, long Number), TaskCompletionSource> _parked = [];
     private long _number;
 
-    /// <summary>How long a command waits at most; then it is answered <c>CLUSTERDOWN The cluster is down</c>.</summary>
+    /// <summary>The longest wait, after which a command gets <c>CLUSTERDOWN The cluster is down</c>.</summary>
     public static TimeSpan MaxWait { get; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>What a client's command waits for; null: it has waited long enough.</summary>
+    /// <summary>Returns the task that the client's command must await; null if it has timed out.</summary>
     public Task? Park(Parking client, TimeProvider time)
     {
         var now = time.GetTimestamp();
@@ -44,10 +44,10 @@ internal sealed class ParkedCommands
         return source.Task;
     }
 
-    /// <summary>Everybody looks again, in the order in which they came.</summary>
+    /// <summary>Releases all commands to retry, oldest first.</summary>
     public void Release() => Release(long.MaxValue);
 
-    /// <summary>Now and then: lets those look again who have waited long enough.</summary>
+    /// <summary>Called periodically. Releases the commands whose deadline has passed.</summary>
     public void Tick(long now) => Release(now);
 
     private void Release(long until)

@@ -5,10 +5,9 @@ using Trefoil.Sharding;
 namespace Trefoil.KeyValue.Cluster;
 
 /// <summary>This node's <see cref="NodeSettings"/>, and their copy in the topology.</summary>
-/// <remarks>
-/// As in Redis the node's own values count: they can be set without a majority or before it joins a cluster, and end
-/// with the process unless CONFIG REWRITE stored them. The topology is brought in line whenever it differs.
-/// </remarks>
+/// <remarks>As in Redis, the node's own values are authoritative. They can be set without a majority or before joining
+/// a cluster, and are lost on exit unless CONFIG REWRITE saved them. The topology is updated whenever it
+/// differs.</remarks>
 internal sealed class PublishedSettings(ShardMember member)
 {
     private const int RetryMs = 1000;
@@ -23,10 +22,10 @@ internal sealed class PublishedSettings(ShardMember member)
 
     public void Set(string name, string value) => (_own[name], _compared) = (value, null);
 
-    /// <summary>The address that clients are told.</summary>
+    /// <summary>The address advertised to clients.</summary>
     public string IpOf(NodeRecord node) => Of(NodeSettings.Ip, node) ?? node.Endpoints.Host;
 
-    /// <summary>The port that clients are told.</summary>
+    /// <summary>The port advertised to clients.</summary>
     public int PortOf(NodeRecord node) =>
         int.TryParse(Of(NodeSettings.Port, node), CultureInfo.InvariantCulture, out var port) && port > 0
             ? port
@@ -35,9 +34,8 @@ internal sealed class PublishedSettings(ShardMember member)
     /// <summary>Empty if the node has none.</summary>
     public string HostnameOf(NodeRecord node) => Of(NodeSettings.Hostname, node) ?? node.Endpoints.Hostname;
 
-    /// <summary>
-    /// The host in redirects and slot maps; empty for <c>unknown-endpoint</c>: the client keeps the one it has.
-    /// </summary>
+    /// <summary>The host in redirects and slot maps. Empty for <c>unknown-endpoint</c>, so the client keeps its current
+    /// host.</summary>
     public string EndpointOf(NodeRecord node) => member.Settings.EndpointType switch
     {
         "hostname" when HostnameOf(node) is { Length: > 0 } name => name,
@@ -53,7 +51,7 @@ internal sealed class PublishedSettings(ShardMember member)
         }
     }
 
-    /// <summary>Proposes what differs; null, or why the cluster refused. It is then tried again.</summary>
+    /// <summary>Proposes the differences. Returns null, or why the cluster refused, in which case it retries.</summary>
     public async Task<string?> PublishAsync()
     {
         var topology = _compared = member.Cluster.Topology;

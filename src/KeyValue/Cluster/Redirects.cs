@@ -3,7 +3,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>Where a client is sent for a slot that this node does not serve.</summary>
+/// <summary>Builds the redirect errors for slots that this node does not serve.</summary>
 internal static class Redirects
 {
     /// <summary>The error for a blocked client of this slot; null while this node serves it.</summary>
@@ -20,7 +20,7 @@ internal static class Redirects
             : "CLUSTERDOWN Hash slot not served";
     }
 
-    /// <summary>The error that sends a waiter after a key that is gone from this slot; null if the key belongs here.</summary>
+    /// <summary>The redirect for a waiter whose key is missing from this slot; null if the key belongs here.</summary>
     public static string? RedirectionOfMissing(this ShardMember member, int slot)
     {
         var view = member.View;
@@ -33,10 +33,8 @@ internal static class Redirects
         CultureInfo.InvariantCulture,
         $"{kind} {slot} {member.Published.EndpointOf(node)}:{member.Published.PortOf(node)}");
 
-    /// <summary>
-    /// Whether this node is an in-sync replica of <paramref name="owner"/>. While it catches up or installs a snapshot,
-    /// its keys are no state that ever existed.
-    /// </summary>
+    /// <summary>Whether this node is an in-sync replica of <paramref name="owner"/>. While it catches up or installs a
+    /// snapshot, its keys do not form a consistent state.</summary>
     public static bool HasCopyOf(this ShardMember member, NodeRecord owner, ClusterView view) =>
         owner.Id == view.Primary && view.IsInSet && member.Replication.Status is { Consistent: true };
 }

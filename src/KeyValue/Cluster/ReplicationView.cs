@@ -4,11 +4,11 @@ using Trefoil.Replication;
 
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>Where replication stands on this node: what ROLE, INFO, WAIT and -NOREPLICAS ask. Thread-safe.</summary>
-/// <remarks>Whoever drives the replication core publishes its status after every round of inputs; while nobody does, this node has no replicas.</remarks>
+/// <summary>This node's replication status, for ROLE, INFO, WAIT and -NOREPLICAS. Thread-safe.</summary>
+/// <remarks>The driver publishes it after each round of inputs. Without a driver there are no replicas.</remarks>
 public sealed class ReplicationView(TimeProvider time)
 {
-    /// <summary>Redis' repl-timeout: after that a link counts as broken.</summary>
+    /// <summary>Redis' repl-timeout: a link that is silent for longer counts as broken.</summary>
     private const int MaxSilenceSeconds = 60;
 
     private readonly ConcurrentDictionary<Action, bool> _waiting = new();
@@ -16,13 +16,14 @@ public sealed class ReplicationView(TimeProvider time)
     private volatile Published? _published;
     private SyncCounts _uncounted;
 
-    /// <summary>As it was published last; null: nobody replicates here.</summary>
+    /// <summary>The last published status; null if this node does not run replication.</summary>
     public ReplicaStatus? Status => _published?.Status;
 
-    /// <summary>What is held of the backlog: its first record and its bytes; null while there is none.</summary>
+    /// <summary>Gets the first LSN and the size of the retained backlog; null while there is none.</summary>
     public Func<(ulong FirstLsn, long Bytes)?> Backlog { get; set; } = static () => null;
 
-    /// <summary>Any thread, in the order of the rounds: where the core stands at <paramref name="now"/> on its own clock. Wakes those who wait for acknowledgements.</summary>
+    /// <summary>Publishes the core's status as of <paramref name="now"/> on the core's clock, and wakes commands that
+    /// wait for acknowledgements. Callable from any thread, in round order.</summary>
     public void Publish(ReplicaStatus status, TimeSpan now)
     {
         _published = new Published(status, now, time.GetTimestamp());
@@ -33,7 +34,7 @@ public sealed class ReplicationView(TimeProvider time)
         }
     }
 
-    /// <summary>How many replicas hold everything up to <paramref name="lsn"/> in their memory, or on their disk.</summary>
+    /// <summary>Counts the replicas that have all records up to <paramref name="lsn"/> in memory, or on disk.</summary>
     public int CountAcked(ulong lsn, bool durable)
     {
         var count = 0;
@@ -45,8 +46,8 @@ public sealed class ReplicationView(TimeProvider time)
         return count;
     }
 
-    /// <summary>How many members of the replica set copy this node and were heard within so many seconds.</summary>
-    /// <remarks>One that is still catching up does not protect a write, so it is not good, whatever Redis says.</remarks>
+    /// <summary>Counts this node's in-sync replicas that were heard from within the given time.</summary>
+    /// <remarks>Unlike in Redis, a replica that is catching up does not count: it protects no write.</remarks>
     public int CountGood(int maxLagSeconds)
     {
         var count = 0;
@@ -58,7 +59,7 @@ public sealed class ReplicationView(TimeProvider time)
         return count;
     }
 
-    /// <summary>The followers that are there: they have said something in this epoch, not too long ago, and nobody calls them dead.</summary>
+    /// <summary>The followers that were heard from recently in this epoch and are not considered dead.</summary>
     internal IEnumerable<FollowerStatus> Connected(IClusterSource cluster) => (Status?.Followers ?? []).Where(
         follower => follower.State != FollowerState.Unknown && SecondsSince(follower.LastHeard) <= MaxSilenceSeconds
             && cluster.HealthOf(follower.Id).State != NodeLiveness.Dead);
@@ -68,7 +69,7 @@ public sealed class ReplicationView(TimeProvider time)
         ? Math.Max(0, (long)(published.Now - then + time.GetElapsedTime(published.Timestamp)).TotalSeconds)
         : 0;
 
-    /// <summary>Since start, or <see cref="ResetStatistics"/>.</summary>
+    /// <summary>The counts since startup or <see cref="ResetStatistics"/>.</summary>
     internal SyncCounts Syncs => Status?.Syncs is { } all
         ? new(all.Full - _uncounted.Full, all.Resumed - _uncounted.Resumed, all.NotResumed - _uncounted.NotResumed)
         : default;
@@ -81,7 +82,7 @@ public sealed class ReplicationView(TimeProvider time)
             ? published.Now - since + time.GetElapsedTime(published.Timestamp)
             : TimeSpan.Zero;
 
-    /// <summary>What is known of a follower, as its primary; null if it is none.</summary>
+    /// <summary>This primary's status of a follower; null if the node is not one of its followers.</summary>
     internal FollowerStatus? Find(NodeId id)
     {
         foreach (var follower in Status?.Followers ?? [])
@@ -95,7 +96,7 @@ public sealed class ReplicationView(TimeProvider time)
         return null;
     }
 
-    /// <summary>Parks a write until a second copy is in sync; null once it has waited long enough.</summary>
+    /// <summary>Parks a write until a second copy is in sync; null once it has timed out.</summary>
     internal Task? AwaitCopies(Parking client) => _writes.Park(client, time);
 
     /// <summary>Calls back after each <see cref="Publish"/>, for WAIT.</summary>

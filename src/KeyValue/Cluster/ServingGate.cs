@@ -3,13 +3,13 @@ using Trefoil.KeyValue.Cluster;
 
 namespace Trefoil.KeyValue.Replication;
 
-/// <summary>Whether this node may answer for its slots: it is the primary whose epoch its replica set has acknowledged, and its lease holds. Thread-safe.</summary>
-/// <remarks>
-/// While the gate is shut a command on a slot of this node is parked, as if it had not been sent (<see cref="ParkedCommands"/>); what has run stays
-/// and its reply waits. A reply leaves only under the lease, whether the gate is open or not: a hand-over shuts the gate and lets answers
-/// out that are acknowledged. <see cref="Depose"/> begins another term; what was to be answered in an earlier one never is
-/// (correctness.md, 2 and 3). A command asks one flag; the clock is read when replies leave.
-/// </remarks>
+/// <summary>Whether this node may serve its slots: it is the primary, its replica set has acknowledged its epoch, and
+/// its lease is valid. Thread-safe.</summary>
+/// <remarks>While the gate is closed, commands on this node's slots are parked as if not yet sent
+/// (<see cref="ParkedCommands"/>). Commands that already ran stay applied, and their replies wait. A reply is sent only
+/// under a valid lease, whether or not the gate is open: a handover closes the gate but still sends acknowledged
+/// replies. <see cref="Depose"/> starts a new term, and replies from earlier terms are never sent (correctness.md, 2
+/// and 3). A command checks one flag; the clock is read when replies are sent.</remarks>
 public sealed class ServingGate
 {
     private const long Forever = long.MaxValue;
@@ -23,28 +23,29 @@ public sealed class ServingGate
     private volatile bool _mayRun;
     private volatile int _term = 1;
 
-    /// <summary>A gate that is shut, without a lease.</summary>
+    /// <summary>Creates a closed gate without a lease.</summary>
     public ServingGate()
         : this(BootTicks)
     {
     }
 
-    /// <summary>As the other, with another clock (<see cref="BootTicks"/>).</summary>
+    /// <summary>Creates a closed gate that uses the given clock instead of <see cref="BootTicks"/>.</summary>
     internal ServingGate(Func<long> clock) => _clock = clock;
 
-    /// <summary>Of the epoch that was opened last.</summary>
+    /// <summary>The epoch for which the gate was last opened.</summary>
     public ulong Epoch { get; private set; }
 
-    /// <summary>Opened and not shut since, whatever became of the lease: what this node records may become part of the shard's log.</summary>
+    /// <summary>Whether the gate is open, regardless of the lease. If so, this node's records may become part of the
+    /// shard's log.</summary>
     public bool IsOpen => Volatile.Read(ref _open);
 
-    /// <summary>Open, and the lease holds now: asks the clock.</summary>
+    /// <summary>Whether the gate is open and the lease is valid now. Reads the clock.</summary>
     public bool IsServing => Volatile.Read(ref _open) && HoldsLease;
 
-    /// <summary>Open, and the lease held when somebody last looked: what a command asks before it runs.</summary>
+    /// <summary>Whether the gate is open and the lease was valid when last checked. Read before each command.</summary>
     public bool MayRun => _mayRun;
 
-    /// <summary>Completes with the next change: opened, shut, deposed, the lease back after it had lapsed.</summary>
+    /// <summary>Completes at the next change: opened, closed, deposed, or an expired lease renewed.</summary>
     public Task Changed
     {
         get
@@ -56,13 +57,13 @@ public sealed class ServingGate
         }
     }
 
-    /// <summary>Grows with each <see cref="Depose"/>; from 1. A reply belongs to the term in which its command ran.</summary>
+    /// <summary>Starts at 1 and grows with each <see cref="Depose"/>. A reply belongs to its command's term.</summary>
     internal int Term => _term;
 
-    /// <summary>Told, on any thread, that held replies are to be looked at.</summary>
+    /// <summary>Called on any thread when held replies must be checked again.</summary>
     internal Action Woken { get; set; } = () => { };
 
-    /// <summary>The lease holds now: asks the clock, unless it holds for ever.</summary>
+    /// <summary>Whether the lease is valid now. Reads the clock unless the lease is infinite.</summary>
     internal bool HoldsLease
     {
         get
@@ -72,7 +73,7 @@ public sealed class ServingGate
         }
     }
 
-    /// <summary>A gate that is open for ever: for a node whose slots nobody else can own.</summary>
+    /// <summary>Creates a permanently open gate, for a node whose slots no other node can own.</summary>
     public static ServingGate AlwaysOpen()
     {
         var gate = new ServingGate();
@@ -81,12 +82,12 @@ public sealed class ServingGate
         return gate;
     }
 
-    /// <summary>The clock of leases, CLOCK_BOOTTIME (which runs on while the machine sleeps), in units of 100 ns.</summary>
+    /// <summary>The lease clock: CLOCK_BOOTTIME, which includes suspend, in units of 100 ns.</summary>
     public static long BootTicks() => OperatingSystem.IsLinux()
         ? BootClock.Ticks()
         : (long)(Stopwatch.GetTimestamp() * (TimeSpan.TicksPerSecond / (double)Stopwatch.Frequency));
 
-    /// <summary>Commands may run, under a lease.</summary>
+    /// <summary>Lets commands run while the lease is valid.</summary>
     public void Open(ulong epoch)
     {
         lock (_lock)
@@ -99,7 +100,7 @@ public sealed class ServingGate
         WakeWaiters();
     }
 
-    /// <summary>Commands are parked from here on; those that are running end, and what they answer may still leave.</summary>
+    /// <summary>Parks new commands. Running ones finish, and their replies may still be sent.</summary>
     public void Close()
     {
         lock (_lock)
@@ -111,7 +112,7 @@ public sealed class ServingGate
         WakeWaiters();
     }
 
-    /// <summary>The lease now ends when <see cref="BootTicks"/> says so; an earlier end than before counts, too.</summary>
+    /// <summary>Sets the end of the lease on the <see cref="BootTicks"/> clock. This can also shorten it.</summary>
     public void Lease(long untilBootTicks)
     {
         bool back;
@@ -130,7 +131,8 @@ public sealed class ServingGate
         }
     }
 
-    /// <summary>Another node may have been told to serve: shuts, ends the lease, and has every connection closed whose answers are still here.</summary>
+    /// <summary>Called when another node may have been told to serve. Closes the gate, ends the lease, and causes every
+    /// connection with unsent replies to close.</summary>
     public void Depose()
     {
         lock (_lock)
@@ -140,27 +142,26 @@ public sealed class ServingGate
             Volatile.Write(ref _open, false);
             Settle();
 
-            // Last: who reads the new term finds the gate shut.
+            // Increment last, so that a reader of the new term finds the gate closed.
             _term++;
         }
 
         WakeWaiters();
     }
 
-    /// <summary>Everybody who is parked looks again, because the map of slots is another.</summary>
+    /// <summary>Retries all parked commands after the slot map has changed.</summary>
     internal void Recheck() => WakeWaiters();
 
-    /// <summary>Now and then: notices a lease that lapsed while nobody asked, and lets those look again who have waited long enough.</summary>
+    /// <summary>Called periodically to detect an expired lease and release timed-out commands.</summary>
     internal void Tick(long now)
     {
         _ = HoldsLease;
         _parked.Tick(now);
     }
 
-    /// <summary>What a command must wait for that may not run now; null if it may after all, or has waited long enough (<paramref name="isOver"/>).</summary>
-    /// <param name="client">Whose command it is; what came with it in one piece shares its time.</param>
-    /// <param name="time">Measures it.</param>
-    /// <param name="isOver">To be answered CLUSTERDOWN.</param>
+    /// <summary>The task that a command must await before it retries. Null if it may run after all, or if it has timed
+    /// out: then <paramref name="isOver"/> is set and the reply must be CLUSTERDOWN. A client's batch shares one
+    /// deadline.</summary>
     internal Task? Obstacle(Parking client, TimeProvider time, out bool isOver)
     {
         isOver = false;
@@ -177,7 +178,7 @@ public sealed class ServingGate
         }
     }
 
-    /// <summary>True, and noted, if the lease has lapsed; false if it was renewed meanwhile.</summary>
+    /// <summary>Records that the lease has expired and returns true; false if it was renewed meanwhile.</summary>
     private bool Lapse()
     {
         lock (_lock)

@@ -70,7 +70,7 @@ internal sealed class ShardMember : IDisposable
 
     public long NowMicros => (Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    /// <summary>The keys here are a replica's, or what is left of them, so deleting them loses nothing.</summary>
+    /// <summary>Whether the keys here are a replica's copy or its remains, so deleting them loses nothing.</summary>
     public bool HoldsCopy { get; set; }
 
     /// <summary>The last topology in which every slot had an owner, else the newest. CLUSTER SLOTS shows it.</summary>

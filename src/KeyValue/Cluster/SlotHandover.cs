@@ -3,19 +3,18 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>Changes the owner of a slot through its present owner, so that nobody takes a slot from a node that still has keys in it.</summary>
-/// <remarks>
-/// The owner looks under the slot's lock whether it holds a key there, fences the slot against new ones, and only then proposes; the
-/// committed command names the owner it expects. Redis checks the keys of the node that was asked, whoever owns the slot.
-/// </remarks>
+/// <summary>Changes a slot's owner through its current owner, so no node loses a slot that still has keys.</summary>
+/// <remarks>Under the slot's lock, the owner checks that the slot is empty and fences it against new keys. Only then
+/// does it propose the change, which names the expected owner. Redis instead checks the keys of the node that received
+/// the command, whether or not it owns the slot.</remarks>
 internal sealed class SlotHandover(ShardMember member)
 {
-    /// <summary>How often a change is tried anew that another change of the same slot overtook.</summary>
+    /// <summary>The most attempts at a change that loses a race with other changes of the same slot.</summary>
     private const int MaxTries = 10;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Gives <paramref name="slot"/> (0..16383) to <paramref name="to"/>; done means that this node shows it.</summary>
+    /// <summary>Assigns a slot (0..16383) to a node. On success, this node's topology shows the change.</summary>
     public async ValueTask<CommandResult> GiveAsync(int slot, NodeId to)
     {
         for (var attempt = 1; ; attempt++)
@@ -33,11 +32,11 @@ internal sealed class SlotHandover(ShardMember member)
         }
     }
 
-    /// <summary>As the owner: lets go of a slot without keys; <see cref="Refusals.OwnerChanged"/> if this node is not the owner.</summary>
-    /// <remarks>
-    /// An owner that is told to keep its slot proposes nothing: whoever took it away would have had to ask it first, so that it still shows itself as the
-    /// owner says that nobody was told otherwise. Of the four SETSLOT NODE with which redis-cli ends a move on four nodes three change nothing.
-    /// </remarks>
+    /// <summary>Gives up an empty slot. Fails with <see cref="Refusals.OwnerChanged"/> if this node is not the
+    /// owner.</summary>
+    /// <remarks>Assigning the slot to its owner proposes nothing. Any transfer must go through the owner, so if its own
+    /// topology still shows it as the owner, no transfer has been reported as done. Three of the four SETSLOT NODE
+    /// commands with which redis-cli ends a move on four nodes change nothing.</remarks>
     public async ValueTask<CommandResult> LetGoAsync(int slot, NodeId to)
     {
         var self = member.Cluster.Self;
@@ -76,7 +75,7 @@ internal sealed class SlotHandover(ShardMember member)
         return result;
     }
 
-    /// <summary>The change may still be committed: the fence stays until it has been, or has been made impossible.</summary>
+    /// <summary>Keeps the fence until a proposal with an unknown outcome has committed or no longer can.</summary>
     private async Task SettleAsync(int slot, RequestId proposed)
     {
         var stopping = member.Stopping;
@@ -92,7 +91,7 @@ internal sealed class SlotHandover(ShardMember member)
         }
         catch (OperationCanceledException)
         {
-            // The server stops: nobody is served, fenced or not.
+            // The server is stopping, so the fence no longer matters.
         }
     }
 

@@ -2,12 +2,13 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>Keys that a primary holds in slots that are not its own, or in databases that its mode lacks, as after loading another server's file.</summary>
+/// <summary>Keys that a primary holds in slots it does not own, or in databases that its mode lacks, for example after
+/// loading another server's file.</summary>
 internal sealed class UnownedKeys(ShardMember member)
 {
     private ulong? _checkedEpoch;
 
-    /// <summary>How many there are. Keys that a migration is moving do not count, nor what is left of a copy.</summary>
+    /// <summary>Counts them, excluding keys that are being migrated and the remains of a replica's copy.</summary>
     public long Count()
     {
         var (view, store, count) = (member.View, member.Store, 0L);

@@ -24,7 +24,7 @@ internal sealed class BusyScripts(ShardMember member)
     private volatile RunningScript? _overdue;
     private volatile bool _isStopping;
 
-    /// <summary>A script has run for a millisecond or more: the only thing a command pays for.</summary>
+    /// <summary>Whether a script has run for a millisecond or more. This check is the only per-command cost.</summary>
     public bool Any => _long.Length > 0;
 
     /// <summary>A script has passed the threshold.</summary>
@@ -33,7 +33,7 @@ internal sealed class BusyScripts(ShardMember member)
     /// <summary>The script that has passed the threshold.</summary>
     public RunningScript? Overdue => _overdue;
 
-    /// <summary>Set by a transport whose threads would otherwise be stuck: runs one round of them, without waiting.</summary>
+    /// <summary>Runs one non-blocking event-loop round. Set by a transport whose threads would be stuck.</summary>
     public Action ServeClients { get; set; } = () => { };
 
     /// <summary>From the count hook, on the script's thread. True if the script must end now.</summary>
@@ -53,7 +53,7 @@ internal sealed class BusyScripts(ShardMember member)
         return script.IsKilled;
     }
 
-    /// <summary>When the script has ended, however it did.</summary>
+    /// <summary>Called when the script has ended, with any outcome.</summary>
     public void End(RunningScript script)
     {
         if (script.IsLong)
@@ -65,7 +65,7 @@ internal sealed class BusyScripts(ShardMember member)
     /// <summary>SCRIPT KILL or FUNCTION KILL.</summary>
     public void Kill(CommandContext context, bool functions)
     {
-        // Under the lock, so that the instance cannot have gone on to another run.
+        // Under the lock, so that the instance cannot have started another run.
         lock (_lock)
         {
             if (_overdue is not { } script)
@@ -91,7 +91,7 @@ internal sealed class BusyScripts(ShardMember member)
         $"BUSY Redis is busy running a script. You can only call {(_overdue is { IsFunction: true } ? "FUNCTION" : "SCRIPT")} KILL "
         + "or SHUTDOWN NOSAVE.");
 
-    /// <summary>The server stops: kills scripts from now on. False if one that runs has written, and so runs on.</summary>
+    /// <summary>For shutdown: kills scripts from now on. False if a running one has written and so continues.</summary>
     public bool TryStop()
     {
         lock (_lock)
@@ -101,7 +101,7 @@ internal sealed class BusyScripts(ShardMember member)
         }
     }
 
-    /// <summary>Ends the process while a script still holds its tables, so that no log or snapshot gets its writes.</summary>
+    /// <summary>Exits while a script still holds its tables, so that no log or snapshot gets its writes.</summary>
     public void Halt()
     {
         member.Warn("the node stops in the middle of a script. The script's writes are discarded");
@@ -110,7 +110,7 @@ internal sealed class BusyScripts(ShardMember member)
         Environment.Exit(0);
     }
 
-    /// <summary>Runs clean-up that takes a slot's lock: now, or with the first tick after the script.</summary>
+    /// <summary>Runs cleanup that takes a slot's lock: now, or on the first tick after an overdue script.</summary>
     public void OrLater(Action cleanUp)
     {
         if (IsOn)
@@ -161,7 +161,7 @@ internal sealed class BusyScripts(ShardMember member)
         ServeClients();
     }
 
-    /// <summary>Apart from <see cref="End"/>, which would allocate the closure for every script.</summary>
+    /// <summary>Separate from <see cref="End"/>, which would otherwise allocate the closure for every script.</summary>
     private void Forget(RunningScript script) => Update(running => [.. running.Where(other => other != script)]);
 
     private void Update(Func<RunningScript[], RunningScript[]> change)

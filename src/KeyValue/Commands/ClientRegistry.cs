@@ -11,7 +11,7 @@ public sealed class ClientRegistry
     private long _queryBytes;
     private int _count;
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of clients.</summary>
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>A copy, ordered by id.</summary>
@@ -71,7 +71,7 @@ public sealed class ClientRegistry
         }
     }
 
-    /// <summary>Closes those that were idle too long or have not read their replies for too long.</summary>
+    /// <summary>Closes clients that have been idle, or have not read their replies, for too long.</summary>
     internal void Tick(ServerSettings settings, bool hasSubscribers, long nowMs)
     {
         var idleMs = settings.IdleTimeoutSeconds * 1000L;

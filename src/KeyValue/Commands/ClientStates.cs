@@ -2,17 +2,17 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>What a connection needs of its client tracking.</summary>
+/// <summary>A connection's interface to its client tracking.</summary>
 internal interface ITracker
 {
     /// <summary>Sends pending invalidations. Called by the connection, between commands.</summary>
     void SendOwed();
 
-    /// <summary>So many bytes of the connection's output were sent.</summary>
+    /// <summary>Reports that this many bytes of the connection's output were sent.</summary>
     void Sent(int bytes);
 }
 
-/// <summary>What a connection needs of the command that blocks it. Thread-safe.</summary>
+/// <summary>A connection's interface to the command that blocks it. Thread-safe.</summary>
 internal interface IBlockedCommand
 {
     /// <summary>Ends it with this reply; false if it has ended already. The caller holds no slot's lock.</summary>

@@ -7,8 +7,9 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>What a handler sees: the arguments, the reply, the store. One per connection, reused for every command.</summary>
-/// <remarks>Arguments are views into the receive buffer: valid until the handler returns, not after an await inside deferred work.</remarks>
+/// <summary>A handler's arguments, reply and store. One per connection, reused for every command.</summary>
+/// <remarks>Arguments point into the receive buffer. They are valid until the handler returns, and not after an await
+/// in deferred work.</remarks>
 public sealed partial class CommandContext
 {
     private byte[] _source = [];
@@ -42,7 +43,6 @@ public sealed partial class CommandContext
 
     internal ShardMember Member { get; }
 
-    /// <summary>The commands of this connection's server.</summary>
     internal CommandTable Commands { get; set; } = null!;
 
     /// <summary>The cluster as this node sees it.</summary>
@@ -54,7 +54,8 @@ public sealed partial class CommandContext
     /// <summary>Wall clock, milliseconds since 1970, read once per batch of commands.</summary>
     public long NowMs { get; internal set; }
 
-    /// <summary>The slot of the command's keys, owned here; -1 if it has none. In standalone mode, the table of the first.</summary>
+    /// <summary>The locally owned slot of the command's keys; -1 if it has no keys. In standalone mode, the first key's
+    /// table.</summary>
     public int Slot { get; internal set; } = -1;
 
     /// <summary>The keys are in several tables, so the command runs with <see cref="Locks"/>.</summary>
@@ -66,19 +67,19 @@ public sealed partial class CommandContext
     /// <summary>Under <see cref="Locks"/>: a command without keys ran, so the reply depends on the whole log.</summary>
     internal bool ReadsAllTables { get; set; }
 
-    /// <summary>Under <see cref="Locks"/>: it passed the serving gate of a primary, so a script may write.</summary>
+    /// <summary>Under <see cref="Locks"/>: the command passed a primary's gate, so a script may write.</summary>
     internal bool IsOnPrimary { get; set; }
 
     /// <summary>A script issued the command.</summary>
     internal bool IsNested { get; set; }
 
-    /// <summary>The last time that a command found <c>maxmemory</c> exceeded, no room could be made.</summary>
+    /// <summary>Whether no memory could be freed the last time a command found <c>maxmemory</c> exceeded.</summary>
     internal bool LacksMemory { get; set; }
 
-    /// <summary>The reply is the error of a script's command, which the error statistics have already.</summary>
+    /// <summary>The reply is an error from a script's command, already counted in the error statistics.</summary>
     internal bool IsErrorCounted { get; set; }
 
-    /// <summary>Where the keys of the command being routed stand; filled by whoever needs it, when it needs it.</summary>
+    /// <summary>The key positions of the command being routed. Each user fills the list on demand.</summary>
     internal List<(int Position, KeySpecification Specification)> Keys { get; } = [];
 
     /// <summary>The slot of argument 1, if the command was parsed ahead and that is its first key; else -1.</summary>
@@ -91,17 +92,17 @@ public sealed partial class CommandContext
 
     internal ValueTask? Deferred { get; set; }
 
-    /// <summary>Writes the reply of deferred work that is done.</summary>
+    /// <summary>Writes the reply of completed deferred work.</summary>
     internal Action? DeferredAnswer { get; set; }
 
-    /// <summary>Set by dispatch: the command did not run, because keys of it are in flight or its slot is not served now; to be run from the start when this is done.</summary>
+    /// <summary>Set by dispatch if the command did not run because its keys are in flight or its slot is not being
+    /// served. The command is retried from the start when this task completes.</summary>
     internal Task? Parked { get; set; }
 
-    /// <summary>
-    /// The reply is written when <paramref name="work"/> completes: the connection answers in order and reads on only then; other connections
-    /// go on. The work may run on any thread and touches neither arguments nor <see cref="Reply"/>, out of which earlier replies may just be
-    /// leaving: what it gives writes the reply, on the connection's own flow.
-    /// </summary>
+    /// <summary>Defers the reply until <paramref name="work"/> completes. This connection reads no further until then,
+    /// so replies stay in order; other connections continue. The work may run on any thread and must not touch the
+    /// arguments or <see cref="Reply"/>, from which earlier replies may be being sent. It returns an action that writes
+    /// the reply in the connection's event-loop context.</summary>
     public void Defer(ValueTask<Action<RespWriter>> work)
     {
         var task = work.AsTask();
@@ -109,7 +110,7 @@ public sealed partial class CommandContext
         DeferredAnswer = () => task.Result(Reply);
     }
 
-    /// <summary>Deferred work, if there was any, is done: writes its reply.</summary>
+    /// <summary>Writes the reply of completed deferred work, if any.</summary>
     internal void AnswerDeferred()
     {
         var answer = DeferredAnswer;
@@ -121,7 +122,8 @@ public sealed partial class CommandContext
     internal uint HashOf(int index) => index == 1 && ParsedSlot >= 0 ? _parsedHash : KeyHash.Of(this[index]);
 
     /// <summary>Raises a keyspace notification for a key of the client's database, after the change.</summary>
-    /// <remarks>The store raises <c>new</c>, <c>keymiss</c>, <c>expired</c> and <c>evicted</c>. See also <see cref="TableEvents"/>.</remarks>
+    /// <remarks>The store raises <c>new</c>, <c>keymiss</c>, <c>expired</c> and <c>evicted</c>. See also
+    /// <see cref="TableEvents"/>.</remarks>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Notify(KeyEvents kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
@@ -131,7 +133,7 @@ public sealed partial class CommandContext
         }
     }
 
-    /// <summary>At least the bytes of the command in RESP, without a walk over its arguments.</summary>
+    /// <summary>An upper bound on the command's size in RESP, computed without scanning its arguments.</summary>
     internal long RequestBound
     {
         get
@@ -141,7 +143,6 @@ public sealed partial class CommandContext
         }
     }
 
-    /// <summary>The arguments alone.</summary>
     internal CommandArguments Words => new(_source.AsSpan(_origin), _ranges.AsSpan(_firstRange, Count));
 
     /// <summary>True if argument <paramref name="index"/> is <paramref name="upper"/> in any case (ASCII).</summary>
@@ -153,14 +154,14 @@ public sealed partial class CommandContext
     /// <summary>Replies <c>ERR syntax error</c>.</summary>
     public void SyntaxError() => Reply.Error("ERR syntax error"u8);
 
-    /// <summary>Replies that argument 1 is no subcommand, or not one that takes these arguments.</summary>
+    /// <summary>Replies that argument 1 is not a subcommand, or does not take these arguments.</summary>
     internal void UnknownSubcommand() => Reply.Error(
     [
         .. "ERR unknown subcommand or wrong number of arguments for '"u8, .. this[1][..Math.Min(this[1].Length, 128)],
         .. Encoding.ASCII.GetBytes($"'. Try {Command.Name.Split('|')[0].ToUpperInvariant()} HELP."),
     ]);
 
-    /// <summary>The command in this context with a copy of its arguments.</summary>
+    /// <summary>Returns the current command with a copy of its arguments.</summary>
     internal QueuedCommand Keep(CommandSpec spec)
     {
         var ranges = new ArgumentRange[Count];
@@ -180,7 +181,7 @@ public sealed partial class CommandContext
         return new QueuedCommand(spec, Slot, arguments, ranges);
     }
 
-    /// <summary>Makes a queued command the one in this context.</summary>
+    /// <summary>Makes a queued command the current one.</summary>
     internal void Take(QueuedCommand command)
     {
         Arguments(command.Arguments, 0, command.Ranges, command.Ranges.Length);
@@ -197,7 +198,7 @@ public sealed partial class CommandContext
         (_firstRange, ParsedSlot, SpansSlots) = (0, -1, false);
     }
 
-    /// <summary>Makes a command of the batch the one in this context.</summary>
+    /// <summary>Makes a command of the batch the current one.</summary>
     internal void Take(byte[] source, int origin, ArgumentRange[] ranges, in ParsedCommand command)
     {
         // Comparing is cheaper than the write barrier, and within a batch they rarely change.

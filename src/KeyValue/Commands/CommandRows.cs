@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>Reads the command table: one JSON object per line, with the facts of Valkey's COMMAND and COMMAND DOCS.</summary>
+/// <summary>Reads the command table: one JSON object per line, with Valkey's COMMAND and COMMAND DOCS data.</summary>
 /// <remarks>The fields <c>traits</c>, <c>reach</c> and <c>gateway</c> are Trefoil's own.</remarks>
 internal static class CommandRows
 {
@@ -10,7 +10,7 @@ internal static class CommandRows
 
     private static readonly Lazy<CommandSpec[]> Rows = new(Read);
 
-    /// <summary>All rows, sorted by name (ordinal), names unique. Read once: every server takes copies, to bind its handlers.</summary>
+    /// <summary>All rows, in ordinal order of unique name. Read once; servers bind handlers to copies.</summary>
     public static CommandSpec[] All => Rows.Value;
 
     private static CommandSpec[] Read()

@@ -2,10 +2,12 @@ using System.Text.Json;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>Runs one command: reads arguments from the context, writes exactly one reply (or defers it). Keyed commands run under their slot's lock.</summary>
+/// <summary>Runs one command: reads its arguments from the context, and writes or defers exactly one reply. Commands
+/// with keys run under their slot's lock.</summary>
 public delegate void CommandHandler(CommandContext context);
 
-/// <summary>Joins a handler to the row of the command table with that name: <c>get</c>, or <c>object|encoding</c> for a subcommand.</summary>
+/// <summary>Binds a handler to a command table row by name: <c>get</c>, or <c>object|encoding</c> for a
+/// subcommand.</summary>
 public sealed record CommandBinding(string Name, CommandHandler Handler);
 
 /// <summary>One command as data: what dispatch, routing, COMMAND and the documentation derive from.</summary>
@@ -45,13 +47,12 @@ public sealed class CommandSpec
     /// <summary>Null for a container that only has subcommands.</summary>
     public CommandHandler? Handler { get; internal set; }
 
-    /// <summary>History, arguments and deprecation as COMMAND DOCS prints them; undefined if the row has none.</summary>
+    /// <summary>History, arguments and deprecation for COMMAND DOCS; undefined if the row has none.</summary>
     internal JsonElement Documentation { get; init; }
 
     /// <summary>The row's position in the table, and so its bit in a user's permissions.</summary>
     internal int Index { get; init; }
 
-    /// <summary>It goes to the audit log when it runs.</summary>
     internal bool IsAudited { get; init; }
 
     internal CommandTraits Traits { get; init; }
@@ -59,7 +60,6 @@ public sealed class CommandSpec
     /// <summary>How a gateway routes it; empty if that follows from its keys, flags and tips.</summary>
     internal string GatewayPolicy { get; init; } = "";
 
-    /// <summary>A script may call it.</summary>
     internal bool IsScriptable => !Has(CommandFlags.NoScript) && !Has(CommandTraits.Unscriptable);
 
     internal CommandReach Reach { get; init; }
@@ -79,6 +79,6 @@ public sealed class CommandSpec
 
     internal bool Has(CommandTraits trait) => (Traits & trait) != 0;
 
-    /// <summary>This row for another table, which binds its own handlers.</summary>
+    /// <summary>Copies this row for another table, which binds its own handlers.</summary>
     internal CommandSpec Copy() => (CommandSpec)MemberwiseClone();
 }

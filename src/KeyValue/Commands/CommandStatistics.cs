@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>What one command did so far, for INFO commandstats.</summary>
+/// <summary>One command's counters, for INFO commandstats.</summary>
 internal struct CommandStatistics
 {
     /// <summary>Calls that ran.</summary>
@@ -9,12 +9,12 @@ internal struct CommandStatistics
     /// <summary>Ticks of <see cref="TimeProvider.GetTimestamp"/> spent in them.</summary>
     public long Ticks;
 
-    /// <summary>Refused before they ran (arity, redirect, authentication).</summary>
+    /// <summary>Calls rejected before they ran (arity, redirect, authentication).</summary>
     public long Rejected;
 
-    /// <summary>Ran and answered with an error.</summary>
+    /// <summary>Calls that ran and replied with an error.</summary>
     public long Failed;
 
-    /// <summary>How long calls took, once one was recorded.</summary>
+    /// <summary>Call durations; null until one is recorded.</summary>
     public LatencyHistogram? Latencies;
 }

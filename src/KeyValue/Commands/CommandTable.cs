@@ -2,12 +2,10 @@ using System.Text;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>All commands this server has, by name: case does not matter, looking up allocates nothing.</summary>
+/// <summary>This server's commands by name. Lookup is case-insensitive and does not allocate.</summary>
 public sealed class CommandTable
 {
-    /// <summary>
-    /// The version of Redis that clients are told. Valkey 9.1, whose commands these are, tells the same.
-    /// </summary>
+    /// <summary>The Redis version reported to clients, as in Valkey 9.1, whose commands these are.</summary>
     public const string RedisVersion = "7.2.4";
 
     private readonly NameIndex _index;
@@ -37,7 +35,7 @@ public sealed class CommandTable
         .Select(row => new CommandBinding(
             row.Name, context => context.Commands.FindFull(Encoding.ASCII.GetBytes(row.Name))!.Handler!(context))));
 
-    /// <summary>The rows that <paramref name="bindings"/> name, with their handlers. A name without a row, or bound twice, is a mistake in the program.</summary>
+    /// <summary>Builds a table of the bound rows. A name that has no row or is bound twice is a bug.</summary>
     public static CommandTable Build(IEnumerable<CommandBinding> bindings)
     {
         ArgumentNullException.ThrowIfNull(bindings);
@@ -78,7 +76,8 @@ public sealed class CommandTable
     /// <summary>The top-level command <paramref name="name"/>, or null.</summary>
     public CommandSpec? Find(ReadOnlySpan<byte> name) => _index.Find(name);
 
-    /// <summary>A row without a handler: a command (or <c>container|subcommand</c>) of Redis that this server does not have; null for any other name.</summary>
+    /// <summary>A Redis command (or <c>container|subcommand</c>) that has a row but no handler here; null for any other
+    /// name.</summary>
     public CommandSpec? FindUnserved(ReadOnlySpan<byte> name) => _unserved.Find(name);
 
     /// <summary>The subcommand <paramref name="name"/> of a container, or null.</summary>

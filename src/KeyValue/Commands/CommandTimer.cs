@@ -4,17 +4,13 @@ namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Times one connection's commands for the statistics, the slow log and the latency monitor.</summary>
 /// <remarks>
-/// <para>
-/// Where one command ends the next begins. A run of the same quick command in a pipeline shares one reading of the
-/// clock, which costs a good part of what a GET does. Its time is divided evenly, but the last call takes all beyond
-/// <see cref="MaxShareMicros"/> each: counts and totals are exact, and a stall is one sample of about its length.
-/// </para>
-/// <para>
-/// The kernel's coarse clock is cheap, and is read after each call. A run ends with the call during which it moved.
-/// Its step is at most <see cref="CoarseStepMs"/>, so a call that takes that long is always the last, and the slow log
-/// gets its arguments. With a lower threshold every call is timed.
-/// </para>
-/// </remarks>
+/// <para>Each command starts when the previous one ends. A run of the same quick command in a pipeline shares one clock
+/// read, which costs a good part of a GET. The run's time is divided evenly, up to <see cref="MaxShareMicros"/> per
+/// call, and the last call gets the rest. So counts and totals are exact, and a stall is one sample of about its
+/// length.</para>
+/// <para>The kernel's coarse clock is cheap and is read after each call. A run ends with the call during which that
+/// clock advanced. Its step is at most <see cref="CoarseStepMs"/>, so a call that takes that long is always the last,
+/// and the slow log gets its arguments. With a lower threshold, every call is timed.</para></remarks>
 internal sealed class CommandTimer(CommandContext context, ShardMember member, ServerStatistics statistics)
 {
     private const int CoarseStepMs = 10;
@@ -31,15 +27,15 @@ internal sealed class CommandTimer(CommandContext context, ShardMember member, S
     private long _coarse;
     private int _untimed;
 
-    /// <summary>The next command begins now.</summary>
+    /// <summary>Marks the start of the next command.</summary>
     public void Start()
     {
         Settle();
         Lap();
     }
 
-    /// <summary>The command in the context has run. <paramref name="mayShare"/>: the same one follows at once.</summary>
-    /// <returns>Its ticks; -1 if it shares the next reading of the clock.</returns>
+    /// <summary>Records a call. Set <paramref name="mayShare"/> if the same command follows immediately.</summary>
+    /// <returns>The call's ticks; -1 if it shares the next clock read.</returns>
     public long Ran(CommandSpec spec, bool mayShare, long slowTicks)
     {
         if (mayShare && slowTicks >= _sharesFrom && IsInSameStep())
@@ -51,7 +47,7 @@ internal sealed class CommandTimer(CommandContext context, ShardMember member, S
         return Record(spec, _untimed + 1);
     }
 
-    /// <summary>Counts a run whose last command did not run after all. Needed before any other command runs.</summary>
+    /// <summary>Records a run whose expected last command did not execute. Call before any other command.</summary>
     public void Settle()
     {
         if (_untimed > 0)
@@ -76,7 +72,7 @@ internal sealed class CommandTimer(CommandContext context, ShardMember member, S
         return ticks;
     }
 
-    /// <summary>A step that passed before the run began only ends the run early.</summary>
+    /// <summary>A coarse clock step from before the run began only ends the run early.</summary>
     private bool IsInSameStep()
     {
         var before = _coarse;

@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>The <c>traits</c> of a row in the command table: what Trefoil acts on and COMMAND does not show.</summary>
+/// <summary>A command table row's <c>traits</c>: flags that Trefoil uses and COMMAND does not show.</summary>
 [Flags]
 internal enum CommandTraits
 {
@@ -9,10 +9,10 @@ internal enum CommandTraits
     /// <summary>It uses only its connection and thread-safe state. Other commands without keys run alone.</summary>
     Concurrent = 1 << 0,
 
-    /// <summary>It runs at once after MULTI.</summary>
+    /// <summary>It runs immediately inside MULTI instead of being queued.</summary>
     Immediate = 1 << 1,
 
-    /// <summary>It may change or publish something although it is no write: Valkey's <c>may_replicate</c>.</summary>
+    /// <summary>It is not a write, but may change or publish something: Valkey's <c>may_replicate</c>.</summary>
     Replicated = 1 << 2,
 
     /// <summary>Valkey allows it in scripts, but here it would wait for another node or thread.</summary>

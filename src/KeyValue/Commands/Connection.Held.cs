@@ -2,10 +2,11 @@ using Trefoil.KeyValue.Cluster;
 
 namespace Trefoil.KeyValue.Connections;
 
-/// <summary>Replies that may not leave yet: records that they tell of are not released, or the lease under which they were given does not hold.</summary>
+/// <summary>Holds replies until the WAL records they depend on are released and their lease is valid.</summary>
 public sealed partial class Connection
 {
-    /// <summary>What <see cref="Sendable"/> gives once this node was deposed after a command ran: its answer may never leave.</summary>
+    /// <summary>Result of <see cref="Sendable"/> if the node was deposed after a command ran, so the reply must never
+    /// be sent.</summary>
     internal const int Deposed = -1;
 
     private (int Bytes, ulong Lsn) _held;
@@ -14,17 +15,16 @@ public sealed partial class Connection
     private ulong _needed;
     private int _term;
 
-    /// <summary>The newest record that this client was, or is to be, told of (WAIT).</summary>
+    /// <summary>The newest LSN that this client's sent or pending replies depend on, for WAIT.</summary>
     internal ulong NeededLsn { get; private set; }
 
-    /// <summary>Some of its output may leave only under the lease.</summary>
+    /// <summary>Whether some of the output may be sent only under a valid lease.</summary>
     internal bool NeedsLease => _term != 0 && Output.Length > 0;
 
     internal Parking Parking { get; } = new();
 
-    /// <summary>The reply says what a record of the log made true: it may not leave before it.</summary>
-    /// <param name="lsn">The record; 0: none.</param>
-    /// <param name="term">Of the gate under whose lease the command ran (<see cref="ServingGate.Term"/>); 0: it needs no lease.</param>
+    /// <summary>Holds the reply until record <paramref name="lsn"/> (0 for none) is released. <paramref name="term"/>
+    /// is the <see cref="ServingGate.Term"/> in which the command ran, or 0 if it needs no lease.</summary>
     internal void DependsOn(ulong lsn, int term)
     {
         NeededLsn = Math.Max(NeededLsn, lsn);
@@ -36,14 +36,13 @@ public sealed partial class Connection
         }
     }
 
-    /// <summary>How many bytes of <see cref="Output"/> may leave now, or <see cref="Deposed"/>.</summary>
-    /// <remarks>
-    /// Replies are held in batches, each up to where the output ended when the one before it left. One boundary instead of one per reply, and
-    /// a client that never stops sending still gets its answers.
-    /// </remarks>
+    /// <summary>How many bytes of <see cref="Output"/> may be sent now, or <see cref="Deposed"/>.</summary>
+    /// <remarks>Replies are held in batches, each ending where the output ended when the previous batch was sent. This
+    /// needs one boundary instead of one per reply, and a client that never stops sending still gets its
+    /// replies.</remarks>
     internal int Sendable()
     {
-        // Before the term: a node that is deposed ends its term first, and then holds nothing any more.
+        // Read before the term: a deposed node ends its term first, and then stops holding records back.
         var releasedLsn = _member.Store.ReleasedLsn;
         if (_term != 0)
         {
@@ -86,7 +85,7 @@ public sealed partial class Connection
         return _held.Lsn <= releasedLsn ? _held.Bytes : 0;
     }
 
-    /// <summary>So many bytes have left.</summary>
+    /// <summary>Removes this many sent bytes from the output.</summary>
     internal void Sent(int bytes)
     {
         Output.Drain(bytes);
@@ -96,7 +95,7 @@ public sealed partial class Connection
         _held.Bytes = Math.Max(0, _held.Bytes - bytes);
         if (Output.Length == 0)
         {
-            // What comes next depends on what it reads. A log that another primary's replaced may give these numbers again.
+            // Later replies set their own dependencies. A log replaced by another primary's may reuse these LSNs.
             (_needed, _term) = (0, 0);
         }
     }

@@ -3,45 +3,45 @@ using Trefoil.KeyValue.PubSub;
 
 namespace Trefoil.KeyValue.Connections;
 
-/// <summary>Messages from others: published, monitored, told about moved slots.</summary>
+/// <summary>Out-of-band messages: pub/sub, MONITOR output and notices of moved slots.</summary>
 public sealed partial class Connection
 {
-    /// <summary>Bytes that may wait for a client of a class without a limit: a monitor that does not read may not fill the memory.</summary>
+    /// <summary>Pending bytes allowed without an output limit, so a stalled monitor cannot fill memory.</summary>
     private const long MaxUnlimited = 256L << 20;
 
     private readonly Inbox _inbox = new();
     private IBlockedCommand? _blocked;
     private bool _isCut;
 
-    /// <summary>What it has subscribed to; null before the first time. Touched only under the lock of <see cref="PubSubHub"/>.</summary>
+    /// <summary>Null before the first subscription. Guarded by the lock of <see cref="PubSubHub"/>.</summary>
     internal Subscriptions? Subscriptions { get; set; }
 
-    /// <summary>Which messages its subscriptions get (TREFOIL.EVENTS).</summary>
+    /// <summary>The message sources that its subscriptions receive (TREFOIL.EVENTS).</summary>
     internal MessageSources Hears { get; set; } = MessageSources.All;
 
-    /// <summary>It has a subscription, so that it is of the class pubsub, and speaks only of that in RESP2.</summary>
+    /// <summary>If true, the client is of class pubsub and, in RESP2, limited to subscription commands.</summary>
     internal bool IsSubscribed => Subscriptions is { IsEmpty: false };
 
-    /// <summary>The command that waits for something; null while none does. Set by its flow, taken away by whoever answers it.</summary>
+    /// <summary>The blocked command, or null. Set by the flow, cleared by the thread that answers it.</summary>
     internal IBlockedCommand? Blocked
     {
         get => Volatile.Read(ref _blocked);
         set => Volatile.Write(ref _blocked, value);
     }
 
-    /// <summary>It sees every command (MONITOR).</summary>
     internal bool IsMonitor { get; set; }
 
-    /// <summary>Wakes the flow, from any thread, without running any of it on the caller's.</summary>
+    /// <summary>Wakes the flow from any thread. Never runs the flow inline on the calling thread.</summary>
     internal Action Wake { get; set; } = () => { };
 
-    /// <summary>Bytes owed to it: replies and messages.</summary>
+    /// <summary>Unsent bytes of replies and messages.</summary>
     internal long Pending => Output.Length + _inbox.Bytes;
 
-    /// <summary>The output limit of its class.</summary>
+    /// <summary>The output limit of this client's class.</summary>
     internal OutputLimit LimitIn(ServerSettings settings) => IsSubscribed ? settings.PubSubOutput : settings.NormalOutput;
 
-    /// <summary>Sends it a message, from any thread and under any lock: its own flow writes it behind the reply that it is at. One that reads too slowly is closed.</summary>
+    /// <summary>Queues a message that the flow writes after its current reply. Safe from any thread and under any lock.
+    /// Closes a client that reads too slowly.</summary>
     internal void Deliver(byte[] message)
     {
         var hard = LimitIn(_member.Settings).Hard;
@@ -54,7 +54,7 @@ public sealed partial class Connection
         Post(message);
     }
 
-    /// <summary>As <see cref="Deliver"/>, for a sender that limits itself.</summary>
+    /// <summary>Like <see cref="Deliver"/>, for a sender that enforces its own limit.</summary>
     internal void Post(byte[] message)
     {
         if (_inbox.Add(message))
@@ -63,7 +63,7 @@ public sealed partial class Connection
         }
     }
 
-    /// <summary>On its own flow: writes a message now, whether the client wants replies or not (CLIENT REPLY).</summary>
+    /// <summary>Writes a message now, regardless of CLIENT REPLY. Call only on the flow.</summary>
     internal void Say(ReadOnlySpan<byte> message)
     {
         if (Replies == ReplyMode.On)
@@ -72,12 +72,12 @@ public sealed partial class Connection
         }
         else
         {
-            // What a command writes is taken back; what waits here is not.
+            // A command's output is discarded in this mode; the inbox is not.
             Deliver(message.ToArray());
         }
     }
 
-    /// <summary>On its own flow: writes the messages that wait, unless a reply is half written; false if there was nothing to write.</summary>
+    /// <summary>On the flow: writes queued messages unless a reply is half written. False if it wrote none.</summary>
     internal bool TakeMail()
     {
         // A served blocking command gets its reply before the invalidations that it caused.
@@ -99,7 +99,7 @@ public sealed partial class Connection
         return true;
     }
 
-    /// <summary>Closes it for reading too slowly; counted once, however often it is found before it is gone.</summary>
+    /// <summary>Closes a client that reads too slowly. Repeated calls count as one disconnection.</summary>
     internal void Cut()
     {
         if (!_isCut)

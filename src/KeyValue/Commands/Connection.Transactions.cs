@@ -10,15 +10,15 @@ public sealed partial class Connection
 
     internal IReadOnlyList<KeyWatch> Watches => _watches ?? [];
 
-    /// <summary>What was queued since MULTI; null outside of one.</summary>
+    /// <summary>The commands queued since MULTI; null outside a transaction.</summary>
     internal Transaction? Transaction { get; set; }
 
-    /// <summary>An EXEC under way, which may be waiting; null otherwise.</summary>
+    /// <summary>The EXEC in progress, which may be waiting; otherwise null.</summary>
     internal TransactionRun? Running { get; set; }
 
     internal int WatchCount => _watches?.Count ?? 0;
 
-    /// <summary>Under the key's slot lock.</summary>
+    /// <summary>The caller must hold the key's slot lock.</summary>
     internal void AddWatch(KeyWatch watch)
     {
         _watches ??= [];
@@ -34,7 +34,7 @@ public sealed partial class Connection
         Context.Store.Table(watch.Slot).Watch(watch);
     }
 
-    /// <summary>A watch that no table knows of.</summary>
+    /// <summary>Adds an already broken watch, which is not registered in any table.</summary>
     internal void AddBrokenWatch()
     {
         if (!HasBrokenWatch)
@@ -43,7 +43,7 @@ public sealed partial class Connection
         }
     }
 
-    /// <summary>Watches nothing any more; takes the locks of the slots.</summary>
+    /// <summary>Removes all watches. Takes their slot locks.</summary>
     internal void DropWatches()
     {
         if (_watches is not null)
@@ -59,7 +59,7 @@ public sealed partial class Connection
     /// <summary>True if a watched key is known to have changed; takes no lock.</summary>
     internal bool HasBrokenWatch => _watches?.Exists(watch => watch.IsBroken) == true;
 
-    /// <summary>True if a watched key has changed; takes the locks of their slots, since that has expired meanwhile has.</summary>
+    /// <summary>True if a watched key changed. Takes the slot locks, because expiry counts as a change.</summary>
     internal bool IsWatchBroken(long nowMs)
     {
         foreach (var watch in _watches ?? [])

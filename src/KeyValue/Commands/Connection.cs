@@ -7,8 +7,9 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Connections;
 
-/// <summary>What one client is to the server, whatever carries its bytes: identity, protocol, modes, reply buffer.</summary>
-/// <remarks>Owned by the flow that runs its commands. Other connections may read the counters (CLIENT LIST) and ask for its end (<see cref="Abort"/>).</remarks>
+/// <summary>The transport-independent state of one client: identity, protocol, modes, reply buffer.</summary>
+/// <remarks>Owned by the flow that runs its commands. Other connections may read the counters (CLIENT LIST) and call
+/// <see cref="Abort"/>.</remarks>
 public sealed partial class Connection
 {
     private readonly Action _abort;
@@ -29,16 +30,16 @@ public sealed partial class Connection
         Context = new CommandContext(this, member, statistics);
     }
 
-    /// <summary>Unique while the process lives; grows.</summary>
+    /// <summary>Increasing, and unique within the process.</summary>
     public long Id { get; }
 
     /// <summary><c>ip:port</c> of the client.</summary>
     public string Address { get; internal set; }
 
-    /// <summary><c>ip:port</c> it connected to.</summary>
+    /// <summary><c>ip:port</c> that the client connected to.</summary>
     public string LocalAddress { get; internal set; }
 
-    /// <summary>File descriptor, or -1 if the transport does not tell.</summary>
+    /// <summary>File descriptor, or -1 if the transport does not expose one.</summary>
     public int Descriptor { get; internal set; } = -1;
 
     public long CreatedMs { get; }
@@ -53,7 +54,7 @@ public sealed partial class Connection
 
     public bool Authenticated { get; internal set; }
 
-    /// <summary>Its login; null if it gave no credentials, or the port password.</summary>
+    /// <summary>The client's login; null if it gave no credentials or used the port password.</summary>
     internal Caller? Caller { get; private set; }
 
     internal bool GavePortPassword { get; private set; }
@@ -62,40 +63,36 @@ public sealed partial class Connection
 
     internal IPAddress? Ip => IPEndPoint.TryParse(Address, out var endpoint) ? endpoint.Address : null;
 
-    /// <summary>Its permissions, valid while these users are in force.</summary>
+    /// <summary>Cached permissions, valid while <c>Users</c> is the current user table.</summary>
     internal (UserTable? Users, object? Permissions) Granted { get; set; }
 
-    /// <summary>It waits for its own ACL command, whose reply it gets even if that revokes its login.</summary>
+    /// <summary>The client awaits its own ACL command, and gets the reply even if that revokes its login.</summary>
     internal bool IsChangingUsers { get; set; }
 
-    /// <summary>The database that SELECT chose.</summary>
     internal int Database { get; set; }
 
-    /// <summary>Where its commands run.</summary>
     internal ConnectionRoute Route { get; set; } = new();
 
-    /// <summary>It began with TREFOIL.LOCAL: it stays on this node and sees the cluster, in either mode.</summary>
+    /// <summary>The client began with TREFOIL.LOCAL: it stays here and sees the cluster in either mode.</summary>
     internal bool IsLocal => Route.State == RouteState.Local;
 
-    /// <summary>It is shown a plain Redis server.</summary>
+    /// <summary>The client sees a standalone Redis server.</summary>
     internal bool SeesStandalone => !IsLocal && _member.View.IsStandalone;
 
-    /// <summary>READONLY was said: replicas may answer reads.</summary>
+    /// <summary>The client sent READONLY, so replicas may serve its reads.</summary>
     public bool ReadOnly { get; internal set; }
 
-    /// <summary>ASKING was said: holds for the next command.</summary>
+    /// <summary>The client sent ASKING, which applies to the next command.</summary>
     public bool Asking { get; internal set; }
 
     public bool NoEvict { get; internal set; }
 
     public bool NoTouch { get; internal set; }
 
-    /// <summary>
-    /// It said CLIENT CAPA REDIRECT. None is ever sent, since a standalone node relays to its primary.
-    /// </summary>
+    /// <summary>Set by CLIENT CAPA REDIRECT. None is ever sent: a standalone node relays to its primary.</summary>
     internal bool FollowsRedirects { get; set; }
 
-    /// <summary>CLIENT IMPORT-SOURCE: in import mode it sees expired keys.</summary>
+    /// <summary>Set by CLIENT IMPORT-SOURCE: in import mode, this client sees expired keys.</summary>
     internal bool IsImportSource { get; set; }
 
     /// <summary>Null unless CLIENT TRACKING is on.</summary>
@@ -105,24 +102,24 @@ public sealed partial class Connection
 
     internal long OutputBytes { get; private set; }
 
-    /// <summary>Commands that have run.</summary>
+    /// <summary>The number of commands run.</summary>
     internal long Commands { get; set; }
 
-    /// <summary>What happens to replies (CLIENT REPLY).</summary>
+    /// <summary>The mode set by CLIENT REPLY.</summary>
     public ReplyMode Replies { get; internal set; }
 
-    /// <summary>Close once what is written has left (QUIT, protocol error).</summary>
+    /// <summary>Close the connection once the output is sent (QUIT, protocol error).</summary>
     public bool CloseAfterReply { get; internal set; }
 
-    /// <summary>A deferred command is under way.</summary>
+    /// <summary>A deferred command is in progress.</summary>
     public bool Waiting { get; internal set; }
 
     public CommandSpec? LastCommand { get; internal set; }
 
-    /// <summary>The newest record of a slot when this client last wrote to it: what WAIT counts copies of.</summary>
+    /// <summary>The slot's last LSN at this client's latest write. WAIT counts the replicas that have it.</summary>
     internal ulong WrittenLsn { get; set; }
 
-    /// <summary>Bytes of an unfinished command that are held.</summary>
+    /// <summary>Buffered bytes of an incomplete command.</summary>
     public int QueryBytes { get; internal set; }
 
     /// <summary>Bytes that the query buffer occupies.</summary>
@@ -136,30 +133,30 @@ public sealed partial class Connection
         }
     }
 
-    /// <summary>Replies not yet taken by the socket.</summary>
+    /// <summary>Replies not yet written to the socket.</summary>
     public RespWriter Output { get; } = new();
 
     internal CommandContext Context { get; }
 
-    /// <summary>What it waits for while it is <see cref="Waiting"/>.</summary>
+    /// <summary>The work awaited while <see cref="Waiting"/> is true.</summary>
     internal ValueTask Work { get; set; }
 
-    /// <summary>What its thread holds while it runs commands; null if there is one event loop.</summary>
+    /// <summary>The lock that its thread holds while running commands; null with a single event loop.</summary>
     internal LoopLock? Loops { get; set; }
 
-    /// <summary>Its event loop was asked to close it: it runs no further batch, and is no longer listed.</summary>
+    /// <summary>Its event loop was asked to close it. It runs no more batches and is no longer listed.</summary>
     internal bool IsClosing { get => _isClosing; set => _isClosing = value; }
 
-    /// <summary>What is sent instead of replies from SYNC to the end of the connection; null before.</summary>
+    /// <summary>The stream that replaces replies from SYNC until the connection ends; null before SYNC.</summary>
     internal SnapshotStream? Streaming { get; set; }
 
-    /// <summary>Whose script this client runs commands for; null for a real client.</summary>
+    /// <summary>The client whose script this connection runs commands for; null for a real client.</summary>
     internal Connection? ScriptCaller { get; set; }
 
-    /// <summary>When that script started: what TIME answers in it.</summary>
+    /// <summary>The start time of that script, which TIME returns inside it.</summary>
     internal long ScriptMicros { get; private set; }
 
-    /// <summary>Makes this the client of a script: it takes the caller's login, database and modes.</summary>
+    /// <summary>Makes this a script's client, with the caller's login, database and modes.</summary>
     internal void ActFor(Connection caller, long nowMicros)
     {
         (ScriptCaller, ScriptMicros, Output.Protocol) = (caller, nowMicros, 2);
@@ -168,7 +165,7 @@ public sealed partial class Connection
         (Granted, WrittenLsn) = (caller.Granted, caller.WrittenLsn);
     }
 
-    /// <summary>Closes without waiting for what is written; from any thread, at any time.</summary>
+    /// <summary>Closes the connection without sending pending output. Safe from any thread at any time.</summary>
     public void Abort()
     {
         _abort();
@@ -178,7 +175,7 @@ public sealed partial class Connection
     internal void LogIn(Caller? caller, bool gavePortPassword = false) =>
         (Caller, GavePortPassword, Granted, Authenticated) = (caller, gavePortPassword, default, true);
 
-    /// <summary>Back to what a new connection is (RESET).</summary>
+    /// <summary>Restores the state of a new connection (RESET).</summary>
     internal void Reset(bool authenticated)
     {
         _clients.Forget(this);
@@ -192,7 +189,7 @@ public sealed partial class Connection
         (Authenticated, Caller, GavePortPassword, Granted) = (authenticated, null, false, default);
     }
 
-    /// <summary>True once more than the soft limit has been unread for its whole time.</summary>
+    /// <summary>True once unread output has exceeded the soft limit for the limit's whole duration.</summary>
     internal bool OverSoftLimit(OutputLimit limit, long nowMs)
     {
         if (limit.Soft == 0 || Pending <= limit.Soft)
@@ -212,9 +209,9 @@ public enum ReplyMode
     On,
     Off,
 
-    /// <summary>SKIP was just said: its own (absent) reply does not count.</summary>
+    /// <summary>SKIP was just received. Its own (absent) reply does not count as the skipped one.</summary>
     SkipNext,
 
-    /// <summary>The command that runs now gets no reply.</summary>
+    /// <summary>The current command gets no reply.</summary>
     Skip,
 }

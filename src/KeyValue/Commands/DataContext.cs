@@ -5,13 +5,13 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>What data handlers ask of the context over and over.</summary>
+/// <summary><c>CommandContext</c> helpers shared by the data handlers.</summary>
 internal static class DataContext
 {
     /// <summary>The table of the command's first key; its lock is held.</summary>
     public static SlotTable Table(this CommandContext context) => context.Store.Table(context.Slot);
 
-    /// <summary>The table of the key at an argument, locked. A command with several keys asks for each.</summary>
+    /// <summary>The locked table of the key at an argument. A multi-key command calls this for each key.</summary>
     public static SlotTable Table(this CommandContext context, int index) =>
         context.SpansSlots ? context.TableIn(context.Client.Database, context[index]) : context.Table();
 
@@ -23,22 +23,22 @@ internal static class DataContext
         return table;
     }
 
-    /// <summary>Looks up the key at an argument, to be changed.</summary>
+    /// <summary>Looks up the key at an argument for writing.</summary>
     public static KeyEntry Find(this CommandContext context, int index = 1) =>
         context.Table(index).FindHashed(context.HashOf(index), context[index], context.NowMs);
 
-    /// <summary>Looks up the key at an argument, to be read; counts the hit or miss.</summary>
+    /// <summary>Looks up the key at an argument for reading, and counts the hit or miss.</summary>
     public static KeyEntry Read(this CommandContext context, int index = 1) =>
         context.Table(index).ReadHashed(context.HashOf(index), context[index], context.NowMs);
 
-    /// <summary>Looks up the key at argument 1 to say something about it, which is no use of it; counts the hit or miss.</summary>
+    /// <summary>Looks up the key at argument 1 without recording an access. Counts the hit or miss.</summary>
     public static KeyEntry Peek(this CommandContext context) => context.Table().Peek(context[1], context.NowMs);
 
     /// <summary>The command is not part of a transaction or script.</summary>
     public static bool IsAlone(this CommandContext context) => context.Client.Running is null && !context.IsNested;
 
-    /// <summary>Makes the key at an argument hold a string, as SET does, and raises <c>set</c>.</summary>
-    /// <remarks><paramref name="looked"/>: the command has looked the key up before and so counted its use.</remarks>
+    /// <summary>Stores a string at an argument's key, as SET does, and raises <c>set</c>.</summary>
+    /// <remarks><paramref name="looked"/>: the command already looked up the key, which counted the access.</remarks>
     public static void Assign(
         this CommandContext context, int index, ReadOnlySpan<byte> value, long expireAtMs, bool looked = false)
     {
@@ -46,7 +46,7 @@ internal static class DataContext
         var key = context[index];
         if (context.Store.Events != 0)
         {
-            // Overwriting does not look at the expiry, but subscribers must hear that the old key expired.
+            // Overwriting ignores the expiry, but subscribers must be notified that the old key expired.
             table.Look(key, context.NowMs);
         }
 
@@ -54,17 +54,15 @@ internal static class DataContext
         context.Notify(KeyEvents.String, "set"u8, key);
     }
 
-    /// <summary>
-    /// Whether a key that gets this expiry goes at once. In import mode that is for the source to say.
-    /// </summary>
+    /// <summary>Whether this expiry removes a key at once. In import mode, the source decides that.</summary>
     public static bool HasPassed(this CommandContext context, long expireAtMs) =>
         expireAtMs <= context.NowMs && !(context.Store.IsInImportMode && expireAtMs > 0);
 
-    /// <summary>Keys that expire by then are left out of listings. The source of an import sees them all.</summary>
+    /// <summary>Listings omit keys that expire by this time. An import source sees all keys.</summary>
     public static long ListingMs(this CommandContext context) =>
         context.Client.IsImportSource && context.Store.IsInImportMode ? 0 : context.NowMs;
 
-    /// <summary>Gives the existing key at argument 1 an expiry, which may have passed, or takes it away.</summary>
+    /// <summary>Sets or removes the expiry of the existing key at argument 1. The time may be in the past.</summary>
     public static void ChangeExpiry(this CommandContext context, long expireAtMs)
     {
         if (context.HasPassed(expireAtMs))
@@ -89,11 +87,11 @@ internal static class DataContext
         return existed;
     }
 
-    /// <summary>Empties the key at an argument for a result, which raises the event <paramref name="name"/>.</summary>
+    /// <summary>Clears the key at an argument to store a result, which raises event <paramref name="name"/>.</summary>
     public static StoredResult StoreAt(this CommandContext context, int index, KeyEvents kind, ReadOnlySpan<byte> name) =>
         new(context.Table(index), context[index], context.NowMs, kind, name);
 
-    /// <summary>Reads an integer argument, or replies that it is none.</summary>
+    /// <summary>Parses an integer argument, or replies with an error.</summary>
     public static bool TryInteger(this CommandContext context, int index, out long value)
     {
         if (IntegerText.TryParse(context[index], out value))
@@ -105,7 +103,7 @@ internal static class DataContext
         return false;
     }
 
-    /// <summary>True if the key holds a string or nothing; else replies WRONGTYPE.</summary>
+    /// <summary>True if the key is a string or absent; otherwise replies WRONGTYPE.</summary>
     public static bool IsStringOrNone(this CommandContext context, KeyEntry entry)
     {
         if (!entry.Exists || entry.IsString)
@@ -117,7 +115,7 @@ internal static class DataContext
         return false;
     }
 
-    /// <summary>True if the key holds a hash or nothing; else replies WRONGTYPE.</summary>
+    /// <summary>True if the key is a hash or absent; otherwise replies WRONGTYPE.</summary>
     public static bool IsHashOrNone(this CommandContext context, KeyEntry entry)
     {
         if (!entry.Exists || entry.Hash is not null)
@@ -129,17 +127,15 @@ internal static class DataContext
         return false;
     }
 
-    /// <summary>
-    /// Looks up the value of this type at an argument's key, to be changed; null if there is no such key. False after replying WRONGTYPE.
-    /// </summary>
+    /// <summary>Looks up a key's typed value for writing (null if absent). False after replying WRONGTYPE.</summary>
     public static bool TryFind<T>(this CommandContext context, int index, out T? value)
         where T : struct, IKeyedValue<T> => TryValue(context, context.Find(index), out value);
 
-    /// <summary>As <see cref="TryFind"/>, to be read; counts the hit or miss.</summary>
+    /// <summary>Like <see cref="TryFind"/>, for reading. Counts the hit or miss.</summary>
     public static bool TryRead<T>(this CommandContext context, int index, out T? value)
         where T : struct, IKeyedValue<T> => TryValue(context, context.Read(index), out value);
 
-    /// <summary>Reads an integer argument within bounds, or replies <paramref name="error"/>, whatever is wrong with it.</summary>
+    /// <summary>Parses a bounded integer argument. Replies <paramref name="error"/> on any failure.</summary>
     public static bool TryInteger(this CommandContext context, int index, long smallest, out long value, ReadOnlySpan<byte> error)
     {
         if (IntegerText.TryParse(context[index], out value) && value >= smallest)
@@ -151,7 +147,7 @@ internal static class DataContext
         return false;
     }
 
-    /// <summary>Reads a count that may be negative but not the one number that has no opposite, or replies what is wrong.</summary>
+    /// <summary>Parses a signed count other than <c>long.MinValue</c>, or replies with an error.</summary>
     public static bool TrySignedCount(this CommandContext context, int index, out long count)
     {
         if (!context.TryInteger(index, out count))
@@ -168,7 +164,7 @@ internal static class DataContext
         return true;
     }
 
-    /// <summary>Positions from and to, where negative ones count from the end, as the first position and how many there are of <paramref name="length"/>.</summary>
+    /// <summary>Clips an inclusive range to <paramref name="length"/>. Negative indexes count from the end.</summary>
     public static (int Start, int Count) Clip(long from, long to, int length)
     {
         from = Math.Max(from < 0 ? from + length : from, 0);
@@ -176,7 +172,7 @@ internal static class DataContext
         return from > to ? (0, 0) : ((int)from, (int)(to - from) + 1);
     }
 
-    /// <summary>Writes a string's value as a bulk, nothing as null.</summary>
+    /// <summary>Writes a string value as a bulk string, or null if the key is absent.</summary>
     public static void StringOrNull(this RespWriter reply, KeyEntry entry)
     {
         if (!entry.Exists)

@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>Error texts of the data commands, byte for byte Valkey's: clients match on them.</summary>
+/// <summary>Error texts of the data commands. Identical to Valkey's, because clients match on them.</summary>
 internal static class DataErrors
 {
     public static ReadOnlySpan<byte> NoRoom =>

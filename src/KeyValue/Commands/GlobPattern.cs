@@ -1,18 +1,14 @@
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>Glob matching as Redis' <c>stringmatchlen</c>: <c>* ? [a-z] [^a] \x</c>, bytes and not characters.</summary>
-/// <remarks>
-/// Users depend on its answers to malformed patterns too: an unclosed class ends at the pattern's end, a
-/// range may stand the wrong way round and compares signed bytes. The one liberty Redis takes with memory, reading the zero byte
-/// behind the pattern, is said by <see cref="At"/>.
-/// </remarks>
+/// <summary>Bytewise glob matching like Redis' <c>stringmatchlen</c>: <c>* ? [a-z] [^a] \x</c>.</summary>
+/// <remarks>Users also depend on its handling of malformed patterns: an unclosed class ends with the pattern, and a
+/// range may be reversed and compares signed bytes. <see cref="At"/> emulates Redis' read of the zero byte after the
+/// pattern.</remarks>
 internal static class GlobPattern
 {
     /// <summary>True if the whole of <paramref name="text"/> matches.</summary>
-    /// <remarks>
-    /// Only the last star is ever retried: if it finds no match, no earlier one can. So many stars cost neither
-    /// exponential time (CVE-2022-36021) nor stack.
-    /// </remarks>
+    /// <remarks>Only the last star backtracks, because if it finds no match, no earlier one can. Many stars therefore
+    /// cost neither exponential time (CVE-2022-36021) nor stack.</remarks>
     public static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
     {
         var (at, afterStar) = (0, -1);
@@ -51,7 +47,7 @@ internal static class GlobPattern
         return true;
     }
 
-    /// <summary>Matches one byte against the item at <paramref name="at"/>, and leaves that at its last byte.</summary>
+    /// <summary>Matches a byte against the item at <paramref name="at"/>, advancing to the item's last byte.</summary>
     private static bool MatchesOne(ReadOnlySpan<byte> pattern, ref int at, byte symbol)
     {
         if (pattern[at] is (byte)'?' or (byte)'[')
@@ -63,7 +59,7 @@ internal static class GlobPattern
         return pattern[at] == symbol;
     }
 
-    /// <summary>Matches one byte against the class that opens at <paramref name="at"/>, and leaves that at the class' last byte.</summary>
+    /// <summary>Matches a byte against the class at <paramref name="at"/>, advancing to its last byte.</summary>
     private static bool MatchesClass(ReadOnlySpan<byte> pattern, ref int at, byte symbol)
     {
         at++;

@@ -23,7 +23,7 @@ internal static class HelpText
         }
     }
 
-    /// <summary>What a user is shown for an argument of COMMAND DOCS.</summary>
+    /// <summary>The display name of an argument from COMMAND DOCS.</summary>
     public static string? NameOf(JsonElement argument) =>
         (argument.TryGetProperty("display_text", out var text) ? text : argument.GetProperty("name")).GetString();
 

@@ -1,20 +1,18 @@
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>What others have for a client: whole messages, until the client's own flow writes them behind its replies. Thread-safe.</summary>
-/// <remarks>
-/// The only way to send to a connection from outside its flow, whatever locks are held: putting a message here touches neither its output
-/// nor its socket. How much may wait is the caller's question (<see cref="Connection.Deliver"/>).
-/// </remarks>
+/// <summary>A thread-safe queue of whole messages, which a client's flow writes after its replies.</summary>
+/// <remarks>The only way to send to a connection from outside its flow. It is safe under any lock, because adding a
+/// message touches neither the output nor the socket. The caller limits the size
+/// (<see cref="Connection.Deliver"/>).</remarks>
 internal sealed class Inbox
 {
     private readonly Lock _lock = new();
     private Queue<byte[]>? _messages;
     private long _bytes;
 
-    /// <summary>Bytes that wait.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>Puts a message in; true if there was none, so that the flow must be woken.</summary>
+    /// <summary>Adds a message. True if the inbox was empty, in which case the caller must wake the flow.</summary>
     public bool Add(byte[] message)
     {
         lock (_lock)
@@ -26,7 +24,7 @@ internal sealed class Inbox
         }
     }
 
-    /// <summary>Takes all messages out, oldest first; null if there are none.</summary>
+    /// <summary>Removes and returns all messages, oldest first; null if there are none.</summary>
     public Queue<byte[]>? Take()
     {
         lock (_lock)

@@ -3,16 +3,17 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>Finds the keys among a command's arguments from its row alone: fixed positions, or its key specifications.</summary>
+/// <summary>Finds a command's keys from its table row alone: fixed positions or key specifications.</summary>
 public static class KeyExtractor
 {
-    /// <summary>Adds the positions of the keys, counted from <paramref name="offset"/>, where the command begins; false when the arguments are malformed (COMMAND GETKEYS: invalid arguments).</summary>
+    /// <summary>Adds the key positions, relative to the command's start at <paramref name="offset"/>. False if the
+    /// arguments are malformed (COMMAND GETKEYS: invalid arguments).</summary>
     public static bool TryFind(CommandSpec spec, CommandArguments arguments, int offset, List<(int Position, KeySpecification Specification)> found)
     {
         var count = arguments.Count - offset;
         if (spec.Name == "migrate")
         {
-            // Its specifications are marked incomplete: only its own words tell.
+            // MIGRATE's key specifications are marked incomplete, so parse its arguments.
             var (first, keys) = MovableKeys.OfMigrate(arguments, offset);
             for (var i = first; i < first + keys; i++)
             {

@@ -2,11 +2,9 @@ using System.Numerics;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>How long the calls of one command took: counts per range of nanoseconds, two significant digits, up to a second.</summary>
-/// <remarks>
-/// The layout of an HDR histogram (Tene): ranges double in width every 128 counters, so each is at most a hundredth of its value wide.
-/// Recording is an addition to one of 3072 numbers. One writer at a time; readers take a copy with <see cref="Add"/>.
-/// </remarks>
+/// <summary>Call durations of one command in nanoseconds, to two significant digits, up to a second.</summary>
+/// <remarks>Uses the HDR histogram layout (Tene): bucket width doubles every 128 counters, so it is at most 1% of the
+/// value. Recording adds to one of 3072 counters. One writer at a time; readers copy with <see cref="Add"/>.</remarks>
 internal sealed class LatencyHistogram
 {
     private const int HalfBits = 7;
@@ -16,7 +14,6 @@ internal sealed class LatencyHistogram
     private const int Buckets = 23;
     private readonly long[] _counts = new long[(Buckets + 1) * Half];
 
-    /// <summary>Recorded calls.</summary>
     public long Total => _counts.Sum();
 
     public void Record(long nanoseconds, int calls = 1) =>
@@ -30,7 +27,7 @@ internal sealed class LatencyHistogram
         }
     }
 
-    /// <summary>The upper end, in nanoseconds, of the range below which this part (0..100) of the calls stayed.</summary>
+    /// <summary>The upper bound, in nanoseconds, of the bucket that contains this percentile (0..100).</summary>
     public long Percentile(double percentile)
     {
         var wanted = Math.Max(1, (long)((Math.Min(percentile, 100) / 100 * Total) + 0.5));
@@ -47,7 +44,7 @@ internal sealed class LatencyHistogram
         return 0;
     }
 
-    /// <summary>Cumulative counts at doubling times from 1 µs: (microseconds, calls up to then), only where something was added.</summary>
+    /// <summary>Cumulative call counts at doubling times from 1 µs. Omits steps that add no calls.</summary>
     public IEnumerable<(long Micros, long Calls)> Doubling()
     {
         var (seen, told, total) = (0L, 0L, Total);

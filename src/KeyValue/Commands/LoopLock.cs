@@ -1,16 +1,12 @@
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>
-/// A fair reader-writer lock among event loops. A loop shares it while it works on a connection, and upgrades it for a
-/// command that must not overlap with any other.
-/// </summary>
-/// <remarks>
-/// It is taken before any other lock. Sharing costs one atomic addition each way; once somebody wants to run alone,
-/// everybody queues in order of arrival, so neither side can starve the other.
-/// </remarks>
+/// <summary>A fair reader-writer lock among event loops. A loop holds it shared while it serves a connection, and
+/// upgrades it for a command that must not overlap with any other.</summary>
+/// <remarks>Taken before any other lock. Shared entry and exit cost one atomic addition each. Once a thread wants
+/// exclusive access, all threads queue in arrival order, so neither side starves.</remarks>
 internal sealed class LoopLock
 {
-    /// <summary>Added to the state for each thread that runs alone or waits to. The bits below count the sharers.</summary>
+    /// <summary>Added to the state per exclusive holder or waiter. The lower bits count shared holders.</summary>
     private const int Exclusive = 1 << 16;
 
     private readonly object _queue = new();
@@ -18,7 +14,7 @@ internal sealed class LoopLock
     private long _nextTicket;
     private long _served;
 
-    /// <summary>Whether the caller, who holds the lock, is the only one.</summary>
+    /// <summary>Whether the caller, which must hold the lock, holds it exclusively.</summary>
     public bool IsAlone { get; private set; }
 
     /// <summary>Shares the lock until <see cref="Exit"/>.</summary>
@@ -38,7 +34,7 @@ internal sealed class LoopLock
         }
     }
 
-    /// <summary>Makes a shared hold exclusive until <see cref="Exit"/>. Others may run alone first.</summary>
+    /// <summary>Upgrades a shared hold until <see cref="Exit"/>. Other exclusive holders may run first.</summary>
     public void RunAlone()
     {
         if (IsAlone)
@@ -79,7 +75,7 @@ internal sealed class LoopLock
         }
     }
 
-    /// <summary>Gives up the caller's share, by changing the state, and waits until it is first in the queue.</summary>
+    /// <summary>Releases the caller's share by changing the state, then waits to be first in the queue.</summary>
     private void AwaitTurn(int change)
     {
         Interlocked.Add(ref _state, change);

@@ -3,16 +3,16 @@ namespace Trefoil.KeyValue.Commands;
 /// <summary>Why a connection's command loop returned.</summary>
 internal enum LoopState
 {
-    /// <summary>Everything complete has run; more bytes are needed.</summary>
+    /// <summary>All complete commands have run; more bytes are needed.</summary>
     Hungry,
 
-    /// <summary>A command waits for something slow: run on when its work is done.</summary>
+    /// <summary>A command is waiting for slow work. Resume when the work completes.</summary>
     Deferred,
 
-    /// <summary>Enough replies are pending: send first, then run on.</summary>
+    /// <summary>Enough replies are pending. Send them, then resume.</summary>
     Full,
 
-    /// <summary>Send what is written, then close.</summary>
+    /// <summary>Send the pending output, then close.</summary>
     Closing,
 
     /// <summary>Close at once.</summary>

@@ -3,7 +3,7 @@ namespace Trefoil.KeyValue.Commands;
 /// <summary>Finds the keys of commands whose key specifications are incomplete.</summary>
 internal static class MovableKeys
 {
-    /// <summary>Where the keys stand among MIGRATE's arguments, found without checking the rest (Redis' migrateGetKeys).</summary>
+    /// <summary>Locates MIGRATE's keys without validating the other arguments (Redis' migrateGetKeys).</summary>
     public static (int First, int Count) OfMigrate(CommandArguments arguments, int offset)
     {
         const int KeyArgument = 3, FirstOption = 6;
@@ -12,7 +12,7 @@ internal static class MovableKeys
         {
             if (arguments.Is(i + offset, "KEYS"u8))
             {
-                // With a key in its own place too it is a syntax error, which the handler reports.
+                // KEYS with a non-empty key argument is a syntax error, which the handler reports.
                 return arguments[KeyArgument + offset].IsEmpty ? (i + 1, count - i - 1) : (KeyArgument, 1);
             }
 
@@ -22,7 +22,7 @@ internal static class MovableKeys
         return count > KeyArgument ? (KeyArgument, 1) : (0, 0);
     }
 
-    /// <summary>Position, relative to the command, of the key after the last STORE; 0 without one. As Redis finds it, without checking the rest.</summary>
+    /// <summary>Command-relative position of the key after the last STORE, or 0. Unvalidated, as in Redis.</summary>
     public static int DestinationOfSort(CommandArguments arguments, int offset)
     {
         var destination = 0;
@@ -65,13 +65,8 @@ internal static class MovableKeys
         return null;
     }
 
-    /// <summary>
-    /// Where the key stands that GEORADIUS or GEORADIUSBYMEMBER stores at: after the last STORE or STOREDIST; 0 if
-    /// none.
-    /// </summary>
-    /// <remarks>
-    /// Their key specifications name the first, so routing and ACLs would check a key that is not written.
-    /// </remarks>
+    /// <summary>Position of the key after the last STORE or STOREDIST of GEORADIUS[BYMEMBER]; 0 if none.</summary>
+    /// <remarks>The key specifications name the first, so routing and ACLs would check the wrong key.</remarks>
     public static int DestinationOfGeoRadius(CommandArguments arguments, int offset, int firstOption)
     {
         var destination = 0;

@@ -3,16 +3,16 @@ namespace Trefoil.KeyValue.Commands;
 /// <summary>A command of a pipeline that was parsed ahead.</summary>
 internal struct ParsedCommand
 {
-    /// <summary>What its name stands for; null if unknown.</summary>
+    /// <summary>Null if the command name is unknown.</summary>
     public CommandSpec? Spec;
 
     /// <summary>Bytes on the wire.</summary>
     public int Length;
 
-    /// <summary>Where its arguments begin in the batch's ranges.</summary>
+    /// <summary>Index of its first argument in the batch's ranges.</summary>
     public int FirstRange;
 
-    /// <summary>Arguments, the name included.</summary>
+    /// <summary>The argument count, including the name.</summary>
     public int Count;
 
     /// <summary>The slot of argument 1 if that is its first key, else -1.</summary>
@@ -21,6 +21,6 @@ internal struct ParsedCommand
     /// <summary>The hash of that key, if there is a slot.</summary>
     public uint Hash;
 
-    /// <summary>It is quick and small, and the next one is the same command (see <see cref="CommandTimer"/>).</summary>
+    /// <summary>The command is fast and small, and the next is the same (see <see cref="CommandTimer"/>).</summary>
     public bool SharesClock;
 }

@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>What <see cref="BusyScripts"/> knows of a script that runs. One instance serves one run after another.</summary>
+/// <summary>The state of a running script, for <see cref="BusyScripts"/>. Reused across runs.</summary>
 internal sealed class RunningScript
 {
     private const int Clean = 0;
@@ -9,10 +9,10 @@ internal sealed class RunningScript
 
     private int _state;
 
-    /// <summary>Has the EVAL or FCALL.</summary>
+    /// <summary>The context of the EVAL or FCALL.</summary>
     public CommandContext Caller { get; private set; } = null!;
 
-    /// <summary>It is ended by FUNCTION KILL, not by SCRIPT KILL.</summary>
+    /// <summary>If true, FUNCTION KILL stops it instead of SCRIPT KILL.</summary>
     public bool IsFunction { get; private set; }
 
     public bool IsKilled => Volatile.Read(ref _state) == Killed;
@@ -22,18 +22,18 @@ internal sealed class RunningScript
 
     public long PolledAt { get; set; }
 
-    /// <summary>It has run for a millisecond, and other threads can find it.</summary>
+    /// <summary>The script has run for a millisecond and is visible to other threads.</summary>
     public bool IsLong { get; set; }
 
-    /// <summary>A copy of the command, once it has passed the threshold.</summary>
+    /// <summary>A copy of the command, made once the script has passed the threshold.</summary>
     public QueuedCommand? Command { get; set; }
 
     public void Begin(CommandContext caller, bool isFunction) =>
         (Caller, IsFunction, _state, Since, IsLong, Command) = (caller, isFunction, Clean, 0, false, null);
 
-    /// <summary>Before each write command. False if it was killed: it must then change nothing.</summary>
+    /// <summary>Call before each write command. False if the script was killed and must change nothing.</summary>
     public bool TryWrite() => _state == Wrote || Interlocked.CompareExchange(ref _state, Wrote, Clean) != Killed;
 
-    /// <summary>From any thread. False if it has written, because half of its effects would stay.</summary>
+    /// <summary>Thread-safe. False if the script has written, because a kill would leave partial effects.</summary>
     public bool TryKill() => Interlocked.CompareExchange(ref _state, Killed, Clean) != Wrote;
 }

@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Server;
 /// <summary>Counters for INFO. Any thread may write them; readers may see them a moment late.</summary>
 public sealed class ServerStatistics(TimeProvider time)
 {
-    /// <summary>Different error codes counted apart; the rest only in the total.</summary>
+    /// <summary>Distinct error codes that get their own counter. Others count only in the total.</summary>
     private const int MaxErrorCodes = 128;
 
     // Fields, because the operators of a counter apply only to variables.
@@ -20,14 +20,14 @@ public sealed class ServerStatistics(TimeProvider time)
     internal Counter ReadsProcessed = new();
     internal Counter WritesProcessed = new();
 
-    /// <summary>Connections closed because a command failed inside.</summary>
+    /// <summary>Connections closed because of an internal error in a command.</summary>
     internal Counter Faults = new();
 
     /// <summary>The shard that this thread held last, which is probably free and in its cache.</summary>
     [ThreadStatic]
     private static int _lastShard;
 
-    /// <summary>A clock finer than a nanosecond is read as one of a nanosecond; coarser ones (Windows: 100 ns) as what they are.</summary>
+    /// <summary>At least 1, even for a sub-nanosecond clock. It is 100 on Windows.</summary>
     private readonly long _nanosecondsPerTick = Math.Max(1, 1_000_000_000 / time.TimestampFrequency);
 
     private readonly SortedDictionary<string, long> _errors = new(StringComparer.Ordinal);
@@ -36,23 +36,23 @@ public sealed class ServerStatistics(TimeProvider time)
     private long _sampledMs;
     private long _droppedPublishes;
 
-    /// <summary>As many as threads have run commands at the same time.</summary>
+    /// <summary>One shard per thread, up to the peak number that ran commands concurrently.</summary>
     private volatile StatisticsShard[] _shards = [];
 
     internal long Commands => _shards.Sum(shard => shard.Calls);
 
-    /// <summary>Of commands on keys and channels, so without health checks and administration. Never reset.</summary>
+    /// <summary>Durations of key and channel commands (no health checks or administration). Never reset.</summary>
     internal Timings Durations { get; } = new();
 
-    /// <summary>How long replies were held for the WAL and the replicas, if they were. Never reset.</summary>
+    /// <summary>The wait of those replies that were held for the WAL and the replicas. Never reset.</summary>
     internal Timings Waits { get; } = new();
 
-    /// <summary>Whether it is recorded how long each call took (latency-tracking).</summary>
+    /// <summary>Whether the duration of each call is recorded (latency-tracking).</summary>
     internal bool TracksLatency { get; set; } = true;
 
     internal long ErrorReplies { get; private set; }
 
-    /// <summary>Published messages that did not reach another node: it could not be reached, or read too slowly.</summary>
+    /// <summary>Published messages dropped because the other node was unreachable or read too slowly.</summary>
     internal long DroppedPublishes => Volatile.Read(ref _droppedPublishes);
 
     /// <summary>Error replies by their first word.</summary>
@@ -67,10 +67,10 @@ public sealed class ServerStatistics(TimeProvider time)
         }
     }
 
-    /// <summary>From any thread.</summary>
+    /// <summary>Thread-safe.</summary>
     internal void Dropped(int publishes) => Interlocked.Add(ref _droppedPublishes, publishes);
 
-    /// <summary>A shard that only the caller writes until it releases it.</summary>
+    /// <summary>Acquires a shard that only the caller writes until it releases it.</summary>
     internal StatisticsShard Hold()
     {
         var (shards, last) = (_shards, _lastShard);
@@ -108,11 +108,11 @@ public sealed class ServerStatistics(TimeProvider time)
         return sum is { Total: > 0 } ? sum : null;
     }
 
-    /// <summary>Counts calls of this many ticks each.</summary>
+    /// <summary>Records <paramref name="calls"/> calls of <paramref name="ticks"/> each.</summary>
     internal void Ran(CommandContext context, CommandSpec spec, long ticks, int calls) =>
         context.Shard.Ran(spec, ticks, calls, _nanosecondsPerTick, TracksLatency);
 
-    /// <summary>Counts the reply from <paramref name="mark"/> on of a command that ran, if it is an error.</summary>
+    /// <summary>Counts an executed command's reply, starting at <paramref name="mark"/>, if it is an error.</summary>
     internal void Answered(CommandContext context, CommandSpec spec, int mark)
     {
         if (IsError(context.Reply, mark))
@@ -127,7 +127,7 @@ public sealed class ServerStatistics(TimeProvider time)
         }
     }
 
-    /// <summary>As <see cref="Answered"/> for a deferred reply, which is written while the connection holds no shard.</summary>
+    /// <summary>Like <see cref="Answered"/> for a deferred reply, written while no shard is held.</summary>
     internal void AnsweredLater(CommandContext context, int mark)
     {
         if (IsError(context.Reply, mark))
@@ -158,7 +158,7 @@ public sealed class ServerStatistics(TimeProvider time)
 
     internal double OutputPerSecond { get; private set; }
 
-    /// <summary>Called about ten times a second: rates over the last second or so.</summary>
+    /// <summary>Called about ten times a second to update the rates over roughly the last second.</summary>
     internal void Sample(long nowMs)
     {
         var elapsed = nowMs - _sampledMs;

@@ -2,10 +2,10 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>The versions that clients are told, beside <see cref="CommandTable.RedisVersion"/>, and LOLWUT.</summary>
+/// <summary>The versions reported to clients besides <see cref="CommandTable.RedisVersion"/>, and LOLWUT.</summary>
 internal static class ServerVersion
 {
-    /// <summary>The version of Valkey whose commands and replies these are.</summary>
+    /// <summary>The Valkey version whose commands and replies this server implements.</summary>
     public const string Valkey = "9.1.0";
 
     public const string Name = "trefoil";

@@ -4,10 +4,10 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>Slots as arguments. Neighbours in the given order are joined into ranges: redis-cli sends thousands of single ones.</summary>
+/// <summary>Parses slot arguments. Merges consecutive slots into ranges: redis-cli sends thousands singly.</summary>
 internal static class SlotArguments
 {
-    /// <summary>The slot at <paramref name="index"/>; otherwise the reply is the error and the result null.</summary>
+    /// <summary>Parses the slot at <paramref name="index"/>; null after an error reply.</summary>
     public static int? Slot(CommandContext context, int index)
     {
         if (RespNumber.TryParse(context[index], out var slot) && slot is >= 0 and < HashSlot.Count)
@@ -19,7 +19,7 @@ internal static class SlotArguments
         return null;
     }
 
-    /// <summary>All arguments from the third on, in their order; null with the error written.</summary>
+    /// <summary>Parses slots from the third argument on, in order; null after an error reply.</summary>
     public static List<SlotRange>? Singles(CommandContext context)
     {
         var ranges = new List<SlotRange>();
@@ -43,7 +43,7 @@ internal static class SlotArguments
         return ranges;
     }
 
-    /// <summary>Pairs of start and end from the third argument on; null with the error written.</summary>
+    /// <summary>Parses start and end pairs from the third argument on; null after an error reply.</summary>
     public static List<SlotRange>? Ranges(CommandContext context)
     {
         if (context.Count % 2 != 0)

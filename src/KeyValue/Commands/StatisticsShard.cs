@@ -17,7 +17,7 @@ internal sealed class StatisticsShard(Timings durations)
 
     public void Release() => Volatile.Write(ref _isHeld, 0);
 
-    /// <summary>Counts calls of this many ticks each.</summary>
+    /// <summary>Records <paramref name="calls"/> calls of <paramref name="ticks"/> each.</summary>
     public void Ran(CommandSpec spec, long ticks, int calls, long nanosecondsPerTick, bool tracksLatency)
     {
         ref var command = ref this[spec];
@@ -34,6 +34,6 @@ internal sealed class StatisticsShard(Timings durations)
         }
     }
 
-    /// <summary>From any thread. A call that is being counted goes to the old array, as if it had come before.</summary>
+    /// <summary>Thread-safe. A concurrent call is counted in the old array, as if it had come earlier.</summary>
     public void Reset() => _commands = new CommandStatistics[_commands.Length];
 }

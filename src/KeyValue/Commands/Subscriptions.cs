@@ -5,13 +5,13 @@ namespace Trefoil.KeyValue.Commands;
 /// <summary>The three ways to subscribe.</summary>
 internal enum SubscriptionKind
 {
-    /// <summary>SUBSCRIBE: what is published to a channel, anywhere in the cluster.</summary>
+    /// <summary>SUBSCRIBE: messages published to a channel anywhere in the cluster.</summary>
     Channel,
 
-    /// <summary>PSUBSCRIBE: to every channel that matches.</summary>
+    /// <summary>PSUBSCRIBE: messages to every matching channel.</summary>
     Pattern,
 
-    /// <summary>SSUBSCRIBE: to a channel of a slot, on the slot's owner.</summary>
+    /// <summary>SSUBSCRIBE: messages to a shard channel, on the owner of its slot.</summary>
     Shard,
 }
 
@@ -36,7 +36,7 @@ internal sealed class Subscriptions
 
     public IReadOnlySet<byte[]> Of(SubscriptionKind kind) => _names[(int)kind];
 
-    /// <summary>The number that a reply about <paramref name="kind"/> shows: shard channels count apart.</summary>
+    /// <summary>The count in a reply about <paramref name="kind"/>. Shard channels are counted separately.</summary>
     public int Shown(SubscriptionKind kind) =>
         kind == SubscriptionKind.Shard ? _names[2].Count : _names[0].Count + _names[1].Count;
 

@@ -14,7 +14,6 @@ internal sealed class Transaction
     /// <summary>A command could not be queued: EXEC will answer EXECABORT.</summary>
     public bool IsAborted { get; set; }
 
-    /// <summary>Whether any of the commands may change the store.</summary>
     public bool Writes { get; private set; }
 
     /// <summary>Whether any of the commands may need more memory.</summary>
@@ -26,7 +25,6 @@ internal sealed class Transaction
     /// <summary>A command was routed in standalone mode, so its keys need not share a slot.</summary>
     public bool IsStandalone { get; set; }
 
-    /// <summary>Memory that the queued commands occupy.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The database of the last queued SELECT; null if there is none.</summary>
@@ -48,16 +46,12 @@ internal sealed class Transaction
     }
 }
 
-/// <summary>A command that waits for EXEC, with arguments of its own: those it came with were views into the receive buffer.</summary>
-/// <param name="Spec">What it is.</param>
-/// <param name="Slot">The slot of its keys, or <c>Router.Keyless</c>.</param>
-/// <param name="Arguments">The arguments' bytes.</param>
-/// <param name="Ranges">Where in them each argument stands.</param>
+/// <summary>A command queued for EXEC. It owns a copy of its arguments, which were views into the receive buffer.
+/// <c>Ranges</c> locates each one in <c>Arguments</c>. <c>Slot</c> may be <c>Router.Keyless</c>.</summary>
 internal sealed record QueuedCommand(CommandSpec Spec, int Slot, byte[] Arguments, ArgumentRange[] Ranges);
 
-/// <summary>An EXEC under way: between two commands it may have to wait for consensus.</summary>
-/// <param name="transaction">What runs.</param>
-/// <param name="slot">The slot of all its keys, or <c>Router.Keyless</c>.</param>
+/// <summary>An EXEC in progress, which may have to wait for consensus between two commands. <paramref name="slot"/> is
+/// the slot of all its keys, or <c>Router.Keyless</c>.</summary>
 internal sealed class TransactionRun(Transaction transaction, int slot)
 {
     public IReadOnlyList<QueuedCommand> Commands => transaction.Commands;
@@ -71,7 +65,6 @@ internal sealed class TransactionRun(Transaction transaction, int slot)
     /// <summary>It runs under <see cref="Store.SlotLocks"/>: in standalone mode, or because it has scripts.</summary>
     public bool IsSpanning { get; init; }
 
-    /// <summary>The command that runs next.</summary>
     public int Next { get; set; }
 
     public bool IsDone => Next == Commands.Count;

@@ -1,13 +1,13 @@
 namespace Trefoil.KeyValue.Commands;
 
-/// <summary>What is done with a key where the arguments decide it: COMMAND GETKEYSANDFLAGS of SET and BITFIELD.</summary>
+/// <summary>Key flags that depend on the arguments: COMMAND GETKEYSANDFLAGS for SET and BITFIELD.</summary>
 internal static class VariableKeyFlags
 {
     private const string Marker = "variable_flags";
     private static readonly string[] Overwrites = ["OW", "update"];
     private static readonly string[] Reads = ["RO", "access"];
 
-    /// <summary>The flags of a key specification, as true of the command that begins at argument <paramref name="offset"/>.</summary>
+    /// <summary>A key specification's actual flags for the command that starts at <paramref name="offset"/>.</summary>
     public static IReadOnlyList<string> Of(CommandArguments words, int offset, IReadOnlyList<string> flags)
     {
         if (!flags.Contains(Marker))
@@ -37,7 +37,7 @@ internal static class VariableKeyFlags
         return false;
     }
 
-    /// <summary>Only whole GET steps and OVERFLOWs: anything else may write.</summary>
+    /// <summary>True if there are only complete GET steps and OVERFLOWs. Anything else may write.</summary>
     private static bool OnlyReads(CommandArguments words, int offset)
     {
         for (var i = offset + 2; i < words.Count;)

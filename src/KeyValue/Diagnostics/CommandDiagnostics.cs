@@ -11,15 +11,14 @@ internal sealed class CommandDiagnostics(TimeProvider time)
 
     public LatencyMonitor Latency { get; } = new();
 
-    /// <summary>The lowest threshold of time, so that a fast command costs one comparison.</summary>
+    /// <summary>The lowest duration threshold, so that a fast command costs one comparison.</summary>
     public long SlowTicks { get; private set; }
 
-    /// <summary>The lowest threshold of size.</summary>
+    /// <summary>The lowest size threshold.</summary>
     public long NoticeBytes { get; private set; }
 
-    /// <summary>
-    /// To be called when a limit of <see cref="SlowLog"/>, <see cref="Traffic"/> or <see cref="Latency"/> has changed.
-    /// </summary>
+    /// <summary>Call when a limit of <see cref="SlowLog"/>, <see cref="Traffic"/> or <see cref="Latency"/>
+    /// changes.</summary>
     public void LimitsChanged()
     {
         NoticeBytes = Traffic.NoticeBytes;

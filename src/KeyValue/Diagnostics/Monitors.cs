@@ -4,13 +4,13 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Diagnostics;
 
-/// <summary>The clients that said MONITOR, and what they are told: every command that ran, except administration. Thread-safe.</summary>
+/// <summary>The MONITOR clients, which receive every non-administrative command that ran. Thread-safe.</summary>
 internal sealed class Monitors
 {
     private readonly Lock _lock = new();
     private Connection[] _all = [];
 
-    /// <summary>Whether there is one: the only thing a command pays for.</summary>
+    /// <summary>Without monitors, this check is the only cost per command.</summary>
     public bool Any => Volatile.Read(ref _all).Length > 0;
 
     public void Add(Connection client)
@@ -36,10 +36,8 @@ internal sealed class Monitors
         }
     }
 
-    /// <summary>Tells them about a command that ran; its arguments are still in the context.</summary>
-    /// <param name="context">The command's.</param>
-    /// <param name="spec">What it was.</param>
-    /// <param name="name">Its name as it was sent, if the context has other arguments by now; else empty.</param>
+    /// <summary>Sends an executed command to the monitors. Its arguments are in the context. If the context has other
+    /// arguments by now, <paramref name="name"/> is its name as sent; otherwise it is empty.</summary>
     public void Feed(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
     {
         if (!spec.Has(CommandFlags.Admin | CommandFlags.SkipMonitor) || spec.Name == "exec")
@@ -48,7 +46,7 @@ internal sealed class Monitors
         }
     }
 
-    /// <summary>As <see cref="Feed"/>, whatever the command's flags: a script is shown before its commands.</summary>
+    /// <summary>Like <see cref="Feed"/>, but ignores the flags. A script is shown before its commands.</summary>
     public void Show(CommandContext context, CommandSpec spec, ReadOnlySpan<byte> name = default)
     {
         var micros = context.Member.NowMicros;
@@ -69,7 +67,7 @@ internal sealed class Monitors
         var bytes = Encoding.Latin1.GetBytes(line.Append("\r\n").ToString());
         foreach (var monitor in Volatile.Read(ref _all))
         {
-            // One that has said QUIT hears no more.
+            // A monitor that has sent QUIT gets no more lines.
             if (!monitor.CloseAfterReply)
             {
                 monitor.Deliver(bytes);
@@ -77,7 +75,7 @@ internal sealed class Monitors
         }
     }
 
-    /// <summary>Quoted as Redis' sdscatrepr does it.</summary>
+    /// <summary>Quotes like Redis' sdscatrepr.</summary>
     private static void Append(StringBuilder line, ReadOnlySpan<byte> argument)
     {
         line.Append(" \"");

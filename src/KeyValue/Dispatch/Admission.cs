@@ -3,16 +3,17 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>Lets commands through the <see cref="ServingGate"/>, parks them at it, or refuses them. Asked under the slot's lock, if there is a slot.</summary>
-/// <remarks>
-/// The term is read before the flag and changed after it: whoever finds the gate open has the term in which it was, so that an answer given
-/// while this node is being deposed can be told from later ones. A reader on a replica needs neither gate nor lease: it asked for stale data.
-/// </remarks>
+/// <summary>Admits, parks or refuses commands at the <see cref="ServingGate"/>. Called under the slot's lock, if there
+/// is a slot.</summary>
+/// <remarks>The term is read before the gate's flag and changed after it. A command that finds the gate open thus has
+/// the term in which it was open, which distinguishes replies made while this node is being deposed from later ones. A
+/// read on a replica needs neither gate nor lease, because the client accepts stale data.</remarks>
 internal sealed class Admission(ShardMember member)
 {
     private const CommandFlags TouchesKeys = CommandFlags.Write | CommandFlags.ReadOnly;
 
-    /// <summary>True if the command may run now, in <paramref name="term"/> (0: its answer needs no lease). False: parked, or the error is written.</summary>
+    /// <summary>True if the command may run now, in <paramref name="term"/> (0: its reply needs no lease). False if it
+    /// is parked or an error was written.</summary>
     public bool TryPass(CommandContext context, CommandSpec spec, out int term)
     {
         var gate = member.Gate;
@@ -20,7 +21,7 @@ internal sealed class Admission(ShardMember member)
         return gate.MayRun || TryPassShut(context, IsGated(context.Slot, spec, member.View), spec.Has(CommandFlags.Write), ref term);
     }
 
-    /// <summary>As the other, for what is left of a transaction.</summary>
+    /// <summary>The same check for the remaining commands of a transaction.</summary>
     public bool TryPass(CommandContext context, TransactionRun run, out int term)
     {
         var gate = member.Gate;
@@ -54,7 +55,7 @@ internal sealed class Admission(ShardMember member)
         context.Parked = member.Gate.Obstacle(context.Client.Parking, member.Time, out var isOver);
         if (context.Parked is null)
         {
-            // Opened between two looks: then it is parked for nothing, rather than run in a term that it does not know.
+            // The gate opened between the two checks. Park needlessly rather than run in an unknown term.
             context.Parked = isOver ? null : Task.CompletedTask;
         }
 

@@ -7,10 +7,8 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Dispatch;
 
 /// <summary>The next commands of a pipeline, parsed ahead so that the cache misses of their keys overlap.</summary>
-/// <remarks>
-/// It holds only what follows from the bytes, and decides nothing. What has not run when the loop returns is dropped
-/// and parsed again, so one batch serves all connections of a thread.
-/// </remarks>
+/// <remarks>It holds only data derived from the input, and makes no decisions. Commands that have not run when the loop
+/// returns are dropped and parsed again, so one batch serves all connections of a thread.</remarks>
 internal sealed class CommandBatch
 {
     /// <summary>Enough to keep the memory system busy, few enough that what was fetched stays in the cache.</summary>
@@ -24,7 +22,7 @@ internal sealed class CommandBatch
 
     private readonly ParsedCommand[] _commands = new ParsedCommand[MaxCommands];
 
-    /// <summary>The arguments of all commands, each counted from its command's first byte.</summary>
+    /// <summary>The arguments of all commands, each relative to its command's first byte.</summary>
     public ArgumentRange[] Ranges { get; } = new ArgumentRange[16 * MaxCommands];
 
     public static CommandBatch Rent()
@@ -87,7 +85,7 @@ internal sealed class CommandBatch
         return commands[..count];
     }
 
-    /// <summary>A table leads to a bucket and that to an entry. Each stage is started for all before the next.</summary>
+    /// <summary>Prefetches tables, then buckets, then entries, each stage for all commands before the next.</summary>
     private static void Prefetch(ReadOnlySpan<ParsedCommand> commands, Keyspace store)
     {
         foreach (ref readonly var command in commands)

@@ -34,7 +34,7 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return child;
     }
 
-    /// <summary>Arity, a missing login or permission, a write while this node is offered to another cluster.</summary>
+    /// <summary>Checks arity, login, permissions, and writes while this node is offered to another cluster.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec)
     {
         if (!spec.AcceptsArity(context.Count) || spec.Handler is null)
@@ -57,7 +57,8 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return RefuseWrite(context, spec);
     }
 
-    /// <summary>In RESP2 a subscriber's replies and messages cannot be told apart, so it may only speak of subscriptions; a monitor may not touch keys.</summary>
+    /// <summary>Limits a RESP2 subscriber to subscription commands, because it cannot distinguish replies from
+    /// messages. A monitor may not access keys.</summary>
     public static bool RefuseListener(CommandContext context, CommandSpec spec)
     {
         if (context.Client.IsMonitor && (spec.IsReplicated || spec.Has(CommandFlags.ReadOnly)))
@@ -86,7 +87,7 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return true;
     }
 
-    /// <summary>Memory is full: makes room, and if that does not help refuses what may grow.</summary>
+    /// <summary>Called when memory is full. Evicts, and if that fails, refuses commands that may grow.</summary>
     public bool RefuseGrowth(CommandContext context, CommandSpec spec)
     {
         context.LacksMemory = !memory.TryMakeRoom();
@@ -124,7 +125,7 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return Encoding.Latin1.GetBytes(text.ToString());
     }
 
-    /// <summary>What Redis quotes of an argument: 128 bytes at most, and none from a zero byte on.</summary>
+    /// <summary>The part of an argument that Redis quotes: at most 128 bytes, up to the first zero byte.</summary>
     private static ReadOnlySpan<byte> Clip(ReadOnlySpan<byte> argument)
     {
         argument = argument.Length > 128 ? argument[..128] : argument;

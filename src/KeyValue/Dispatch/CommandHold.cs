@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>A command's or transaction's hold of <see cref="SlotLocks"/>: sets <see cref="CommandContext.Locks"/>.</summary>
+/// <summary>Holds <see cref="SlotLocks"/> for a command or transaction; sets <c>CommandContext.Locks</c>.</summary>
 internal readonly struct CommandHold : IDisposable
 {
     private readonly CommandContext? _context;

@@ -10,22 +10,23 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>Runs the commands in a connection's bytes, in order, whatever transport brought them.</summary>
+/// <summary>Runs the commands in a connection's input in order, independently of the transport.</summary>
 internal sealed class CommandLoop(
     Connection client, ShardMember member, Guard guard, ServerStatistics statistics, MemoryLimit memory,
     Monitors monitors, BusyScripts busy, Dispatcher dispatcher, RelayRoute route)
 {
-    /// <summary>Replies pending at which the loop pauses to send, if no larger output limit is configured: what one slow reader can hold.</summary>
+    /// <summary>Pending reply bytes at which the loop pauses to send, unless a larger output limit is configured.
+    /// Bounds the memory that one slow reader holds.</summary>
     public const int PauseBytes = 1 << 20;
 
-    /// <summary>What one array holds, with room for another read.</summary>
+    /// <summary>The most that fits in one array, leaving room for another read.</summary>
     public const int MaxHeldBytes = 2000 << 20;
 
     private readonly CommandParser _parser = new();
     private bool _parked;
     private bool _resumed;
 
-    /// <summary>Bytes from the unfinished command's first one that are needed before it can go on; 0 when not known.</summary>
+    /// <summary>Bytes needed to continue parsing, from the start of the incomplete command; 0 if unknown.</summary>
     public long Needed => _parser.Needed;
 
     public Connection Client => client;
@@ -35,20 +36,18 @@ internal sealed class CommandLoop(
     /// <summary>The work that <see cref="LoopState.Deferred"/> waits for.</summary>
     public ValueTask Work => client.Work;
 
-    /// <summary><see cref="Work"/> is done, whatever came of it: for who looks now and then instead of waiting.</summary>
+    /// <summary><see cref="Work"/> has completed, with any outcome. For callers that poll instead of waiting.</summary>
     public bool IsWorkDone => Work.IsCompleted;
 
-    /// <summary>It is done, and ended in an error that nobody expected.</summary>
+    /// <summary>The work ended with an unexpected error.</summary>
     public bool HasWorkFailed => Work.IsCompleted && !Work.IsCompletedSuccessfully;
 
-    /// <summary>What follows <see cref="Work"/> only writes a reply or dispatches again, so a busy script allows it.</summary>
+    /// <summary>Resuming only writes a reply or dispatches again, so it is allowed while a script is busy.</summary>
     public bool ResumesWithoutKeys => client.Running is null && (_parked
         || client.LastCommand?.Has(CommandFlags.AllowBusy | CommandFlags.Blocking) == true);
 
-    /// <summary>Runs what is complete in <paramref name="buffer"/>[start..end) and moves <paramref name="start"/> past it.</summary>
-    /// <remarks>
-    /// After <paramref name="slice"/> bytes it returns <see cref="LoopState.Full"/>, so that others get a turn.
-    /// </remarks>
+    /// <summary>Runs the complete commands in buffer[start..end) and advances <paramref name="start"/>.</summary>
+    /// <remarks>Returns <see cref="LoopState.Full"/> after <paramref name="slice"/> bytes, for fairness.</remarks>
     public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
         if (route.Run(buffer, ref start, end) is { } routed)
@@ -59,7 +58,7 @@ internal sealed class CommandLoop(
 
         if (monitors.Any)
         {
-            // A monitor is promised the order in which commands ran.
+            // Monitors must see commands in execution order.
             client.Loops?.RunAlone();
         }
 
@@ -106,7 +105,7 @@ internal sealed class CommandLoop(
                 return LoopState.Full;
             }
 
-            // A login may lift the parser's limits, so nothing is parsed ahead before it. Others change between runs.
+            // A login may lift the parser's limits, so do not parse ahead before it. Others change between runs.
             var commands = _parser.IsBetweenCommands && !_parser.Unauthenticated
                 ? batch.Read(buffer.AsSpan(start, end - start), _parser.Limits.MaxBulk, context)
                 : default;
@@ -128,9 +127,7 @@ internal sealed class CommandLoop(
         return MayHold(end - start) ? LoopState.Hungry : LoopState.Abort;
     }
 
-    /// <summary>
-    /// Whether so many bytes may wait to be run. If not, that is counted and the connection must be closed.
-    /// </summary>
+    /// <summary>Whether this much input may be buffered. If not, counts that, and the caller must disconnect.</summary>
     public bool MayHold(int bytes)
     {
         var lacksMemory = bytes > PauseBytes && memory.AreQueriesTooLarge;
@@ -145,7 +142,8 @@ internal sealed class CommandLoop(
         return false;
     }
 
-    /// <summary>To be called when <see cref="Work"/> has completed, before running on; then its reply is complete, or its command runs again.</summary>
+    /// <summary>Call after <see cref="Work"/> completes and before running again. Completes the reply, or lets a parked
+    /// command run again.</summary>
     public void Resume()
     {
         client.Waiting = false;
@@ -156,7 +154,7 @@ internal sealed class CommandLoop(
         }
         else if (client.Running is null)
         {
-            // What stood before the reply may have left meanwhile.
+            // Earlier output may have been sent meanwhile.
             var mark = client.Output.Length;
             client.Context.AnswerDeferred();
             statistics.AnsweredLater(client.Context, mark);
@@ -164,7 +162,7 @@ internal sealed class CommandLoop(
         }
     }
 
-    /// <summary>A command of a transaction was deferred and is done: the next ones, perhaps another that is deferred.</summary>
+    /// <summary>Continues a transaction after a deferred command completes. It may be deferred again.</summary>
     private LoopState RunOn(CommandContext context)
     {
         var mark = client.Output.Length;
@@ -182,7 +180,7 @@ internal sealed class CommandLoop(
         return client.CloseAfterReply ? LoopState.Closing : LoopState.Hungry;
     }
 
-    /// <summary>One piece at a time, each once the one before it has left.</summary>
+    /// <summary>Sends one chunk at a time, each after the previous one has been sent.</summary>
     private LoopState Stream(CommandContext context, SnapshotStream stream)
     {
         if (client.Output.Length > 0)
@@ -235,7 +233,7 @@ internal sealed class CommandLoop(
         return LoopState.Hungry;
     }
 
-    /// <summary>Takes what comes next: a line, an error, a large command. Consumes nothing if incomplete.</summary>
+    /// <summary>Handles the next line, error or large command. Consumes nothing if it is incomplete.</summary>
     private LoopState RunOne(CommandContext context, byte[] buffer, ref int start, int end)
     {
         var status = _parser.Read(new ReadOnlySpan<byte>(buffer, start, end - start), out var consumed);
@@ -275,7 +273,7 @@ internal sealed class CommandLoop(
         }
         catch (ReplyTooLongException)
         {
-            // What the command changed until then is changed and logged; nobody can be told.
+            // The command's changes so far are applied and logged, but no reply can be sent.
             statistics.OutputLimitDisconnections++;
             return LoopState.Abort;
         }
@@ -321,7 +319,7 @@ internal sealed class CommandLoop(
         }
     }
 
-    /// <summary>What is written of a transaction's reply so far may leave while it waits: not if the client wants none.</summary>
+    /// <summary>Discards a waiting transaction's partial reply if replies are off, since it could be sent.</summary>
     private void Silence(int mark)
     {
         if (client.Replies is ReplyMode.Off or ReplyMode.Skip)
@@ -348,7 +346,7 @@ internal sealed class CommandLoop(
         client.Output.Truncate(mark);
     }
 
-    /// <summary>A configured hard limit must be reachable, so the loop runs on up to it; without one it pauses and memory stays bounded.</summary>
+    /// <summary>Continues up to a hard limit, which must be reachable. Without one, pauses to bound memory.</summary>
     private LoopState Overfull(int pending)
     {
         var limit = member.Settings.NormalOutput;
@@ -366,7 +364,7 @@ internal sealed class CommandLoop(
         return LoopState.Abort;
     }
 
-    /// <summary>Waits for the next piece; one that never comes, or the end, ends the connection.</summary>
+    /// <summary>Awaits the next chunk. A failure or the end of the stream closes the connection.</summary>
     private static async ValueTask<Action<RespWriter>> NextPieceAsync(CommandContext context, SnapshotStream stream)
     {
         try

@@ -14,7 +14,7 @@ internal sealed class CommandRunner(
     ShardMember member, SlotHolds holds, KeysInFlight inFlight, ClientPause pause, TrackingTable tracking,
     Router router, Admission admission)
 {
-    /// <summary>Waits for the other loops if the command must run alone. False if a pause has begun meanwhile.</summary>
+    /// <summary>Waits for the other loops if the command must run alone. False if a pause began meanwhile.</summary>
     private bool Isolate(CommandContext context, CommandSpec spec)
     {
         context.Parked = Isolation.Isolate(context, spec) ? pause.Obstacle(context, spec) : null;
@@ -43,7 +43,7 @@ internal sealed class CommandRunner(
         return true;
     }
 
-    /// <summary>Runs under the slot's lock; false, with the error written, if the slot turned out to be no longer served as it was routed.</summary>
+    /// <summary>Runs under the slot's lock. False, with the error written, if the routing is out of date.</summary>
     public bool RunInSlot(CommandContext context, CommandSpec spec, ClusterView view)
     {
         var table = context.Store.Table(context.Slot);
@@ -54,7 +54,7 @@ internal sealed class CommandRunner(
                 return false;
             }
 
-            // Again under the lock: who refuses writes and then counts the keys lock by lock must see them all.
+            // Recheck under the lock: code that refuses writes and then counts keys lock by lock must see all keys.
             if (!CommandChecks.RefuseWrite(context, spec))
             {
                 Handle(context, spec);
@@ -72,7 +72,7 @@ internal sealed class CommandRunner(
         return true;
     }
 
-    /// <summary>As <see cref="RunInSlot"/>, for a command that may touch several tables. It need not have keys.</summary>
+    /// <summary>Like <see cref="RunInSlot"/>, for a command that may touch several tables or have no keys.</summary>
     public bool RunAcross(CommandContext context, CommandSpec spec, ClusterView view)
     {
         if (context.Slot < 0 && !Isolate(context, spec))
@@ -104,7 +104,7 @@ internal sealed class CommandRunner(
         return true;
     }
 
-    /// <summary>Under the lock of the first key's table: false if the command is parked, or its error is written.</summary>
+    /// <summary>Runs under the lock of the first key's table. False if parked or an error was written.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Admit(CommandContext context, CommandSpec spec, ClusterView view, SlotTable? table, out int term)
     {
@@ -114,7 +114,7 @@ internal sealed class CommandRunner(
             return false;
         }
 
-        // Slots that move, and a view that grew old while this command waited for the lock: almost never.
+        // Rare: slots are moving, or the view became stale while this command waited for the lock.
         if ((view.HasMarks || table is { IsBarred: true } || !member.IsCurrent(view) || context.Store.WasSwapped)
             && !AdmitAgain(context, spec, table, term))
         {
@@ -145,17 +145,17 @@ internal sealed class CommandRunner(
 
         if (context.Parked is null)
         {
-            // ASK says that the key is not here: not before it is certain that it stays away.
+            // ASK asserts that the key is not here, so hold the reply until its removal is committed.
             context.Client.DependsOn(table.LastLsn, term);
         }
 
         return false;
     }
 
-    /// <summary>CLIENT NO-TOUCH: what this client reads does not count as used, unless it says TOUCH.</summary>
+    /// <summary>With CLIENT NO-TOUCH, this client's reads do not count as accesses, except for TOUCH.</summary>
     private static bool LeavesNoTrace(CommandContext context, CommandSpec spec) => context.Client.NoTouch && spec.Name != "touch";
 
-    /// <summary>Keys on their way to another node may be neither read nor changed until it is known where they are.</summary>
+    /// <summary>Keys in flight to another node cannot be read or changed until their location is known.</summary>
     private bool IsParked(CommandContext context, CommandSpec spec)
     {
         context.Parked = inFlight.Obstacle(context, spec);
@@ -180,7 +180,7 @@ internal sealed class CommandRunner(
         }
     }
 
-    /// <summary>What a command changes is one record of the log, so that a crash keeps all of it or nothing.</summary>
+    /// <summary>Logs a command's changes as one WAL record, so that a crash keeps all or none of them.</summary>
     private void Handle(CommandContext context, CommandSpec spec)
     {
         if (!spec.Has(CommandFlags.Write))
@@ -207,7 +207,7 @@ internal sealed class CommandRunner(
     {
         if (spec.Reach == CommandReach.Script)
         {
-            // What its commands remove is freed after each of them.
+            // Values that a script removes are freed after each of its commands.
             spec.Handler!(context);
             return;
         }
@@ -230,7 +230,7 @@ internal sealed class CommandRunner(
         }
     }
 
-    /// <summary>For client tracking and import mode, where it matters to the store who runs a command.</summary>
+    /// <summary>For client tracking and import mode, where the store must know which client runs a command.</summary>
     private void InvokeAsClient(CommandContext context, CommandSpec spec)
     {
         var (client, writes) = (context.Client.ScriptCaller ?? context.Client, spec.Has(CommandFlags.Write));

@@ -10,7 +10,7 @@ using Trefoil.KeyValue.Tracking;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>From arguments to handler: lookup → arity → authentication → slot → owner → run under the slot's lock. Redis' processCommand.</summary>
+/// <summary>Redis' processCommand: lookup → arity → authentication → slot → owner → run under slot lock.</summary>
 internal sealed class Dispatcher(
     ShardMember member, Router router, Guard guard, ServerStatistics statistics, MemoryLimit memory, Monitors monitors,
     BusyScripts busy, ClientPause pause, SlotHolds holds, KeysInFlight inFlight, TrackingTable tracking,
@@ -24,13 +24,10 @@ internal sealed class Dispatcher(
     private readonly ReplicationChecks _copies = new(member);
     private readonly NestedRouter _nested = new(member, inFlight, router);
 
-    /// <summary>MULTI and EXEC.</summary>
     public TransactionRunner Transactions => field ??= new(member, statistics, holds, inFlight, router, new(member), this);
 
-    /// <summary>Runs, queues, parks or refuses the command in the context.</summary>
-    /// <param name="context">Has the arguments.</param>
-    /// <param name="named">What argument 0 stands for; null if unknown.</param>
-    /// <param name="sharesClock">See <see cref="CommandTimer"/>.</param>
+    /// <summary>Runs, queues, parks or refuses the command in the context. <paramref name="named"/> is the command at
+    /// argument 0, or null if unknown. For <paramref name="sharesClock"/> see <see cref="CommandTimer"/>.</summary>
     public void Run(CommandContext context, CommandSpec? named, bool sharesClock)
     {
         var mark = context.Reply.Length;
@@ -71,7 +68,7 @@ internal sealed class Dispatcher(
             return;
         }
 
-        // EXEC leaves the arguments of its last command behind.
+        // EXEC leaves the arguments of its last command in the context.
         var name = monitors.Any && spec.Name == "exec" ? context[0].ToArray() : [];
         var ran = context.SpansSlots || spec.Reach > (view.IsStandalone ? CommandReach.Keys : CommandReach.Databases)
             ? _runner.RunAcross(context, spec, view)
@@ -111,13 +108,13 @@ internal sealed class Dispatcher(
     private bool HasMemory(CommandContext context, CommandSpec spec) =>
         !memory.IsExceeded || !_checks.RefuseGrowth(context, spec);
 
-    /// <summary>While a script is busy, perhaps on its thread: nothing here takes a slot's lock, evicts or runs alone.</summary>
+    /// <summary>Runs during a busy script, possibly on its thread: must not lock slots, evict or run alone.</summary>
     private bool TryRunBesideScript(CommandContext context, CommandSpec spec, int mark)
     {
         var client = context.Client;
         if (!busy.IsOn)
         {
-            // With one event loop these would be read only after the threshold, or the script's end.
+            // With one event loop, these would be read only after the threshold or after the script ends.
             var waits = spec.Has(CommandTraits.ControlsScripts);
             context.Parked = waits ? Task.Delay(TimeSpan.FromMilliseconds(5), member.Time) : null;
             return waits;
@@ -152,7 +149,7 @@ internal sealed class Dispatcher(
         return true;
     }
 
-    /// <summary>In a transaction the keys of an open slot are looked at when a command is queued, and again at EXEC.</summary>
+    /// <summary>In a transaction, the keys of an open slot are checked at queue time and again at EXEC.</summary>
     private bool MayQueue(CommandContext context, CommandSpec spec, ClusterView view)
     {
         if (context.Client.Transaction is null || !view.HasMarks || context.Slot < 0)
@@ -194,7 +191,7 @@ internal sealed class Dispatcher(
         RecordStatistics(context, spec, mark, sharesClock: false);
     }
 
-    /// <summary>Runs a command of the script that <paramref name="outer"/> runs. False if it was refused, with the error written.</summary>
+    /// <summary>Runs a command of the script in <paramref name="outer"/>. False after an error reply.</summary>
     /// <remarks>The caller has checked arity and permissions, and counts a refusal.</remarks>
     public bool RunNested(CommandContext inner, CommandSpec spec, CommandContext outer)
     {
@@ -232,7 +229,7 @@ internal sealed class Dispatcher(
         }
     }
 
-    /// <summary>What cannot be queued, or an EXEC that cannot run, makes the transaction void.</summary>
+    /// <summary>Aborts the transaction when a command cannot be queued or EXEC cannot run.</summary>
     private void AbortTransaction(CommandContext context, CommandSpec? spec, int mark)
     {
         if (spec?.Name == "exec")
@@ -250,7 +247,7 @@ internal sealed class Dispatcher(
         }
     }
 
-    /// <summary>ASKING holds for one command, whatever became of it; before MULTI for the whole transaction.</summary>
+    /// <summary>ASKING lasts one command, whatever its outcome. Before MULTI, it lasts the transaction.</summary>
     private static void EndAsking(CommandContext context, CommandSpec? spec)
     {
         if (context.Client.Asking && context.Client.Transaction is null && spec?.Name != "asking")

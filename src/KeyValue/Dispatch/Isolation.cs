@@ -2,11 +2,9 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>Which commands run while all other event loops wait.</summary>
-/// <remarks>
-/// A slot's lock isolates a command with keys. Any other command runs alone unless its row says otherwise, so a new
-/// one may use the server's state and other connections as if there were one thread.
-/// </remarks>
+/// <summary>Decides which commands run while all other event loops wait.</summary>
+/// <remarks>A slot's lock isolates a command with keys. Other commands run alone unless their table row opts out, so a
+/// new command may use server state and other connections as if single-threaded.</remarks>
 internal static class Isolation
 {
     /// <summary>Before a command without keys: waits for the other loops if it must. True if it is now alone.</summary>

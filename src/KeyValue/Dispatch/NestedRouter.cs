@@ -5,13 +5,13 @@ using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>Finds and joins the tables of a command inside a transaction or script, which holds <see cref="SlotLocks"/>.</summary>
-/// <remarks>Such a command cannot wait or be sent elsewhere. Where it would, it gets an error.</remarks>
+/// <summary>Finds and joins the tables of a command in a transaction or script that holds <c>SlotLocks</c>.</summary>
+/// <remarks>Such a command cannot wait or be redirected, and gets an error instead.</remarks>
 internal sealed class NestedRouter(ShardMember member, KeysInFlight inFlight, Router router)
 {
     public const string NowSharded = "The cluster has switched to sharded mode since MULTI";
 
-    /// <summary>SELECT and SWAPDB may have changed a command's tables since it was queued. False with the error written.</summary>
+    /// <summary>SELECT and SWAPDB may have changed the tables since queueing. False after an error reply.</summary>
     public bool JoinQueued(CommandContext context, CommandSpec spec)
     {
         var locks = context.Locks!;
@@ -31,7 +31,7 @@ internal sealed class NestedRouter(ShardMember member, KeysInFlight inFlight, Ro
         return Join(context, spec, context);
     }
 
-    /// <summary>When sharded, all keys of a script are in one slot: that of its declared keys, or of the first it uses.</summary>
+    /// <summary>When sharded, a script is confined to one slot: that of its declared keys or first used key.</summary>
     public bool JoinNested(CommandContext inner, CommandSpec spec, CommandContext outer)
     {
         if (spec.Has(CommandFlags.Write) && (!outer.IsOnPrimary || member.Store.IsFollowing))

@@ -3,8 +3,8 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>What is refused for the sake of copies: a write that too few replicas would hold, a write to a replica, anything to one that lost its primary.</summary>
-/// <remarks>Redis' checks, in its order, before a command runs or is queued; a slot that another node serves was redirected before.</remarks>
+/// <summary>Refuses writes with too few replicas, writes to a replica, and commands on a stale replica.</summary>
+/// <remarks>Redis' checks, in its order, before a command runs or is queued. Redirection comes earlier.</remarks>
 internal sealed class ReplicationChecks(ShardMember member)
 {
     public const string MasterDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
@@ -12,7 +12,7 @@ internal sealed class ReplicationChecks(ShardMember member)
     private const string NoReplicas = "NOREPLICAS Not enough good replicas to write.";
     private const string ReadOnly = "READONLY You can't write against a read only replica.";
 
-    /// <summary>On a replica: it has lost its primary, and may not answer from its copy.</summary>
+    /// <summary>True if this replica has lost its primary and may not serve stale data.</summary>
     public bool IsStale => !member.Settings.ServesStaleData && member.Replication.Status is { LinkUp: false };
 
     /// <summary>The error for a script's write, or null.</summary>
@@ -20,12 +20,12 @@ internal sealed class ReplicationChecks(ShardMember member)
         : member.Replication.Status is { LacksCopies: true } || !IsCovered(member.Settings) ? NoReplicas
         : null;
 
-    /// <summary>A script that may write waits for a missing copy before it starts, since it cannot wait afterwards.</summary>
+    /// <summary>A script that may write waits for a missing replica before it starts; it cannot wait later.</summary>
     public bool TryPark(CommandContext context) =>
         member.Replication.Status is { LacksCopies: true } && !member.View.IsReplica && context.Client.Running is null
         && (context.Parked = member.Replication.AwaitCopies(context.Client.Parking)) is not null;
 
-    /// <summary>True with the error written, or the command parked.</summary>
+    /// <summary>True if an error was written or the command was parked.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec, ClusterView view)
     {
         if (!view.IsReplica)
@@ -60,12 +60,12 @@ internal sealed class ReplicationChecks(ShardMember member)
         return true;
     }
 
-    /// <summary>Enough replicas, or nobody asked for any.</summary>
+    /// <summary>True if there are enough replicas, or no minimum is configured.</summary>
     private bool IsCovered(ServerSettings settings) =>
         settings.MinReplicasToWrite == 0 || settings.MinReplicasMaxLag == 0
         || member.Replication.CountGood(settings.MinReplicasMaxLag) >= settings.MinReplicasToWrite;
 
-    /// <summary>An EXEC counts as what it would run, unless its slot is served elsewhere: then it is redirected, and nothing else is said.</summary>
+    /// <summary>EXEC counts as its queued commands, unless another node serves their slot: it then redirects.</summary>
     private static bool Writes(CommandContext context, CommandSpec spec, ClusterView view)
     {
         if (spec.Name != "exec")

@@ -9,11 +9,9 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>Which node serves a command's keys: Redis' getNodeByQuery, in two steps.</summary>
-/// <remarks>
-/// <see cref="Route"/> asks the map, without a lock. <see cref="Admit"/> looks again under the slot's lock, only if the slot may be moving: a key
-/// that was there when its command was routed may have been taken by MIGRATE before it runs.
-/// </remarks>
+/// <summary>Finds the node that serves a command's keys, like Redis' getNodeByQuery, in two steps.</summary>
+/// <remarks><see cref="Route"/> reads the slot map without a lock. If the slot may be moving, <see cref="Admit"/>
+/// rechecks under its lock, because MIGRATE may remove a key between routing and execution.</remarks>
 internal sealed class Router(ShardMember member, SlotHolds holds)
 {
     /// <summary>The command has no key.</summary>
@@ -22,7 +20,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
     /// <summary>The error is written, or the command waits (<see cref="CommandContext.Parked"/>).</summary>
     public const int Refused = -2;
 
-    /// <summary>The slot of the command's keys if this node serves it, <see cref="Keyless"/>, or <see cref="Refused"/> with the error written.</summary>
+    /// <summary>The keys' slot if served here, <see cref="Keyless"/>, or <see cref="Refused"/>.</summary>
     public int Route(CommandContext context, CommandSpec spec, ClusterView view)
     {
         var slot = context.ParsedSlot;
@@ -35,14 +33,12 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
             : Redirect(context, spec.Flags, slot, view) == Refused ? Refused : slot;
     }
 
-    /// <summary>
-    /// In standalone mode, inside a transaction or script. That was admitted as a whole, and runs to its end even if this
-    /// node stops being the primary: its reply is then never sent.
-    /// </summary>
+    /// <summary>Routes inside a transaction or script in standalone mode. That was admitted as a whole, and finishes
+    /// even if this node stops being the primary, in which case its reply is never sent.</summary>
     public int RouteHeld(CommandContext context, CommandSpec spec) =>
         RefuseDatabase(context, spec, member.View) ? Refused : TableOf(context, spec);
 
-    /// <summary>A connection that selected another database may outlive standalone mode. It must not reach database 0.</summary>
+    /// <summary>A connection on another database may outlive standalone mode. It must not reach database 0.</summary>
     private static bool RefuseDatabase(CommandContext context, CommandSpec spec, ClusterView view)
     {
         var refused = view.IsStandalone ? CommandFlags.Write : CommandFlags.Write | CommandFlags.ReadOnly;
@@ -74,7 +70,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         var database = context.Store.Layout.Physical(context.Client.Database);
         var slot = Tables.Of(database, context[spec.Keys.First > 0 && keys.Count == 0 ? spec.Keys.First : keys[0].Position]);
 
-        // Malformed arguments count as spanning: the handler may look at keys before it complains.
+        // Malformed arguments count as spanning, because the handler may access keys before it rejects them.
         context.SpansSlots = !isSingle && keys.Count == 0;
         for (var i = 1; i < keys.Count && !context.SpansSlots; i++)
         {
@@ -115,7 +111,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         return slot < 0 || (view.Owns(slot) && view.IsUp) ? slot : Redirect(context, spec.Flags, slot, view, IsMigrate(spec));
     }
 
-    /// <summary>As <see cref="Route"/> for all that a transaction has queued: one slot, served here.</summary>
+    /// <summary>Like <see cref="Route"/> for a whole transaction, which must use one slot served here.</summary>
     public int RouteAll(CommandContext context, Transaction transaction)
     {
         var view = member.View;
@@ -136,10 +132,9 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         return slot < 0 || (view.Owns(slot) && view.IsUp) || Redirect(context, flags, slot, view) != Refused ? slot : Refused;
     }
 
-    /// <summary>
-    /// Under the slot's lock, where the slot may be open or about to change its owner: true if the command may run now and here, else the
-    /// error is written, or the command waits. What decides (owner, marks, presence of keys, fence, freeze) cannot change before the lock is given back.
-    /// </summary>
+    /// <summary>Rechecks, under its lock, a slot that may be open or changing owner. True if the command may run here
+    /// now; otherwise it is parked or an error was written. The lock keeps owner, marks, key presence, fence and freeze
+    /// stable.</summary>
     public bool Admit(CommandContext context, CommandSpec spec, SlotTable table)
     {
         var view = member.View;
@@ -151,7 +146,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
 
         if (slot != context.Slot || (context.SpansSlots && context.Locks is null))
         {
-            // SWAPDB came between routing and locking.
+            // SWAPDB ran between routing and locking.
             context.Parked = Task.CompletedTask;
             return false;
         }
@@ -180,7 +175,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         return !table.IsFenced || spec.Has(CommandFlags.PubSub) || Fenced(context, context.Slot);
     }
 
-    /// <summary>As <see cref="Admit"/> for what is left of a transaction.</summary>
+    /// <summary>Like <see cref="Admit"/> for the remaining commands of a transaction.</summary>
     public bool AdmitAll(CommandContext context, TransactionRun run, SlotTable table)
     {
         var view = member.View;
@@ -214,7 +209,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         return !table.IsFenced || Fenced(context, run.Slot);
     }
 
-    /// <summary>Reads too: the next owner may have been written to before this node hears that it is one.</summary>
+    /// <summary>Also refuses reads: the new owner may accept writes before this node learns of the change.</summary>
     private static bool Fenced(CommandContext context, int slot)
     {
         context.Reply.Error(string.Create(CultureInfo.InvariantCulture, $"TRYAGAIN Hash slot {slot} is changing its owner"));
@@ -227,7 +222,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         keys.Clear();
         if (!KeyExtractor.TryFind(spec, context.Words, 0, keys) || keys.Count == 0)
         {
-            // Malformed, or a key count of zero: the handler says what is wrong, as in Redis.
+            // Malformed, or a key count of zero. The handler reports the error, as in Redis.
             return Keyless;
         }
 
@@ -243,7 +238,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         return slot;
     }
 
-    /// <summary>An unassigned first slot comes before the complaint about several, as in getNodeByQuery.</summary>
+    /// <summary>An unassigned first slot takes precedence over CROSSSLOT, as in getNodeByQuery.</summary>
     private static int CrossSlot(CommandContext context, int first, ClusterView view)
     {
         context.Reply.Error(view.Topology.OwnerOf(Tables.SlotOf(first)) is null
@@ -296,21 +291,21 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         return !view.Owns(slot) && holds.IsParked(context, slot) ? Refused : RedirectTo("MOVED", context, slot, owner);
     }
 
-    /// <summary>After READONLY. Subscribers of shard channels belong on the owner, where messages arrive.</summary>
+    /// <summary>Requires READONLY. Shard channel subscribers must use the owner, where messages arrive.</summary>
     private static bool MayReadCopy(CommandContext context, CommandFlags flags, NodeRecord owner, ClusterView view) =>
         context.Client.ReadOnly && (flags & (CommandFlags.Write | CommandFlags.PubSub)) == 0
         && context.Member.HasCopyOf(owner, view);
 
     private static int RedirectTo(string kind, CommandContext context, int slot, NodeRecord node)
     {
-        // A plain Redis client follows no redirect. It gets here only if the primary changed during its batch.
+        // A standalone client cannot follow redirects. It gets here only if the primary changed during its batch.
         var isPlain = context.Client.Route.IsAtPrimary;
         context.Client.CloseAfterReply |= isPlain;
         context.Reply.Error(isPlain ? "TRYAGAIN The primary has changed. Reconnect" : context.Member.Redirection(kind, slot, node));
         return Refused;
     }
 
-    /// <summary>Looks whether the command's keys are here, under the lock under which it then runs.</summary>
+    /// <summary>Checks which of the command's keys are here, under the same lock that it then runs under.</summary>
     private static void Look(CommandContext context, CommandSpec spec, SlotTable table, ref KeyPresence found)
     {
         var keys = context.Keys;
@@ -322,7 +317,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         }
     }
 
-    /// <summary>Presence decides: all here or none, else the client has to try again; an importing slot takes a single new key.</summary>
+    /// <summary>All keys or none must be here, else TRYAGAIN. An importing slot accepts a single new key.</summary>
     private static bool AdmitMarked(CommandContext context, SlotMark mark, ClusterView view, in KeyPresence found)
     {
         if (found.Missing == 0 || (mark.Kind == SlotMarkKind.Importing && !found.AreSeveral))
@@ -342,7 +337,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         return false;
     }
 
-    /// <summary>MIGRATE moves keys between the two ends of an open slot: it always works on what is here.</summary>
+    /// <summary>MIGRATE moves keys between the two ends of an open slot, so it always runs on local keys.</summary>
     private static bool IsMigrate(CommandSpec spec) => spec.Name == "migrate";
 
     /// <summary>Which keys of a request are here.</summary>
@@ -354,7 +349,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
 
         public int Missing { get; private set; }
 
-        /// <summary>There are different keys.</summary>
+        /// <summary>The request has at least two distinct keys.</summary>
         public bool AreSeveral { get; private set; }
 
         public void Add(ReadOnlySpan<byte> key, bool isHere)

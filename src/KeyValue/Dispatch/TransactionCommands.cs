@@ -15,7 +15,7 @@ internal sealed class TransactionCommands(TransactionRunner runner)
         new("unwatch", Unwatch),
     ];
 
-    /// <summary>The keys cannot be looked at while a script is busy, so they count as changed: EXEC answers nil.</summary>
+    /// <summary>Keys cannot be read while a script is busy, so they count as changed and EXEC returns nil.</summary>
     public static void WatchWhileBusy(CommandContext context)
     {
         context.Client.AddBrokenWatch();
@@ -41,14 +41,14 @@ internal sealed class TransactionCommands(TransactionRunner runner)
         context.Reply.Ok();
     }
 
-    /// <summary>Runs under the lock of the keys' slot, so that no change falls between looking and watching.</summary>
+    /// <summary>Runs under the slot's lock, so that no change occurs between the lookup and the watch.</summary>
     private static void Watch(CommandContext context)
     {
         for (var i = 1; i < context.Count; i++)
         {
             var table = context.Table(i);
 
-            // What has expired is removed first: that it goes is no change that anybody watches for.
+            // Remove an expired key first, so that its removal does not break the new watch.
             table.ExpireIfDue(context[i], context.NowMs);
             context.Client.AddWatch(new KeyWatch(table.Slot, context[i].ToArray()));
         }

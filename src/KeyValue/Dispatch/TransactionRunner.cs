@@ -5,18 +5,17 @@ using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Dispatch;
 
-/// <summary>Queues what follows MULTI, and runs it at EXEC.</summary>
-/// <remarks>
-/// Keys of one transaction are in one slot, as in Redis Cluster: neighbouring commands with keys run under one hold of its lock and are one
-/// record of the log. Commands without keys run between, without the lock (some take the locks of other slots, some wait for consensus).
-/// While one waits, other clients go on; the rest of the transaction is then admitted to the slot anew.
-/// In standalone mode, or with scripts, all commands up to one that waits run under <see cref="SlotLocks"/>, as one record.
-/// </remarks>
+/// <summary>Queues the commands after MULTI and runs them at EXEC.</summary>
+/// <remarks>A transaction's keys are in one slot, as in Redis Cluster. Consecutive commands with keys run under one
+/// hold of its lock and form one WAL record. Keyless commands run without the lock, because some lock other slots or
+/// wait for consensus. While one waits, other clients proceed, and the rest of the transaction is then admitted to the
+/// slot again. In standalone mode or with scripts, all commands up to one that waits run under <see cref="SlotLocks"/>
+/// as one record.</remarks>
 internal sealed class TransactionRunner(
     ShardMember member, ServerStatistics statistics, SlotHolds holds, KeysInFlight inFlight, Router router,
     Admission admission, Dispatcher dispatcher)
 {
-    /// <summary>Queues the command in the context, which was found to be served here.</summary>
+    /// <summary>Queues the command in the context, which is already routed to this node.</summary>
     public void Queue(CommandContext context, CommandSpec spec, bool isStandalone)
     {
         var transaction = context.Client.Transaction!;
@@ -70,7 +69,7 @@ internal sealed class TransactionRunner(
         }
     }
 
-    /// <summary>Runs commands until none is left or one is deferred; to be called again once that one's work is done.</summary>
+    /// <summary>Runs commands until none is left or one is deferred. Call again when that one completes.</summary>
     public void Continue(CommandContext context)
     {
         var run = context.Client.Running!;
@@ -101,7 +100,8 @@ internal sealed class TransactionRunner(
         ServeReady(run);
     }
 
-    /// <summary>A transaction that ended without the lock: what it put into keys goes to those who wait now, as none of it was to be seen before.</summary>
+    /// <summary>Serves blocked clients after a transaction that ended unlocked; its writes were hidden
+    /// before.</summary>
     private void ServeReady(TransactionRun run)
     {
         if (run.Slot >= 0 && member.Store.Table(run.Slot) is { HasReadyKeys: true } table)
@@ -110,7 +110,7 @@ internal sealed class TransactionRunner(
         }
     }
 
-    /// <summary>A command without keys; deferred while the gate is shut, if it looks at keys all the same.</summary>
+    /// <summary>Runs a keyless command. If it still accesses the keyspace, a closed gate defers it.</summary>
     private void RunKeyless(CommandContext context, TransactionRun run)
     {
         var spec = run.Commands[run.Next].Spec;
@@ -150,7 +150,7 @@ internal sealed class TransactionRunner(
         }
     }
 
-    /// <summary>In the middle of a transaction: true if what follows may run now; false if it is deferred until it may, or the next command is refused.</summary>
+    /// <summary>Mid-transaction: true if the rest may run now; false if deferred or the next one is refused.</summary>
     private bool TryPass(CommandContext context, TransactionRun run, out int term)
     {
         if (admission.TryPass(context, run, out term))
@@ -162,7 +162,7 @@ internal sealed class TransactionRunner(
         return false;
     }
 
-    /// <summary>The next command may not run now: it is deferred until it may, or its error is written.</summary>
+    /// <summary>Defers the next command until it may run, or skips it if its error was written.</summary>
     private static void PutOff(CommandContext context, TransactionRun run)
     {
         if (context.Parked is { } opened)
@@ -176,7 +176,7 @@ internal sealed class TransactionRunner(
         }
     }
 
-    /// <summary>Under the slot's lock: nothing watched has changed, everything may run here. Then the reply's head, and the commands.</summary>
+    /// <summary>Under the slot's lock: checks watches and admission, writes the reply header, and runs.</summary>
     private void Start(CommandContext context, TransactionRun run)
     {
         using (run.IsSpanning ? new CommandHold(context) : default)
@@ -267,14 +267,14 @@ internal sealed class TransactionRunner(
 
         if (context.Parked is null)
         {
-            // As in Dispatcher: which keys are not here must be certain.
+            // As in CommandRunner: hold the reply until the absence of the keys is committed.
             context.Client.DependsOn(table.LastLsn, term);
         }
 
         return false;
     }
 
-    /// <summary>The commands with keys up to the next one without, or to one that is deferred: one record of the log.</summary>
+    /// <summary>Runs commands up to the next keyless or deferred one, as one WAL record.</summary>
     private void RunSegment(CommandContext context, TransactionRun run, SlotTable? table, int term)
     {
         if (run.IsSpanning || table is null)
@@ -331,7 +331,7 @@ internal sealed class TransactionRunner(
         }
     }
 
-    /// <summary>Keys of what is still to run may be on their way to another node: what to wait for then.</summary>
+    /// <summary>The task to await if keys of the remaining commands are in flight to another node.</summary>
     private Task? Obstacle(CommandContext context, TransactionRun run)
     {
         for (var i = run.Next; inFlight.Any && i < run.Commands.Count; i++)

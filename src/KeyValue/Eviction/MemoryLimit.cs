@@ -7,15 +7,12 @@ using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Eviction;
 
-/// <summary>Keeps what is stored within <c>maxmemory</c>: removes keys as the policy says, or has growing commands refused.</summary>
-/// <remarks>
-/// Keys, values, their indexes and tables count exactly, and client buffers as of the last second. Holes in slabs do
-/// not count: <see cref="MemoryUpkeep"/> closes them.
-/// While memory suffices a command pays one comparison.
-/// </remarks>
+/// <summary>Enforces <c>maxmemory</c> by evicting keys according to the policy, or refusing growth.</summary>
+/// <remarks>Keys, values, indexes and tables are counted exactly, and client buffers as of the last second. Slab holes
+/// do not count; <see cref="MemoryUpkeep"/> closes them. Below the limit, a command costs one comparison.</remarks>
 internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, SlotHolds holds, LatencyMonitor latency)
 {
-    /// <summary>Keys removed between two looks at the clock.</summary>
+    /// <summary>Keys evicted between two clock reads.</summary>
     private const int KeysPerLook = 16;
 
     private const int BufferLookMs = 1000;
@@ -30,37 +27,34 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
 
     public MemoryUpkeep Upkeep { get; } = new(member.Store);
 
-    /// <summary>Bytes that count.</summary>
+    /// <summary>Bytes that count towards the limit.</summary>
     public long Used => member.Store.Bytes + member.Store.OverheadBytes + Volatile.Read(ref _bufferBytes);
 
-    /// <summary>Buffers of clients, as of the last look.</summary>
+    /// <summary>Bytes in client buffers, as of the last sample.</summary>
     public long BufferBytes => Volatile.Read(ref _bufferBytes);
 
-    /// <summary>Most bytes that a tick has seen.</summary>
+    /// <summary>The highest usage that a tick has seen, in bytes.</summary>
     public long Peak { get; private set; }
 
-    /// <summary>More is used than there may be.</summary>
     public bool IsExceeded => member.Settings.MaxMemory > 0 && Used > member.Settings.MaxMemory;
 
     /// <summary>The query buffers of all clients together take more than the process can spare.</summary>
     public bool AreQueriesTooLarge =>
         member.Settings.MemoryRoom is > 0 and var room && clients.QueryBytes > room / 4;
 
-    /// <summary>Milliseconds during which the limit has been exceeded, since start.</summary>
+    /// <summary>Total milliseconds over the limit, since start or CONFIG RESETSTAT.</summary>
     public long ExceededMs => Volatile.Read(ref _exceededMs);
 
-    /// <summary>Milliseconds since the limit was last kept; 0 while it is.</summary>
+    /// <summary>Milliseconds since usage went over the limit; 0 while it is within the limit.</summary>
     public long ExceededForMs => Since(Volatile.Read(ref _exceededSince));
 
-    /// <summary>Removes keys until the limit is kept, or there was no more time. False if it is not kept and nothing more can go.</summary>
-    /// <remarks>
-    /// At a shut gate nothing is evicted, on a replica by nobody but its primary; what would grow is parked. Frozen slots keep their keys for the moment
-    /// that they are: if nothing else can go, the limit waits for them.
-    /// </remarks>
+    /// <summary>Evicts until within the limit or out of time. False if over it with nothing left to evict.</summary>
+    /// <remarks>Nothing is evicted while the gate is closed (growing commands are parked), and only its primary evicts
+    /// for a replica. Frozen slots keep their keys; if nothing else can be evicted, the limit waits for them.</remarks>
     public bool TryMakeRoom() =>
         !member.Gate.MayRun || TryMakeRoom(CommandBudget(member.Settings.EvictionTenacity)) || (CanEvict && holds.AnyFrozen);
 
-    /// <summary>For whoever is no client and has time: false if too much is used and nothing more can go.</summary>
+    /// <summary>For background work, without a time limit. False if over the limit with nothing to evict.</summary>
     public bool TryMakeAllRoom()
     {
         while (IsExceeded)
@@ -74,7 +68,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         return true;
     }
 
-    /// <summary>About ten times a second.</summary>
+    /// <summary>Called about ten times a second.</summary>
     public void Tick(long nowMs)
     {
         if (nowMs - _buffersLookedMs >= BufferLookMs)
@@ -99,7 +93,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     /// <summary>For a replica, which cannot evict: whether it has memory for more of its primary's records.</summary>
     public bool MayCopyMore()
     {
-        // Below the room itself, so that what was copied can be loaded again at the next start.
+        // Stay below the available memory, so that the replicated data can be loaded again at the next start.
         if (member.Settings.MemoryRoom == 0 || member.Store.Bytes <= member.Settings.MemoryRoom / 8 * 7)
         {
             return true;
@@ -109,11 +103,11 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         return false;
     }
 
-    /// <summary>The limit of a store that is loaded beside this server's; null if there is none.</summary>
+    /// <summary>The limit for a store loaded alongside this server's own; null if unlimited.</summary>
     public LoadLimit? LimitAside(Keyspace aside) =>
         member.Settings.MemoryRoom > 0 ? new LoadLimit(aside, member.Settings.MemoryRoom - member.Store.Bytes) : null;
 
-    /// <summary>At most once a minute.</summary>
+    /// <summary>Warns at most once a minute.</summary>
     public void WarnOfFullCopy()
     {
         if (member.NowMs >= _warnAgainMs)
@@ -124,13 +118,13 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         }
     }
 
-    /// <summary>Begins anew what CONFIG RESETSTAT resets.</summary>
     public void ResetStatistics() => Volatile.Write(ref _exceededMs, 0);
 
     private bool CanEvict =>
         member.Settings.MaxMemoryPolicy != EvictionPolicy.NoEviction && !member.Store.IsInImportMode;
 
-    /// <summary>Redis' scale: linear to half a millisecond, then 15 % more with each step. What is missing at its end is left to the next ones and the tick.</summary>
+    /// <summary>Redis' scale: linear up to half a millisecond, then 15% more per step. Later commands and the tick
+    /// evict whatever remains when the budget runs out.</summary>
     private static TimeSpan CommandBudget(int tenacity) => tenacity switch
     {
         <= 10 => TimeSpan.FromMicroseconds(50 * tenacity),
@@ -178,7 +172,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
             }
         }
 
-        // Another thread may have evicted the last keys that could go.
+        // Another thread may have evicted the last evictable keys.
         return !IsExceeded;
     }
 

@@ -38,7 +38,7 @@ internal sealed class MemoryUpkeep(Keyspace keys)
         }
     }
 
-    /// <summary>Eviction makes holes faster than the tick can close them, so it does its share.</summary>
+    /// <summary>Eviction makes holes faster than the tick can close them, so it also defragments.</summary>
     public void Evicted()
     {
         var count = ++_evictions;
@@ -49,7 +49,7 @@ internal sealed class MemoryUpkeep(Keyspace keys)
         }
     }
 
-    /// <summary>MEMORY PURGE. It takes long, so it is not for an I/O thread.</summary>
+    /// <summary>MEMORY PURGE. Slow, so do not call it on an I/O thread.</summary>
     public void Purge()
     {
         new Defragmenter(keys).RunPass();

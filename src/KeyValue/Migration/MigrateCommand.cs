@@ -12,7 +12,7 @@ internal sealed class MigrateCommand(Migrations migrations)
 {
     public IEnumerable<CommandBinding> Bindings => [new("migrate", Migrate)];
 
-    /// <summary>Under the slot's lock: takes the values as they are and marks the keys; the sending is deferred.</summary>
+    /// <summary>Under the slot's lock, captures the values and marks the keys. Sending is deferred.</summary>
     private void Migrate(CommandContext context)
     {
         if (!MigrateRequest.TryParse(context, out var request))
@@ -46,7 +46,7 @@ internal sealed class MigrateCommand(Migrations migrations)
         }
         else
         {
-            // Where there is one thread: later on that, when the slot's lock is given back.
+            // Single-threaded mode: continue on this thread after the slot's lock is released.
             await Task.Yield();
             await transfer.RunAsync();
         }

@@ -4,14 +4,14 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Migration;
 
-/// <summary>What MIGRATE was asked for.</summary>
-/// <param name="Host">Name or address of the target.</param>
-/// <param name="Port">Its port, as sent.</param>
-/// <param name="Database">Selected there before anything is restored.</param>
-/// <param name="Timeout">How long the target may take for each step (connecting, taking 64 KiB, answering).</param>
-/// <param name="Copy">The keys stay here.</param>
-/// <param name="Replace">Keys of the same name there are overwritten.</param>
-/// <param name="Authentication">Arguments of the AUTH to send first, none if empty.</param>
+/// <summary>The arguments of MIGRATE.</summary>
+/// <param name="Host">The target's name or address.</param>
+/// <param name="Port">The target's port, as the client sent it.</param>
+/// <param name="Database">Selected on the target before any key is restored.</param>
+/// <param name="Timeout">The timeout for each step: connecting, sending 64 KiB, awaiting a reply.</param>
+/// <param name="Copy">Whether to keep the local keys.</param>
+/// <param name="Replace">Whether to overwrite existing keys on the target.</param>
+/// <param name="Authentication">Arguments of the AUTH to send first; empty for no AUTH.</param>
 internal sealed record MigrateRequest(
     string Host, string Port, long Database, TimeSpan Timeout, bool Copy, bool Replace, IReadOnlyList<byte[]> Authentication)
 {

@@ -2,15 +2,14 @@ using Trefoil.KeyValue.Blocking;
 
 namespace Trefoil.KeyValue.Migration;
 
-/// <summary>What all MIGRATEs of a server share.</summary>
+/// <summary>State shared by all MIGRATE commands of a server.</summary>
 internal sealed class Migrations(TimeProvider time) : IDisposable
 {
-    /// <summary>Keys whose commands wait.</summary>
+    /// <summary>Keys being moved. Commands on them wait.</summary>
     public KeysInFlight InFlight { get; } = new();
 
-    /// <summary>Open connections to targets that nobody uses now.</summary>
+    /// <summary>Idle open connections to targets.</summary>
     public TargetLinks Links { get; } = new(time);
 
-    /// <inheritdoc/>
     public void Dispose() => Links.Dispose();
 }

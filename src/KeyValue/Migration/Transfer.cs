@@ -6,30 +6,28 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Migration;
 
-/// <summary>One MIGRATE after its keys were taken: sends them, deletes here what arrived there, lets the others be.</summary>
-/// <remarks>
-/// While a key is in flight nobody changes it, so what arrived is what was here. A key whose fate is unknown (the link broke before its answer)
-/// stays: it may then be in both places, as with Redis, and whoever moves it again says REPLACE.
-/// </remarks>
+/// <summary>Sends the captured keys of one MIGRATE, and deletes locally only those that arrived.</summary>
+/// <remarks>A key in flight cannot change, so the target gets the current value. If the link breaks before a key's
+/// reply, the key stays and may exist on both nodes, as in Redis. A retry then needs REPLACE.</remarks>
 internal sealed class Transfer(ShardMember member, Migrations migrations, MigrateRequest request, List<MovingKey> keys)
 {
     private const string ConnectFault = "IOERR error or timeout connecting to the client";
     private const string WriteFault = "IOERR error or timeout writing to target instance";
     private const string ReadFault = "IOERR error or timeout reading to target instance";
 
-    /// <summary>Keys sent before their answers are read, so that answers nobody reads cannot stop the target from reading.</summary>
+    /// <summary>Keys sent before reading their replies. Bounded so unread replies cannot stall the target.</summary>
     private const int KeysAtOnce = 1000;
 
     private readonly CancellationToken _stopping = member.Stopping;
 
-    /// <summary>Of the gate when the keys were taken.</summary>
+    /// <summary>The gate's term when the keys were captured.</summary>
     private readonly int _term = member.Gate.Term;
 
     private int _landed;
     private string? _error;
     private ulong _lsn;
 
-    /// <summary>Runs to the end, on any thread; afterwards no key is in flight any more.</summary>
+    /// <summary>Runs the whole transfer, on any thread. Afterwards none of its keys is in flight.</summary>
     public async Task RunAsync()
     {
         try
@@ -42,7 +40,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
         }
     }
 
-    /// <summary>Writes the reply; by the connection's own flow, once <see cref="RunAsync"/> has ended.</summary>
+    /// <summary>Writes the reply, on the connection's event loop, after <see cref="RunAsync"/> ends.</summary>
     public void Answer(Connection client, RespWriter reply)
     {
         client.DependsOn(_lsn, _term);
@@ -75,7 +73,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
 
             link.Dispose();
 
-            // A link that had been idle is often dead, and opening another is all it takes; but only if nothing can have happened.
+            // An idle link is often dead. Retry on a new one, but only if nothing can have taken effect.
             if (link.TimedOut || !mayRetry || _landed > 0 || _error is not null)
             {
                 _error ??= fault;
@@ -84,7 +82,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
         }
     }
 
-    /// <summary>A link that was kept, or a new one; null with the error set.</summary>
+    /// <summary>A pooled or new link; null with the error set.</summary>
     private async Task<TargetLink?> OpenAsync()
     {
         if (migrations.Links.Take(request.Host, request.Port) is { } kept)
@@ -104,7 +102,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
         return null;
     }
 
-    /// <summary>Null, or what to say about the link that broke.</summary>
+    /// <summary>Returns null, or the error if the link broke.</summary>
     private async Task<string?> SendAllAsync(TargetLink link)
     {
         string? refused = null;
@@ -147,7 +145,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
                 return false;
             }
 
-            // All answers that came together are acted on together.
+            // Replies that arrived together are processed as one batch.
             arrived.Clear();
             var answered = 0;
             for (RespReply? next = reply; next is not null; next = answered < count && link.TryReceive(out next) ? next : null)
@@ -172,7 +170,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
         return true;
     }
 
-    /// <summary>The fate of the next so many keys is decided: those of them that moved are deleted, and commands on all of them go on.</summary>
+    /// <summary>Settles the next keys: deletes those that moved and resumes commands on all of them.</summary>
     private void Land(int count, List<MovingKey> delete)
     {
         var locks = member.Store.Locks;
@@ -181,7 +179,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
         landing.ForEach(key => locks.Join(key.Slot).Recheck());
         if (delete.Count > 0 && member.Store.IsFollowing)
         {
-            // Another node is the primary now, and has the keys: they stay, as when the answer is unknown.
+            // Another node is now the primary and has the keys. Keep them, as when the outcome is unknown.
             _error ??= "READONLY You can't write against a read only replica.";
             delete = [];
         }
@@ -206,7 +204,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
         }
     }
 
-    /// <summary>AUTH and SELECT, as far as they are needed; returns how many answers they will have.</summary>
+    /// <summary>Writes AUTH and SELECT if needed, and returns the number of replies to expect.</summary>
     private int WritePreamble(RespWriter writer, TargetLink link)
     {
         var count = 0;
@@ -233,7 +231,7 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
         return count;
     }
 
-    /// <summary>The next keys as RESTORE-ASKING, which a target takes that still imports the slot; returns how many.</summary>
+    /// <summary>Writes the next keys as RESTORE-ASKING (valid on an importing slot); returns their count.</summary>
     private int WriteKeys(RespWriter writer)
     {
         var nowMs = member.NowMs;

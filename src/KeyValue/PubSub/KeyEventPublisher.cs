@@ -9,9 +9,7 @@ namespace Trefoil.KeyValue.PubSub;
 /// <summary>Publishes the store's keyspace notifications to the subscribers of this node.</summary>
 internal sealed class KeyEventPublisher
 {
-    /// <summary>
-    /// The topology setting that CONFIG SET writes under automatic placement. It outranks a node's own value.
-    /// </summary>
+    /// <summary>Topology setting written by CONFIG SET under automatic placement; overrides a node's own.</summary>
     public const string SharedKey = "notify_keyspace_events";
 
     /// <summary>How the topology stores the empty value, which would delete the setting.</summary>

@@ -6,26 +6,24 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.PubSub;
 
-/// <summary>Who has subscribed to what on this node. Thread-safe.</summary>
-/// <remarks>
-/// One lock, taken inside a slot's lock or outside of any, and inside it only inboxes: a publisher puts bytes into the inboxes of the receivers,
-/// whose own flows send them. So a publisher gets its own message after its reply, or after that of its EXEC.
-/// </remarks>
+/// <summary>This node's subscriptions. Thread-safe.</summary>
+/// <remarks>It has one lock, taken inside a slot's lock or with no lock held; only inbox locks nest inside it. A
+/// publisher puts bytes into the receivers' inboxes, and each receiver's event loop sends them. So a publisher gets its
+/// own message after its reply, or after the reply to its EXEC.</remarks>
 internal sealed class PubSubHub
 {
     private readonly Lock _lock = new();
 
-    /// <summary>Channels, patterns, shard channels: name → receivers, in no order that is promised.</summary>
+    /// <summary>Receivers by name, in no defined order, for channels, patterns and shard channels.</summary>
     private readonly Dictionary<byte[], HashSet<Connection>>[] _receivers =
         [new(ByteComparer.Instance), new(ByteComparer.Instance), new(ByteComparer.Instance)];
 
-    /// <summary>Names that somebody has subscribed to.</summary>
+    /// <summary>The number of names with at least one subscriber.</summary>
     public int Count(SubscriptionKind kind) => Of(kind).Count;
 
-    /// <summary>Whether anybody has subscribed to anything.</summary>
     public bool Any => Array.Exists(_receivers, names => names.Count > 0);
 
-    /// <summary>Subscribes a client, on its flow; returns the number that the reply shows.</summary>
+    /// <summary>Subscribes a client, on its event loop; returns the count for the reply.</summary>
     public int Subscribe(Connection client, SubscriptionKind kind, ReadOnlySpan<byte> name)
     {
         lock (_lock)
@@ -46,7 +44,7 @@ internal sealed class PubSubHub
         }
     }
 
-    /// <summary>Ends a subscription, if there is one; returns the number that the reply shows.</summary>
+    /// <summary>Ends a subscription, if it exists; returns the count for the reply.</summary>
     public int Unsubscribe(Connection client, SubscriptionKind kind, ReadOnlySpan<byte> name)
     {
         lock (_lock)
@@ -56,7 +54,6 @@ internal sealed class PubSubHub
         }
     }
 
-    /// <summary>What a client has subscribed to in this way.</summary>
     public byte[][] NamesOf(Connection client, SubscriptionKind kind)
     {
         lock (_lock)
@@ -65,7 +62,7 @@ internal sealed class PubSubHub
         }
     }
 
-    /// <summary>The client is gone, or starts over (RESET).</summary>
+    /// <summary>Drops a client's subscriptions on disconnect or RESET.</summary>
     public void Forget(Connection client)
     {
         if (client.Subscriptions is null)
@@ -85,7 +82,7 @@ internal sealed class PubSubHub
         }
     }
 
-    /// <summary>Sends to those who subscribed to the channel, then to those with a pattern that matches; returns how many that were.</summary>
+    /// <summary>Sends to the channel's subscribers, then to matching patterns; returns the receiver count.</summary>
     public int Publish(
         ReadOnlySpan<byte> channel, ReadOnlySpan<byte> payload, MessageSources source = MessageSources.Publishers)
     {
@@ -104,7 +101,7 @@ internal sealed class PubSubHub
         }
     }
 
-    /// <summary>Sends to those who subscribed to a shard channel; returns how many that were.</summary>
+    /// <summary>Sends to a shard channel's subscribers; returns the receiver count.</summary>
     public int PublishToShard(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> payload)
     {
         lock (_lock)
@@ -113,7 +110,7 @@ internal sealed class PubSubHub
         }
     }
 
-    /// <summary>All names, or those that match <paramref name="pattern"/>: not the same as <c>*</c>, which does not match the empty name.</summary>
+    /// <summary>All names, or those that match the pattern. <c>*</c> does not match the empty name.</summary>
     public List<byte[]> Names(SubscriptionKind kind, bool all, ReadOnlySpan<byte> pattern = default)
     {
         var names = new List<byte[]>();
@@ -131,7 +128,6 @@ internal sealed class PubSubHub
         return names;
     }
 
-    /// <summary>How many have subscribed to this.</summary>
     public int Receivers(SubscriptionKind kind, ReadOnlySpan<byte> name)
     {
         lock (_lock)
@@ -140,7 +136,7 @@ internal sealed class PubSubHub
         }
     }
 
-    /// <summary>Ends subscriptions to shard channels whose slot this node no longer serves, and tells their clients so. To be called now and then.</summary>
+    /// <summary>Periodically ends, with notice, shard subscriptions whose slot is no longer served here.</summary>
     public void DropMoved(ClusterView view)
     {
         if (Count(SubscriptionKind.Shard) == 0)
@@ -181,7 +177,7 @@ internal sealed class PubSubHub
         return sent;
     }
 
-    /// <summary>A gateway's further connections for notifications stand for a client that is counted elsewhere.</summary>
+    /// <summary>A gateway's extra notification connections represent a client that is counted elsewhere.</summary>
     private static bool IsCounted(Connection receiver) => receiver.Hears != MessageSources.KeyEvents;
 
     private void Remove(Connection client, SubscriptionKind kind, byte[] name)

@@ -5,18 +5,16 @@ using Trefoil.Security;
 
 namespace Trefoil.KeyValue.PubSub;
 
-/// <summary>Carries what is published here to one other node: a RESP connection that says TREFOIL.DELIVER and wants no replies. Thread-safe.</summary>
-/// <remarks>
-/// At most once, in order: what cannot be sent is dropped and counted, never sent again. A task runs only while there is something to send;
-/// the connection stays open between. A node that cannot be reached costs one attempt per second.
-/// </remarks>
+/// <summary>Forwards published messages to one node as TREFOIL.DELIVER, with replies off. Thread-safe.</summary>
+/// <remarks>Delivery is in order and at most once: a message that cannot be sent is dropped and counted. A task runs
+/// only while there is data to send, and the RESP connection stays open in between. An unreachable node costs one
+/// connection attempt per second.</remarks>
 internal sealed class PublishLink(
     ShardMember member, ServerStatistics statistics, AccessControl access, HostPort address) : IDisposable
 {
-    /// <summary>Bytes that may wait for a node that reads too slowly; more is dropped.</summary>
+    /// <summary>Bytes that may be queued for a slow node; the excess is dropped.</summary>
     public const int MaxQueuedBytes = 32 << 20;
 
-    /// <summary>Bytes sent at a time.</summary>
     private const int BatchBytes = 256 * 1024;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -32,10 +30,9 @@ internal sealed class PublishLink(
     private bool _sending;
     private bool _disposed;
 
-    /// <summary>Where the other node's RESP port is.</summary>
     public HostPort Address => address;
 
-    /// <summary>Puts a whole command behind those that wait; false if there is no room.</summary>
+    /// <summary>Queues a complete command; false if the queue is full.</summary>
     public bool Post(byte[] command)
     {
         lock (_lock)
@@ -60,7 +57,6 @@ internal sealed class PublishLink(
         return true;
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         lock (_lock)
@@ -87,7 +83,7 @@ internal sealed class PublishLink(
         }
     }
 
-    /// <summary>False, and nobody sends any more, once nothing is left.</summary>
+    /// <summary>Takes the next batch. If the queue is empty, marks the sender stopped and returns false.</summary>
     private bool TakeBatch(List<byte[]> batch)
     {
         batch.Clear();
@@ -116,7 +112,7 @@ internal sealed class PublishLink(
         return joined;
     }
 
-    /// <summary>The open connection, or a new one; null if there can be none now.</summary>
+    /// <summary>The open connection, or a new one; null if the node is unreachable now.</summary>
     private async Task<RespSocket?> SocketAsync()
     {
         lock (_lock)
@@ -151,7 +147,7 @@ internal sealed class PublishLink(
         return socket;
     }
 
-    /// <summary>Nothing ever comes but the end, and that is to be noticed before the next message is lost on a dead connection.</summary>
+    /// <summary>Waits for the peer to close, so that the next message is not lost on a dead connection.</summary>
     private async Task WatchAsync(RespSocket socket)
     {
         while (await socket.ReceiveAsync(Timeout.InfiniteTimeSpan, CancellationToken.None) is not null)

@@ -5,20 +5,17 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.PubSub;
 
-/// <summary>The ways to all other nodes: a message published on one node of a cluster reaches subscribers on every node. Thread-safe.</summary>
-/// <remarks>
-/// As on Redis' cluster bus every node gets every message, wanted or not: which node has subscribers would have to be agreed on, and a message
-/// that comes right after a SUBSCRIBE elsewhere must not be missed because news of it is under way.
-/// </remarks>
+/// <summary>Links to all other nodes, so that a message reaches subscribers cluster-wide. Thread-safe.</summary>
+/// <remarks>As on Redis' cluster bus, every node gets every message. Filtering would need agreement on which nodes have
+/// subscribers, or a message published right after a SUBSCRIBE on another node could be missed.</remarks>
 internal sealed class PublishLinks(ShardMember member, ServerStatistics statistics, AccessControl access) : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, PublishLink> _links = [];
 
-    /// <summary>Nodes that there is a way to.</summary>
     public int Count => _links.Count;
 
-    /// <summary>Sends a message on its way to every other node that is not known to be dead; never waits.</summary>
+    /// <summary>Queues a message for every other node that is not known to be dead. Never blocks.</summary>
     public void Broadcast(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> payload)
     {
         var topology = member.View.Topology;
@@ -46,7 +43,7 @@ internal sealed class PublishLinks(ShardMember member, ServerStatistics statisti
         }
     }
 
-    /// <summary>Lets go of nodes that have left or are dead. To be called now and then.</summary>
+    /// <summary>Closes the links to nodes that have left or are dead. Called periodically.</summary>
     public void Tick()
     {
         if (Count == 0)
@@ -67,7 +64,6 @@ internal sealed class PublishLinks(ShardMember member, ServerStatistics statisti
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         lock (_lock)

@@ -3,8 +3,8 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Whether a client of this node could write a key, known before one tries. Thread-safe.</summary>
-/// <remarks><paramref name="isInDoubt"/>: whether the topology's primary may not be serving. A trial connection then decides.</remarks>
+/// <summary>Predicts whether a client of this node could write a key. Thread-safe.</summary>
+/// <remarks>A trial connection decides if the primary may not be serving (<paramref name="isInDoubt"/>).</remarks>
 internal sealed class KeyReadiness(ShardMember member, PrimaryWatch watch, Func<bool> isInDoubt) : IAsyncDisposable
 {
     private const string NoClient = "0.0.0.0:0";
@@ -23,7 +23,7 @@ internal sealed class KeyReadiness(ShardMember member, PrimaryWatch watch, Func<
             ? null
             : $"no key can be written: {(watch.IsStandalone ? watch.Obstacle : "no shard has a primary")}";
 
-    /// <summary>In other modes clients go to the primaries themselves, so this node's links do not matter.</summary>
+    /// <summary>Outside standalone mode clients connect to primaries directly, so links do not matter.</summary>
     private bool IsServed => watch.IsStandalone
         ? watch.IsServing || (watch.Paths.Direct is not null && !isInDoubt())
         : member.View.Topology is var topology && (!topology.IsManaged() || topology.Shards.Any(shard =>

@@ -6,18 +6,18 @@ using Trefoil.Security;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>The line with which a node opens a relayed connection. It names the client, and gives no rights.</summary>
-/// <param name="Receiver">The node that the sender means to reach.</param>
-/// <param name="Proof">Shows that the sender has the cluster's secret; <see cref="NoProof"/> if it has none.</param>
+/// <summary>The first line of a relayed connection. It identifies the client and grants no permissions.</summary>
+/// <param name="Receiver">The intended receiving node.</param>
+/// <param name="Proof">Proves that the sender has the cluster's secret; <see cref="NoProof"/> if it has none.</param>
 /// <param name="Client">The client's address.</param>
 /// <param name="Dialed">The address that the client connected to.</param>
-/// <param name="IsDetour">A receiver that is not the primary is to pass the connection on.</param>
+/// <param name="IsDetour">Whether a receiver that is not the primary should forward the connection.</param>
 internal sealed record Preamble(NodeId Receiver, string Proof, string Client, string Dialed, bool IsDetour)
 {
     public const string Name = "TREFOIL.RELAY";
     public const int MaxBytes = 256;
 
-    /// <summary>The one answer after which the sender tries again.</summary>
+    /// <summary>The only reply after which the sender retries.</summary>
     public const string NotPrimary = "TRYAGAIN this node is not serving as the primary";
 
     private const string NoProof = "-";
@@ -41,7 +41,7 @@ internal sealed record Preamble(NodeId Receiver, string Proof, string Client, st
     public bool IsForged(Guard guard) =>
         Proof != NoProof && guard.Access is { NodePassword: not null } access && !access.IsForwardProof(Proof);
 
-    /// <summary>Whether the addresses count. Without a secret they do only if there is no login to throttle.</summary>
+    /// <summary>Whether the addresses are trusted. Without a secret, only if there is no login to throttle.</summary>
     public bool IsBelieved(Guard guard) => guard.Access is { NodePassword: not null } access
         ? access.IsForwardProof(Proof)
         : !guard.NeedsLogin && guard.Access.Users.Stored.Count == 0;

@@ -7,8 +7,8 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Waits for a primary on behalf of a new connection. It sends none of the client's bytes, so it may retry.</summary>
-/// <remarks><paramref name="closed"/> ends the search, and closes the socket that it found.</remarks>
+/// <summary>Waits for a primary for a new connection. It sends no client bytes, so it can retry.</summary>
+/// <remarks><paramref name="closed"/> cancels the search and closes the socket that it found.</remarks>
 internal sealed class PrimarySearch(
     ShardMember member, ServerStatistics statistics, PrimaryWatch watch, AccessControl access, string client,
     string dialed, CancellationToken closed)
@@ -16,13 +16,13 @@ internal sealed class PrimarySearch(
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Where no failover would help, and for a node that has other paths to try.</summary>
+    /// <summary>The timeout if no failover would help, or if the requesting node has other paths to try.</summary>
     private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
 
     private long _began = member.Time.GetTimestamp(); // moves on while a live node has the connection
     private string? _failure;
 
-    /// <summary>This node is the third node of another's detour, so it takes none itself.</summary>
+    /// <summary>This node is the intermediate node of a detour, so it takes no detour itself.</summary>
     public bool IsForNode { get; init; }
 
     /// <summary>The connection on which the primary has accepted the client.</summary>
@@ -88,7 +88,7 @@ internal sealed class PrimarySearch(
         var (began, dialedAt) = (_began, member.Time.GetTimestamp());
         while (await Task.WhenAny(asking, watch.Changed) != asking && !watch.Paths.IsBroken(hop))
         {
-            // A node that lives and does not answer is busy, and its own clients wait for it too.
+            // A live node that does not reply is busy, and its own clients wait for it too.
             var isBusy = socket.WasConnected && member.Cluster.HealthOf(hop.Node.Id).State == NodeLiveness.Alive;
             _began = isBusy ? began + (member.Time.GetTimestamp() - dialedAt) : _began;
             if (IsOver)

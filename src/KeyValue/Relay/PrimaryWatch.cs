@@ -6,13 +6,13 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Where ordinary connections belong now, and the sweep that ends those that belong elsewhere. Thread-safe.</summary>
+/// <summary>Tracks where ordinary connections belong, and closes those routed elsewhere. Thread-safe.</summary>
 internal sealed class PrimaryWatch
 {
-    /// <summary>How long a connection that must end may take for the replies that it is owed.</summary>
+    /// <summary>How long a connection that must close may wait for its pending replies.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
-    /// <summary>A primary without a lease for this long may have been replaced, and cannot learn of it.</summary>
+    /// <summary>A primary without a lease for this long may have been replaced without knowing it.</summary>
     private static readonly TimeSpan CutOffAfter = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
@@ -30,7 +30,7 @@ internal sealed class PrimaryWatch
     public PrimaryWatch(ShardMember member, ClientRegistry clients, ServerStatistics statistics, AccessControl access) =>
         (_member, _clients, _statistics, _access, Paths) = (member, clients, statistics, access, new(member, this));
 
-    /// <summary>This node will found or join a cluster, which is standalone unless it turns out otherwise.</summary>
+    /// <summary>This node will found or join a cluster, which is assumed to be standalone until known.</summary>
     public bool ExpectsStandalone { get; set; }
 
     public RelayPaths Paths { get; }
@@ -41,7 +41,7 @@ internal sealed class PrimaryWatch
     /// <summary>How long a new connection waits for a primary.</summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Ordinary connections must end at the primary.</summary>
+    /// <summary>Whether ordinary connections must be served by the primary.</summary>
     public bool IsStandalone => _member.View is var view
         && (view.IsStandalone || (ExpectsStandalone && view.Topology.AssignedSlots == 0 && !view.Topology.IsManaged()));
 
@@ -55,8 +55,8 @@ internal sealed class PrimaryWatch
     /// <summary>This node is that primary, and runs commands.</summary>
     public bool IsServing => _member.Gate.MayRun && Primary?.Id == _member.Cluster.Self;
 
-    /// <summary>Completes when it is worth looking again. Read it before looking. All waiters share one timer.</summary>
-    /// <remarks>A shut gate also signals every change of the topology.</remarks>
+    /// <summary>Signals when to check again. Read it before checking. All waiters share one timer.</summary>
+    /// <remarks>A closed gate also signals every topology change.</remarks>
     public Task Changed => _changed is { IsCompleted: false } pending
         ? pending
         : _changed = Task.WhenAny(_member.Gate.Changed, Task.Delay(Poll, _member.Time));
@@ -73,11 +73,11 @@ internal sealed class PrimaryWatch
         _ => "a failover has not finished",
     };
 
-    /// <summary>Whether this node is still the primary that it was in that term of its gate.</summary>
+    /// <summary>Whether this node is still the primary, in the same term of its gate.</summary>
     public bool StillServes(int term) => _member.View is { IsStandalone: true } view && view.Owns(0)
         && _member.Gate.Term == term && (!_isCutOff || _member.Gate.MayRun);
 
-    /// <summary>Whether another node has taken the place of this primary, or it is given up.</summary>
+    /// <summary>Whether this primary was replaced or is dead, or this node was removed.</summary>
     public bool IsLost(NodeRecord primary) => _member.View.Topology is var topology
         && (topology.OwnerOf(0)?.Id != primary.Id || topology.IsRemoved()
             || (primary.Id != _member.Cluster.Self && _member.Cluster.HealthOf(primary.Id).State == NodeLiveness.Dead));
@@ -87,13 +87,13 @@ internal sealed class PrimaryWatch
 
     public int Count(RouteState state) => _clients.All.Count(client => client.Route.State == state);
 
-    /// <summary>Sweeps after each change until its grace is over, which also finds connections that raced with it.</summary>
+    /// <summary>Sweeps throughout each change's grace period, to catch connections that raced with it.</summary>
     public void Tick()
     {
         var (time, now) = (_member.Time, _member.Time.GetTimestamp());
         _shutAt = _member.Gate.MayRun ? null : _shutAt ?? now;
 
-        // No lease will come back soon, and without one no reply can leave: such connections get no grace.
+        // No lease will return soon, and no reply can be sent without one, so these connections get no grace period.
         var isHopeless = _shutAt is not null && (Paths.DiskHangs() || (IsStandalone && Paths.IsIsolated));
         _isCutOff = isHopeless || (_shutAt is { } shutAt && time.GetElapsedTime(shutAt, now) > CutOffAfter);
         var seen = (_member.View, _member.Gate.Term, _isCutOff);

@@ -4,18 +4,16 @@ using Trefoil.Client;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Carries one client's bytes to the primary and back, without looking at them.</summary>
-/// <remarks>
-/// The client's flow sends, one chunk at a time, and waits while the socket is full. A task receives into the client's
-/// inbox, and waits while <see cref="WindowBytes"/> are unsent. So a slow side stops the other, as TCP would.
-/// </remarks>
+/// <summary>Relays one client's bytes to the primary and back without parsing them.</summary>
+/// <remarks>The client's event loop sends one chunk at a time and waits while the socket is full. A task receives into
+/// the client's inbox and waits while <see cref="WindowBytes"/> are unsent. So backpressure works as in TCP.</remarks>
 internal sealed class RelayLink
 {
     public const int ChunkBytes = 64 * 1024;
 
     private const int WindowBytes = 256 * 1024;
 
-    /// <summary>What an idle connection holds.</summary>
+    /// <summary>The buffer size of an idle connection.</summary>
     private const int SmallBytes = 4096;
 
     private readonly Connection _client;
@@ -31,7 +29,7 @@ internal sealed class RelayLink
 
     public Hop Hop { get; }
 
-    /// <summary>Completes once all that will ever come from the primary is in the client's inbox.</summary>
+    /// <summary>Completes once the primary's last bytes are in the client's inbox.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
 
     public void Start()
@@ -40,7 +38,7 @@ internal sealed class RelayLink
         Ended.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_client.Wake);
     }
 
-    /// <summary>Copies the bytes before it returns. After a failure they are dropped: the receiver reports the end.</summary>
+    /// <summary>Copies the bytes before returning. Drops them on failure, which the receive task reports.</summary>
     public Task SendAsync(ReadOnlySpan<byte> bytes)
     {
         var copy = ArrayPool<byte>.Shared.Rent(bytes.Length);
@@ -48,7 +46,7 @@ internal sealed class RelayLink
         return SendAsync(copy, bytes.Length);
     }
 
-    /// <summary>Tells the primary that the client has sent all.</summary>
+    /// <summary>Half-closes the socket to the primary after the client's input has ended.</summary>
     public void EndInput()
     {
         if (!_isShut)
@@ -58,7 +56,7 @@ internal sealed class RelayLink
         }
     }
 
-    /// <summary>So many bytes have left for the client.</summary>
+    /// <summary>Reports bytes that were sent to the client.</summary>
     public void Sent(int bytes)
     {
         if (Interlocked.Add(ref _unsent, -bytes) < WindowBytes)
@@ -117,7 +115,7 @@ internal sealed class RelayLink
         }
         catch (Exception error) when (IsEnd(error))
         {
-            // An end like any other: the client sees its connection close.
+            // Treated as a normal end: the client sees its connection close.
         }
         finally
         {

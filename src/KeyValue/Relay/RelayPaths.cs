@@ -13,10 +13,10 @@ internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
     /// <summary>Whether this node's disk hangs. It then cannot store a new topology, and keeps an old one.</summary>
     public Func<bool> DiskHangs { get; set; } = static () => false;
 
-    /// <summary>Told of a node that has not taken a connection at once, so that the link to it is tested.</summary>
+    /// <summary>Called for a node that did not accept a connection at once, so that its link is probed.</summary>
     public Action<NodeId> Doubt { get; set; } = static _ => { };
 
-    /// <summary>The turn of the last detour that worked, with which the next search begins.</summary>
+    /// <summary>The rotation index of the last detour that worked. The next search starts there.</summary>
     public uint Turn { get; set; }
 
     /// <summary>Null if no other node is known as the primary, or the link to it is broken.</summary>
@@ -30,7 +30,7 @@ internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
 
     public bool NeedsDetour => DiskHangs() || CutOffPrimary is not null;
 
-    /// <summary>It is cut off from at least as many members as it has on its side, itself included.</summary>
+    /// <summary>This node is cut off from at least as many members as are on its side, itself included.</summary>
     public bool IsIsolated => member.View.Topology.Nodes is var nodes && nodes.Count(IsCutOff) is > 0 and var cutOff
         && cutOff >= nodes.Count(node => !IsCutOff(node) && StateOf(node) != NodeLiveness.Dead);
 
@@ -39,7 +39,7 @@ internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
         || ((DiskHangs() || (CutOffPrimary is { } primary && StateOf(primary) == NodeLiveness.Alive))
             && Detour(0) is null);
 
-    /// <summary>Each turn gives the next third node; null if none is needed, allowed or within reach.</summary>
+    /// <summary>Picks an intermediate node round-robin; null if none is needed, allowed or reachable.</summary>
     public Hop? Detour(uint turn)
     {
         var topology = member.View.Topology;
@@ -53,7 +53,7 @@ internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
         return thirds.Count == 0 ? null : thirds[(int)(turn % thirds.Count)];
     }
 
-    /// <summary>Whether connections over a hop must end. A third node itself ends them at a failover.</summary>
+    /// <summary>Whether connections over a hop must close. An intermediate node closes them on failover.</summary>
     public bool IsBroken(Hop hop) => IsCutOff(hop.Node) || (hop.IsDetour
         ? StateOf(hop.Node) == NodeLiveness.Dead || member.View.Topology.IsRemoved()
         : watch.IsLost(hop.Node));

@@ -4,8 +4,8 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Decides where a connection's commands run, and ends it when that place is no longer right.</summary>
-/// <remarks>Belongs to the connection's flow, except for <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
+/// <summary>Decides where a connection's commands run, and closes it when that route becomes invalid.</summary>
+/// <remarks>Used only on the connection's event loop, except <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
 #pragma warning disable CA1001 // A token source without a timer holds nothing, and other threads may still cancel it.
 internal sealed class RelayRoute(
     Connection client, ShardMember member, Guard guard, PrimaryWatch watch) : ConnectionRoute
@@ -23,7 +23,7 @@ internal sealed class RelayRoute(
     private bool _inputEnded;
     private int _term;
 
-    /// <summary>When woken, it must run although no bytes have come.</summary>
+    /// <summary>Whether the route must run when woken, even without new input.</summary>
     public bool WantsTurn => _isDismissed || _link is { Ended.IsCompleted: true };
 
     /// <summary>What <see cref="LoopState.Deferred"/> waits for.</summary>
@@ -36,7 +36,7 @@ internal sealed class RelayRoute(
         _ => false,
     };
 
-    /// <summary>Takes the bytes that are not for this node; null if the rest is to run here.</summary>
+    /// <summary>Consumes the bytes that are not for this node; null if the rest should run here.</summary>
     public LoopState? Run(byte[] buffer, ref int start, int end) => State switch
     {
         RouteState.New => Open(buffer, ref start, end),
@@ -45,7 +45,7 @@ internal sealed class RelayRoute(
         _ => (_isDismissed || IsMisplaced) && client.Running is null ? LoopState.Closing : null,
     };
 
-    /// <summary>The client will send nothing more. True if replies may still come, so that it must stay open.</summary>
+    /// <summary>Marks the end of input. True if replies may still come, so the connection must stay open.</summary>
     public bool OutlivesInput()
     {
         _inputEnded = true;
@@ -61,7 +61,7 @@ internal sealed class RelayRoute(
     {
         if (State == RouteState.Outgoing)
         {
-            // When the mode ends, the primary closes first, behind the reply to the command that ended it.
+            // When standalone mode ends, the primary closes first, after replying to the command that ended it.
             _isDismissed |= member.View.IsStandalone ? watch.Paths.IsBroken(_link!.Hop) : isOverdue;
         }
 
@@ -129,7 +129,7 @@ internal sealed class RelayRoute(
             return Refuse(refusal);
         }
 
-        // The primary may have changed since it answered, and so far nothing was sent to it.
+        // The primary may have changed since it replied. Nothing has been sent to it yet.
         if (_search.Found is not var (hop, socket) || watch.Paths.IsBroken(hop))
         {
             Close();
@@ -143,7 +143,7 @@ internal sealed class RelayRoute(
             client.Output.Ok();
         }
 
-        // Logins are the primary's business: this node must not close it when its users change.
+        // The primary handles logins, so this node must not close the connection when its own users change.
         client.Authenticated = false;
         var link = new RelayLink(client, hop, socket, _closed!.Token);
         link.Start();
@@ -176,7 +176,7 @@ internal sealed class RelayRoute(
         return _inputEnded ? Wait(link.Ended) : LoopState.Hungry;
     }
 
-    /// <summary>Answers a preamble. Only a detour is passed on, and never as a detour, so there are no loops.</summary>
+    /// <summary>Answers a preamble. Only a detour is forwarded, and never as a detour, so no loops form.</summary>
     private LoopState? Accept(byte[] buffer, ref int start, int end)
     {
         var input = buffer.AsSpan(start, Math.Min(end - start, Preamble.MaxBytes));

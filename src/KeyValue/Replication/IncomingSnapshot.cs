@@ -21,7 +21,7 @@ internal sealed class IncomingSnapshot(
     private volatile bool _installing;
     private bool _disposed; // under _swapping
 
-    /// <summary>See <see cref="IReplicatedLog.Receive"/>. What cannot be written is missing when it is checked.</summary>
+    /// <summary>See <see cref="IReplicatedLog.Receive"/>. A failed write is detected at verification.</summary>
     public void Receive(ulong transfer, long offset, ReadOnlySpan<byte> part)
     {
         if (_installing)
@@ -61,7 +61,7 @@ internal sealed class IncomingSnapshot(
         run("kv-install", () => Run(transfer, file));
     }
 
-    /// <summary>Waits for a swap that has begun, which writes to the WAL. A snapshot that is still loading is dropped.</summary>
+    /// <summary>Waits for a swap in progress, which writes to the WAL. Drops a snapshot still loading.</summary>
     public void Dispose()
     {
         lock (_swapping)
@@ -86,7 +86,7 @@ internal sealed class IncomingSnapshot(
         }
         catch (IOException failure)
         {
-            // Nobody knows which of the two states the disk holds: only a start can tell.
+            // The disk may hold either state, and only a restart can determine which.
             fatal(failure);
             throw;
         }
@@ -125,7 +125,7 @@ internal sealed class IncomingSnapshot(
         return true;
     }
 
-    /// <summary>Whole, of a primary, and durable: then it may count. A disk that cannot hold it costs nothing but this try.</summary>
+    /// <summary>Accepts only a complete, durable snapshot of a primary. A full disk fails only this try.</summary>
     private bool TryLoad(IDiskFile file, Keyspace aside, out SnapshotLoad load)
     {
         load = SnapshotLoad.None;

@@ -8,11 +8,9 @@ using Trefoil.Replication;
 
 namespace Trefoil.KeyValue.Replication;
 
-/// <summary>The keys and their log as the core of replication sees them.</summary>
-/// <remarks>
-/// Called by the core's driver, from one thread at a time; commands run beside it. What takes long (writing a snapshot, checking and loading one) runs on
-/// threads of its own and is answered by an input. A failing disk ends the process, as everywhere.
-/// </remarks>
+/// <summary>Adapts the keyspace and its WAL to the replication core.</summary>
+/// <remarks>The core's driver calls it from one thread at a time, concurrently with commands. Snapshots are written,
+/// verified and loaded on other threads, which report back by an input. A disk failure ends the process.</remarks>
 public sealed class KeyReplica : IReplicatedLog, IDisposable
 {
     private readonly KeyValueServer _server;
@@ -21,9 +19,9 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     private readonly OutgoingSnapshots _outgoing;
     private readonly IncomingSnapshot _incoming;
 
-    /// <summary>The store of <paramref name="server"/>, which has a <see cref="KeyStorage"/>.</summary>
-    /// <param name="server">Opened with <see cref="KeyStorageOptions.Follows"/>, with a gate that nobody has opened yet.</param>
-    /// <param name="post">Hands the core an input, from any thread.</param>
+    /// <summary>Wraps the store of <paramref name="server"/>, which needs a <see cref="KeyStorage"/>.</summary>
+    /// <param name="server">Opened with <see cref="KeyStorageOptions.Follows"/>; its gate never opened yet.</param>
+    /// <param name="post">Passes an input to the core, from any thread.</param>
     public KeyReplica(KeyValueServer server, Action<ReplicaInput> post)
         : this(server, post, OnThread)
     {
@@ -40,20 +38,20 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
         _log.Commit();
     }
 
-    /// <summary>Whether this shard has other members: then records are kept in memory for them (<c>repl-backlog-size</c>).</summary>
+    /// <summary>Whether the shard has other members, which turns on the backlog (repl-backlog-size).</summary>
     public bool HasPeers
     {
         get => _log.KeepsBacklog;
         set => _log.KeepsBacklog = value;
     }
 
-    /// <summary>What is kept in memory for members that were away; null while nothing is.</summary>
+    /// <summary>The in-memory backlog for members that were unreachable; null if none is kept.</summary>
     public (ulong FirstLsn, long Bytes)? Backlog => _log.KeepsBacklog ? (_log.FirstLsn, _log.BacklogBytes) : null;
 
-    /// <summary>Whether anything here is ever durable: with <c>appendonly no</c> nothing is.</summary>
+    /// <summary>Whether records are written to disk. False with <c>appendonly no</c>.</summary>
     public bool IsLogged => _log.IsWritten;
 
-    /// <summary>Every commit is followed by a sync: for <c>replication_ack = durable</c>, which would else wait for the second of <c>appendfsync everysec</c>.</summary>
+    /// <summary>Syncs after every commit, so <c>durable</c> acks do not wait for <c>everysec</c>'s timer.</summary>
     public bool SyncsAtOnce
     {
         get => _log.SyncsAtOnce;
@@ -77,7 +75,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     }
 
     /// <inheritdoc/>
-    /// <remarks>0 without a log file (<c>appendonly no</c>): what is only in memory is durable nowhere.</remarks>
+    /// <remarks>0 without a WAL file (<c>appendonly no</c>), because nothing is durable then.</remarks>
     public ulong DurableLsn => _log.DurableLsn;
 
     /// <inheritdoc/>
@@ -86,13 +84,13 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     /// <inheritdoc/>
     public EpochHistory History => _log.History;
 
-    /// <summary>Has <paramref name="appended"/> called, on any thread, when records were committed, written or synced: it must not wait.</summary>
+    /// <summary>Sets a non-blocking callback, run on any thread, for record commits, writes and syncs.</summary>
     public void OnAppended(Action appended) => _log.Appended = appended;
 
-    /// <summary>Replies that need records up to here may leave; <see cref="ulong.MaxValue"/>: nothing is held.</summary>
+    /// <summary>Releases replies that need records up to this LSN; all for <see cref="ulong.MaxValue"/>.</summary>
     public void Acked(ulong lsn) => _log.Acked(lsn);
 
-    /// <summary>Shuts the gate and returns once every command that runs has ended: nothing changes until it is opened again.</summary>
+    /// <summary>Closes the gate and waits for running commands. Nothing changes until it reopens.</summary>
     public void Pause()
     {
         _server.Gate.Close();
@@ -119,7 +117,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     });
 
     /// <inheritdoc/>
-    /// <remarks>Deposes the gate as well: what was answered in the past term may be lost. Who waits for records is sent away.</remarks>
+    /// <remarks>Also deposes the gate, as the past term's writes may be lost, and ends waits for records.</remarks>
     public void Follow()
     {
         if (_log.IsFollowing)
@@ -189,7 +187,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     /// <inheritdoc/>
     public void Install(ulong transfer) => _incoming.Install(transfer);
 
-    /// <summary>Ends what is under way; the core may not be called any more.</summary>
+    /// <summary>Stops work in progress. The core must not be called afterwards.</summary>
     public void Dispose()
     {
         _log.Appended = null;

@@ -5,11 +5,9 @@ using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Replication;
 
-/// <summary>Loads what the next records of a shipment will touch into the processor's cache.</summary>
-/// <remarks>
-/// Applying a record misses the cache three times in a row: table, bucket, entry. With one pass per step over many
-/// records, the misses of a pass overlap.
-/// </remarks>
+/// <summary>Prefetches into the CPU cache what the next shipped records will touch.</summary>
+/// <remarks>Applying a record misses the cache three times in a row: table, bucket, entry. With one pass per step over
+/// many records, the misses of a pass overlap.</remarks>
 internal static class RecordPrefetch
 {
     private const int MostRecords = 32;

@@ -9,11 +9,11 @@ namespace Trefoil.KeyValue.Scripting;
 /// <summary>A compiled script. <paramref name="Function"/> is its reference in the cache's interpreter.</summary>
 internal sealed record CachedScript(byte[] Sha, byte[] Source, ScriptFlags Flags, int Function)
 {
-    /// <summary>Its place in the order of use; null if SCRIPT LOAD has made it permanent.</summary>
+    /// <summary>Its node in the LRU list; null if SCRIPT LOAD has made it permanent.</summary>
     public LinkedListNode<CachedScript>? Use { get; set; }
 }
 
-/// <summary>This node's scripts and their interpreter. Those that only EVAL brought are evicted, least recently used first.</summary>
+/// <summary>This node's scripts and their interpreter. Scripts added only by EVAL are evicted in LRU order.</summary>
 internal sealed class ScriptCache
 {
     public const int ShaLength = 40;
@@ -22,7 +22,7 @@ internal sealed class ScriptCache
 
     private readonly Dictionary<byte[], CachedScript>.AlternateLookup<ReadOnlySpan<byte>> _bySha = NewIndex();
 
-    /// <summary>Spares EVAL the SHA-1 of a known script.</summary>
+    /// <summary>Lets EVAL skip the SHA-1 of a known script.</summary>
     private readonly Dictionary<byte[], CachedScript>.AlternateLookup<ReadOnlySpan<byte>> _bySource = NewIndex();
 
     private readonly LinkedList<CachedScript> _evictable = [];
@@ -98,7 +98,7 @@ internal sealed class ScriptCache
     private static Dictionary<byte[], CachedScript>.AlternateLookup<ReadOnlySpan<byte>> NewIndex() =>
         new Dictionary<byte[], CachedScript>(ByteComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
 
-    /// <summary>The runtime binds the native library on entry to this method, so the engine must exist before.</summary>
+    /// <summary>Entering this method binds the native library, so the engine must already exist.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private CachedScript? Compile(CommandContext context, ScriptEngine engine, ReadOnlySpan<byte> source, long limit)
     {
@@ -125,7 +125,7 @@ internal sealed class ScriptCache
         return script;
     }
 
-    /// <summary>Sources may take an eighth of the limit, which leaves room for their compiled form and for running.</summary>
+    /// <summary>Sources may use an eighth of the limit, leaving room for compiled code and execution.</summary>
     private string? MakeRoom(long limit, int bytes)
     {
         while (bytes <= limit && SourceBytes + bytes > limit && _evictable.Count > 0)

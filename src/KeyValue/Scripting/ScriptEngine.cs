@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Scripting;
 /// <summary>An interpreter with the <c>redis</c> table: runs a script or function and writes its reply.</summary>
 internal sealed class ScriptEngine : IDisposable
 {
-    /// <summary>KEYS and ARGV of more bytes are dropped after the call instead of by the next one.</summary>
+    /// <summary>KEYS and ARGV larger than this are freed after the call instead of by the next one.</summary>
     private const int KeptArgumentBytes = 64 << 10;
 
     private readonly ScriptHost _host;
@@ -27,7 +27,7 @@ internal sealed class ScriptEngine : IDisposable
 
     public LuaState State { get; }
 
-    /// <summary>As of the last <see cref="Clear"/>; for any thread.</summary>
+    /// <summary>As of the last <see cref="Clear"/>. Readable from any thread.</summary>
     public long MemoryUsed { get; private set; }
 
     /// <summary>Null, with the error written, if this platform has no Lua.</summary>
@@ -87,7 +87,7 @@ internal sealed class ScriptEngine : IDisposable
         }
     }
 
-    /// <summary>After each use of <see cref="State"/>.</summary>
+    /// <summary>Call after each use of <see cref="State"/>.</summary>
     public void Clear()
     {
         State.Clear();

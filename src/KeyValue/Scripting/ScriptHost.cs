@@ -2,10 +2,10 @@ using Trefoil.KeyValue.Cluster;
 
 namespace Trefoil.KeyValue.Scripting;
 
-/// <summary>What a server has for scripts. No interpreter exists before the first script.</summary>
+/// <summary>A server's scripting state. No interpreter exists before the first script.</summary>
 internal sealed class ScriptHost(ShardMember member, Func<ScriptHost, ScriptRun> newRun) : IDisposable
 {
-    /// <summary>Shared by scripts and functions, of which one runs at a time, under <see cref="Store.SlotLocks"/>.</summary>
+    /// <summary>Shared by scripts and functions, which run one at a time under the slot locks.</summary>
     public ScriptRun Run => field ??= newRun(this);
 
     public ScriptCache Cache { get; } = new();

@@ -7,18 +7,16 @@ using Trefoil.KeyValue.Eviction;
 
 namespace Trefoil.KeyValue.Scripting;
 
-/// <summary>The script or function that is running: whether it may start, and whether each of its commands may run.</summary>
-/// <remarks>
-/// One instance serves one run after another. Commands run on a client of its own, so that SELECT and the protocol
-/// version do not reach the caller. Whatever depends on the node's state is refused before the first write.
-/// </remarks>
+/// <summary>The running script or function. Decides whether it may start and whether each command may run.</summary>
+/// <remarks>One instance is reused for all runs. Commands run on a separate client, so SELECT and the protocol version
+/// do not affect the caller. Refusals that depend on the node's state come before the first write.</remarks>
 internal sealed class ScriptRun(
     ShardMember member, Guard guard, ServerStatistics statistics, MemoryLimit memory, Monitors monitors,
     BusyScripts busy, Dispatcher dispatcher, ScriptHost scripts, Connection client)
 {
     private const string OutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
-    /// <summary>By how much a script may enlarge the keys if the process has no memory limit.</summary>
+    /// <summary>Bytes by which a script may grow the keyspace if the process has no memory limit.</summary>
     private const long MaxGrowth = 1L << 30;
 
     /// <summary>Half of the size at which the log splits a record.</summary>
@@ -30,10 +28,10 @@ internal sealed class ScriptRun(
     private bool _lacksMemory;
     private long _maxStoreBytes;
 
-    /// <summary>Has the EVAL or FCALL.</summary>
+    /// <summary>The context of the EVAL or FCALL.</summary>
     public CommandContext Caller => _running.Caller;
 
-    /// <summary>Takes the arguments of the script's commands, and has their replies.</summary>
+    /// <summary>The context for the arguments and replies of the script's commands.</summary>
     public CommandContext Inner => client.Context;
 
     /// <summary>False between runs, as while a library is loaded.</summary>
@@ -46,7 +44,7 @@ internal sealed class ScriptRun(
 
     private bool HasWritten => _maxStoreBytes > 0;
 
-    /// <summary>Reads <c>numkeys</c> of EVAL or FCALL, or replies what is wrong with it.</summary>
+    /// <summary>Parses <c>numkeys</c> of EVAL or FCALL; false with the error written.</summary>
     public static bool TryCountKeys(CommandContext context, out int keys)
     {
         keys = 0;
@@ -137,7 +135,7 @@ internal sealed class ScriptRun(
         }
     }
 
-    /// <summary>The row of the command in <see cref="Inner"/>, or null.</summary>
+    /// <summary>The table entry of the command in <see cref="Inner"/>, or null.</summary>
     public CommandSpec? Find()
     {
         var spec = Inner.Commands.Find(Inner[0]);
@@ -205,7 +203,7 @@ internal sealed class ScriptRun(
         return refusal;
     }
 
-    /// <summary>As in Redis, <c>maxmemory</c> does not stop a script halfway. These limits keep the process alive.</summary>
+    /// <summary>As in Redis, <c>maxmemory</c> never stops a script midway. These limits protect the process.</summary>
     private string? LaterWriteRefusal(CommandSpec spec)
     {
         var room = member.Settings.MemoryRoom;

@@ -13,13 +13,13 @@ internal sealed class ServerApi(ScriptHost host)
     /// <summary>A reply of this size is checked against the memory limit before it is converted.</summary>
     private const int LargeReplyBytes = 64 << 10;
 
-    /// <summary>What a command counts as towards the next look at the clock, in instructions.</summary>
+    /// <summary>The instructions that one command counts as towards the next clock check.</summary>
     private const int StepsPerCall = 100;
 
     private readonly ScriptRun _run = host.Run;
     private readonly CallArguments _arguments = new();
 
-    /// <summary>Adds what a library may also use while it loads to the table on top of the stack.</summary>
+    /// <summary>Adds the members that a loading library may also use to the table on top of the stack.</summary>
     public static void AddCommon(LuaStack stack, ScriptLog log)
     {
         stack.SetFunction("log"u8, s => Log(s, log));
@@ -57,7 +57,7 @@ internal sealed class ServerApi(ScriptHost host)
         stack.SetField(-2, "REPL_SLAVE"u8);
         if (!isForFunctions)
         {
-            // Effects are always what is replicated. The other two answer as they do outside a debugging session.
+            // Effects are always replicated. The other two behave as they do outside a debugging session.
             stack.SetFunction("replicate_commands"u8, static s => Return(s, true));
             stack.SetFunction("breakpoint"u8, static s => Return(s, false));
             stack.SetFunction("debug"u8, static _ => 0);

@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Commands;
 
-// This released member points up the layers, so it is declared here. Only this folder may use it.
+// This released member depends on a higher layer, so it is declared here. Only this folder may use it.
 public sealed partial class CommandContext
 {
     /// <summary>The server behind this connection: settings, clients, statistics, cluster view.</summary>

@@ -8,12 +8,10 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Server;
 
-/// <summary>Brings the keys of a file that an operator gave one member into its whole shard.</summary>
-/// <remarks>
-/// Loaded keys are in no log, so no election can count them, and the winner's snapshot would replace them. They wait in
-/// <see cref="SnapshotFiles.Import"/> until this node begins an epoch, and are then written as ordinary records. A
-/// replica asks for a hand-over to get there. A shard that has keys is left as it is. The file is never deleted.
-/// </remarks>
+/// <summary>Imports the keys of a file that an operator gave one member into the whole shard.</summary>
+/// <remarks>Loaded keys are in no WAL, so an election would ignore them and the winner's snapshot would replace them.
+/// They stay in <see cref="SnapshotFiles.Import"/> until this node begins an epoch (a replica requests a hand-over),
+/// and are then logged normally. A shard that has keys is left unchanged. The file is never deleted.</remarks>
 internal sealed class KeyImport(ShardMember member, MemoryLimit memory, SnapshotSchedule schedule, KeyStorage storage)
 {
     private const int RetryMs = 1000;
@@ -93,7 +91,7 @@ internal sealed class KeyImport(ShardMember member, MemoryLimit memory, Snapshot
             : member.View.RdbLevelProblem(aside.SnapshotVersion);
     }
 
-    /// <summary>The store has no keys, so it can take the file's layout.</summary>
+    /// <summary>The store is empty, so it can adopt the file's layout.</summary>
     private void Restore(Keyspace aside)
     {
         var hasCatalog = FeatureLevel.Of(member.View.Topology) >= FeatureLevel.Standalone;

@@ -116,7 +116,7 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>The transport's name, for INFO's multiplexing_api.</summary>
     public string Transport { get; internal set => (field, Primary.HasPort) = (value, value.Length > 0); } = "";
 
-    /// <summary>Called if the WAL cannot be written. It must end the process, so that nothing is acknowledged.</summary>
+    /// <summary>Called if a WAL write fails. It must end the process, so that nothing is acknowledged.</summary>
     public Action<IOException> DiskFailed { get => Member.DiskFailed; init => Member.DiskFailed = value; }
 
     /// <summary>Called for every change of <c>maxmemory</c>, in bytes.</summary>
@@ -137,7 +137,6 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>Where CONFIG REWRITE writes; if null, it is refused.</summary>
     internal RewrittenSettings? Rewritten { get; set; }
 
-    /// <summary>Set by the transport.</summary>
     internal IoThreads Threads { get; set; } = new(1);
 
     /// <summary>Set by a transport with a fixed number of threads.</summary>
@@ -146,7 +145,7 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>A SHUTDOWN is waiting for its snapshot.</summary>
     internal bool ShutdownInProgress { get; set; }
 
-    /// <summary>SHUTDOWN ABORT came while one was waiting.</summary>
+    /// <summary>SHUTDOWN ABORT arrived while a SHUTDOWN was waiting.</summary>
     internal bool ShutdownCalledOff { get => _shutdownCalledOff; set => _shutdownCalledOff = value; }
 
     /// <summary>False after DEBUG SET-ACTIVE-EXPIRE 0: expired keys are removed only when they are accessed.</summary>
@@ -233,7 +232,7 @@ public sealed class KeyValueServer : IDisposable
         Scripts.Dispose();
     }
 
-    /// <summary>A new client and the loop that runs its commands. The caller adds it to <see cref="Clients"/>.</summary>
+    /// <summary>Creates a client and its command loop. The caller adds it to <see cref="Clients"/>.</summary>
     internal CommandLoop Open(string address, string localAddress, Action abort)
     {
         var client = Connect(address, localAddress, abort);

@@ -5,17 +5,15 @@ using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Server;
 
-/// <summary>The file of CONFIG REWRITE: every parameter that CONFIG SET changed, under Redis' names, in a file of its own beside the data.</summary>
-/// <remarks>
-/// The node's own configuration may be read-only, shared, or made of flags and variables, so it is never written. What was rewritten is
-/// applied after it, at every start; deleting the file goes back to it.
-/// </remarks>
+/// <summary>The file in the data directory where CONFIG REWRITE stores CONFIG SET changes, by Redis' names.</summary>
+/// <remarks>The node's own configuration may be read-only, shared, or made of flags and variables, so it is never
+/// written. This file overrides it at every start, until the file is deleted.</remarks>
 public sealed class RewrittenSettings(IDisk disk)
 {
-    /// <summary>Its name in the data directory.</summary>
+    /// <summary>The file's name in the data directory.</summary>
     public const string Path = "config-rewrite.toml";
 
-    /// <summary>More is not read; the parameters with their longest values are far less.</summary>
+    /// <summary>The read limit, far above the size of all parameters with their longest values.</summary>
     private const int MaxBytes = 1 << 20;
 
     /// <summary>Begins a line that is a setting to this release and a comment to older ones.</summary>
@@ -23,7 +21,7 @@ public sealed class RewrittenSettings(IDisk disk)
 
     private const string Head = "# Written by CONFIG REWRITE: what CONFIG SET changed. Applied after the node's configuration; delete it to go back.\n";
 
-    /// <summary>Applies what the file says to a server that nobody uses yet, and lets CONFIG REWRITE write it; null, or what is wrong with the file.</summary>
+    /// <summary>Applies the file before any client and enables CONFIG REWRITE. Returns its error, or null.</summary>
     public static string? Attach(KeyValueServer server, IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(server);
@@ -51,9 +49,7 @@ public sealed class RewrittenSettings(IDisk disk)
         return null;
     }
 
-    /// <summary>
-    /// The stored value of one parameter, for whoever needs it before there is a server; null if none.
-    /// </summary>
+    /// <summary>The stored value of a parameter, for use before the server exists; null if none.</summary>
     internal static string? ValueOf(IDisk disk, string name) =>
         disk.Exists(Path) && Read(disk) is TomlResult.Parsed { Root: var root }
             ? root.Entries.Where(entry => entry.Key == name).Select(entry => (entry.Value as TomlValue.Text)?.Value)

@@ -2,16 +2,16 @@ using Trefoil.KeyValue.Persistence;
 
 namespace Trefoil.KeyValue.Server;
 
-/// <summary>Starts snapshots that nobody asked for: save points, and a log that has outgrown the snapshot in front of it.</summary>
+/// <summary>Starts automatic snapshots: at save points, and when the WAL outgrows the last snapshot.</summary>
 internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settings)
 {
-    /// <summary>Seconds between tries while snapshots fail.</summary>
+    /// <summary>Seconds between retries of a failed snapshot.</summary>
     private const int RetrySeconds = 5;
 
-    /// <summary>A rewrite was asked for while a save was in progress: it follows.</summary>
+    /// <summary>A rewrite was requested during a save, and runs after it.</summary>
     public bool IsScheduled { get; set; }
 
-    /// <summary>The same for a save during a rewrite.</summary>
+    /// <summary>A save was requested during a rewrite, and runs after it.</summary>
     public bool IsSaveScheduled { get; set; }
 
     /// <summary>About ten times a second; <paramref name="now"/> in seconds since 1970.</summary>
@@ -38,7 +38,7 @@ internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settin
         }
     }
 
-    /// <summary>Redis' auto-aof-rewrite: the log is larger than so many bytes, and by so many percent larger than what it would be rewritten to.</summary>
+    /// <summary>Auto-aof-rewrite: the WAL has reached a minimum size and a percentage of the snapshot's.</summary>
     private bool LogHasGrown()
     {
         var size = storage.Log.Size;

@@ -7,11 +7,9 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Server;
 
-/// <summary>The primary's part of the switch from standalone to sharded mode: see <see cref="StandaloneRules"/>.</summary>
-/// <remarks>
-/// It checks the databases, waits until every possible successor has the log that it checked, and proposes its answer.
-/// Nothing is stored: after a restart or failover the next primary finds the request in the topology and starts over.
-/// </remarks>
+/// <summary>The primary's part of the switch to sharded mode. See <see cref="StandaloneRules"/>.</summary>
+/// <remarks>It checks the databases, waits until every possible successor has the WAL up to that check, and proposes
+/// the result. Nothing is stored: after a restart or failover, the primary starts over from the topology.</remarks>
 internal sealed class StandaloneExit(ShardMember member, ClientPause pause, Func<Connection> connect)
 {
     private const string NoRoom =
@@ -23,14 +21,14 @@ internal sealed class StandaloneExit(ShardMember member, ClientPause pause, Func
     private (TopologyCommand.EndStandalone Answer, ulong Lsn, int Term)? _checked;
     private Task _work = Task.CompletedTask;
 
-    /// <summary>Why the primary would refuse now. Refusing early leaves the clients of other databases undisturbed.</summary>
+    /// <summary>Why the primary would refuse now. Refusing early spares the clients of other databases.</summary>
     public static string? Conflict(ShardMember member, string value) =>
         value == "yes" && member.View is { IsStandalone: true } view && view.Owns(0)
         && Enumerable.Range(1, Tables.Databases - 1).Where(index => member.Store.CountsOf(index).Keys > 0).ToList() is [_, ..] used
             ? StandaloneRules.InUse(used)
             : null;
 
-    /// <summary>On any node, after it has committed a value of <c>sharded</c>: the error reply, or null for OK.</summary>
+    /// <summary>Awaits the result of committing <c>sharded</c>, on any node: an error, or null for OK.</summary>
     public static async Task<string?> OutcomeAsync(ShardMember member, string value)
     {
         if (value != "yes")
@@ -70,7 +68,7 @@ internal sealed class StandaloneExit(ShardMember member, ClientPause pause, Func
         if (_checked is not var (answer, lsn, term) || _work.IsFaulted
             || (answer.Asked, answer.Epoch, term) != (asked, shard.Epoch, member.Gate.Term))
         {
-            // Synced too: the topology must not outlive the records that it relies on, in a power cut.
+            // Also sync the WAL, so that a power failure cannot lose records that the topology relies on.
             _checked = Check(new(default, shard.Id, shard.Epoch, asked, ""));
             _work = _checked is not null && member.Store.Log is { } log ? Task.Run(log.WaitUntilDurable) : Task.CompletedTask;
         }

@@ -11,14 +11,12 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.KeyValue.SlotMigration;
 
-/// <summary>The keys and their log as the core of migration sees them.</summary>
-/// <remarks>
-/// Called from one thread, the core's driver, which may wait for a slot's lock; commands run beside it. A failing disk ends the process, as
-/// everywhere. It goes by what the server's view shows: a topology has to be there before the core hears of it.
-/// </remarks>
+/// <summary>Adapts the keyspace and its WAL to the migration core.</summary>
+/// <remarks>Only the core's driver thread calls it, concurrently with commands, and may wait for a slot's lock. A disk
+/// failure ends the process. It uses the server's view, so a topology must reach that before the core.</remarks>
 public sealed class KeyMigration : IMigratingSlots, IDisposable
 {
-    /// <summary>Bytes of the log that are looked at before whoever writes to it gets a turn.</summary>
+    /// <summary>WAL bytes scanned before yielding to writers.</summary>
     private const int LookBytes = 64 << 10;
 
     private const int RecordHeader = sizeof(ushort);
@@ -34,7 +32,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     private readonly Dictionary<MigrationId, SlotExport> _exports = [];
     private long _flushes;
 
-    /// <summary>The store of <paramref name="server"/>, which has a <see cref="KeyStorage"/>.</summary>
+    /// <summary>Wraps the store of <paramref name="server"/>, which needs a <see cref="KeyStorage"/>.</summary>
     public KeyMigration(KeyValueServer server)
     {
         ArgumentNullException.ThrowIfNull(server);
@@ -55,7 +53,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
             return false;
         }
 
-        // What was recorded before and is not with the kernel yet was not kept for anybody.
+        // Earlier records that have not reached the kernel yet were not retained for readers.
         Commit();
         _reading.Add(id);
         return true;
@@ -135,7 +133,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     public ulong? Freeze(IReadOnlyList<SlotRange> ranges) => _server.Holds.TryFreeze(ranges) ? Commit() : null;
 
     /// <inheritdoc/>
-    /// <remarks>Who waits for a key, or for messages, of a slot that is another node's now is told so.</remarks>
+    /// <remarks>Notifies clients that wait for a key or for messages of a slot that moved to another node.</remarks>
     public void Thaw(IReadOnlyList<SlotRange> ranges)
     {
         var view = _server.Member.View;
@@ -154,7 +152,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     /// <inheritdoc/>
     public string? BeginImport(IReadOnlyList<SlotRange> ranges, bool mayHoldKeys)
     {
-        // From here on nothing in these slots expires: the view that the core has seen hides them.
+        // From here on nothing in these slots expires, because the view that the core has seen hides them.
         _ = _server.Member.View;
         if (mayHoldKeys)
         {
@@ -214,14 +212,15 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
         return wasFlushed;
     }
 
-    /// <summary>This node is another one from now on, and its core begins anew: nothing is frozen, parked or read any more on the old one's account.</summary>
+    /// <summary>Drops all freezes, parked slots and WAL readers when the node's identity and core change.</summary>
     public void Forget()
     {
         _server.Holds.ReleaseAll();
         EndReading();
     }
 
-    /// <summary>The core may not be called any more. What is frozen stays so: a process that ends may not answer for what it has promised to keep still.</summary>
+    /// <summary>The core must not be called afterwards. Frozen slots stay frozen, because a stopping process must not
+    /// serve slots that it promised not to change.</summary>
     public void Dispose()
     {
         EndReading();
@@ -261,7 +260,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
         }
         else if (slot == RecordParts.Spanning)
         {
-            // Of a script that began before the cluster became sharded.
+            // Written by a script that began before the cluster became sharded.
             foreach (var part in new RecordParts(record))
             {
                 Take(lsn, part, ranges, copiedTo, export, target);

@@ -14,10 +14,8 @@ internal sealed class RecordSink(SlotCopy copy, int slot, ByteWriter frames) : I
 {
     private int _offset;
 
-    /// <summary>
-    /// A large string is one record, as backups store it, and so a slice may end within a frame. Otherwise it is made
-    /// at its full length and then filled by many records.
-    /// </summary>
+    /// <summary>If true, a large string is one record, as backups store it, so a slice may end within a frame.
+    /// Otherwise it is created at full length and then filled by many records.</summary>
     public bool KeepsStringsWhole { get; init; }
 
     /// <summary>Appends the reader's next slice. Returns whether there is more.</summary>
@@ -103,7 +101,7 @@ internal sealed class RecordSink(SlotCopy copy, int slot, ByteWriter frames) : I
         record.Bytes(bytes);
     }
 
-    /// <summary>The frame of the string's record, up to its first byte.</summary>
+    /// <summary>Writes the frame of the string's record, up to the string's first byte.</summary>
     private void BeginWhole(ValueHead head)
     {
         copy.Close(frames);

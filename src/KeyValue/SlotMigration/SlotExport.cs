@@ -3,11 +3,11 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.SlotMigration;
 
-/// <summary>A slot that a migration is copying: its keys at one LSN, then the records that came meanwhile.</summary>
-/// <remarks>The log is read during the copy, or other writes would push these records out of the backlog.</remarks>
+/// <summary>A slot that a migration is copying: its keys at one LSN, then the records written meanwhile.</summary>
+/// <remarks>The WAL is read during the copy, or other writes would push these records out of the backlog.</remarks>
 internal sealed class SlotExport : IDisposable
 {
-    /// <summary>A chunk is begun with twice this room, so that only a large record makes it grow.</summary>
+    /// <summary>A chunk starts with twice this capacity, so that only a large record makes it grow.</summary>
     private const int ChunkBytes = 32 << 10;
 
     private readonly SlotReader _reader;
@@ -42,7 +42,7 @@ internal sealed class SlotExport : IDisposable
     {
         if (_hasKeys)
         {
-            // The target may have to grow by megabytes, which is not to happen under the slot's lock.
+            // The target buffer may have to grow by megabytes, which must not happen under the slot's lock.
             _hasKeys = _sink.Write(_reader);
             target.Raw(_slice.Written);
             _slice.Clear();
@@ -56,7 +56,7 @@ internal sealed class SlotExport : IDisposable
         return _hasKeys || _held.Count > 0;
     }
 
-    /// <summary>Where the slot's record with this LSN is to be framed; null if the copy has it already.</summary>
+    /// <summary>The buffer for the slot's record with this LSN; null if the copy already includes it.</summary>
     public ByteWriter? Hold(ulong lsn)
     {
         if (lsn <= Lsn)

@@ -10,24 +10,23 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.KeyValue.SlotMigration;
 
-/// <summary>Changes of slots that no client of this node touches: what another node's records say, and emptying. Recorded here as any write.</summary>
-/// <remarks>
-/// Recording is only right while this node's log is the shard's. While a hand-over is under way (the gate is shut) whoever comes waits, and once
-/// another node is the primary nothing happens: what was to be changed belongs to an epoch that is over, and so does the core's interest in it.
-/// </remarks>
+/// <summary>Applies another node's records to slots that no local client uses, or empties such slots.</summary>
+/// <remarks>Changes are logged like any write, which is valid only while this node's WAL is the shard's. During a
+/// hand-over (the gate is closed) the caller waits. Once another node is the primary, calls do nothing, because the
+/// change and the core's work belong to a past epoch.</remarks>
 internal sealed class SlotImport(ShardMember member, MemoryLimit memory)
 {
     private const string OutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
-    /// <summary>A longer string is applied in pieces: the log is locked while a record is appended or written.</summary>
+    /// <summary>Longer strings are applied in pieces, since appending or writing a record locks the WAL.</summary>
     private const int HugeBytes = 1 << 20;
 
-    /// <summary>How often somebody who waits for the gate looks whether it matters any more.</summary>
+    /// <summary>How often a caller waiting for the gate checks whether to give up.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(5);
 
     private readonly CancellationToken _stopping = member.Stopping;
 
-    /// <summary>Makes a record true; null, or why not.</summary>
+    /// <summary>Applies a record. Returns null, or the error.</summary>
     public string? Apply(ReadOnlySpan<byte> record)
     {
         var effect = new EffectReader(record);
@@ -67,7 +66,6 @@ internal sealed class SlotImport(ShardMember member, MemoryLimit memory)
         return null;
     }
 
-    /// <summary>Removes all keys of these slots.</summary>
     public void Empty(IReadOnlyList<SlotRange> ranges)
     {
         foreach (var slot in ranges.Slots())
@@ -117,7 +115,7 @@ internal sealed class SlotImport(ShardMember member, MemoryLimit memory)
         return null;
     }
 
-    /// <summary>Waits at a shut gate; false once there is nothing to wait for: another node is the primary, or the server stops.</summary>
+    /// <summary>Waits while the gate is closed. False if another node is the primary or the server stops.</summary>
     private bool MayChange()
     {
         while (!member.Gate.IsOpen)

@@ -4,14 +4,12 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Tracking;
 
-/// <summary>
-/// Flushes the clients' caches when this node may no longer see every change of the keys that it served.
-/// </summary>
+/// <summary>Flushes client caches when this node may no longer see all changes to keys that it served.</summary>
 internal sealed class AuthorityWatch(ShardMember member)
 {
     private (int Term, bool MayRun, Task? Changed) _gate = (1, true, null);
 
-    /// <summary>After the new view is in force, so that no read under the old one can follow the flush.</summary>
+    /// <summary>Called after the new view takes effect, so no read under the old one follows the flush.</summary>
     public void ViewChanged(ClusterView before, ClusterView now)
     {
         if (member.Store.Tracking is { } table && !ReferenceEquals(before.Topology, now.Topology)
@@ -39,7 +37,7 @@ internal sealed class AuthorityWatch(ShardMember member)
 
         if (!member.Gate.HoldsLease)
         {
-            // The flush would wait behind replies that cannot leave, while another node may take writes.
+            // The flush would queue behind replies that cannot be sent, while another node may accept writes.
             foreach (var tracker in table.Trackers.Where(tracker => tracker.Client.NeedsLease))
             {
                 tracker.Client.Abort();
@@ -47,9 +45,7 @@ internal sealed class AuthorityWatch(ShardMember member)
         }
     }
 
-    /// <summary>
-    /// A slot that begins to migrate key by key counts too: its missing keys may be created on the target.
-    /// </summary>
+    /// <summary>Includes slots that start migrating key by key: missing keys may be created on the target.</summary>
     private static bool LosesSlots(ClusterView before, ClusterView now)
     {
         var (was, isNow) = (Serving(before), Serving(now));

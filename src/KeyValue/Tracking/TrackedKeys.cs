@@ -2,10 +2,8 @@ using Trefoil.KeyValue.Encodings;
 
 namespace Trefoil.KeyValue.Tracking;
 
-/// <summary>Key names, oldest first, each with the ids of the clients that have read it. Not thread-safe.</summary>
-/// <remarks>
-/// An id may be that of a client that has gone. It stays until its key is removed, and counts towards the size.
-/// </remarks>
+/// <summary>Key names, oldest first, each with the ids of the clients that read it. Not thread-safe.</summary>
+/// <remarks>A disconnected client's id stays, and counts towards the size, until its key is removed.</remarks>
 internal sealed class TrackedKeys
 {
     private const int KeyOverhead = 192;
@@ -17,7 +15,7 @@ internal sealed class TrackedKeys
 
     public int Count => _byName.Count;
 
-    /// <summary>Pairs of a key and a reader.</summary>
+    /// <summary>The number of (key, reader) pairs.</summary>
     public long Items { get; private set; }
 
     /// <summary>An estimate of the memory in use.</summary>
@@ -41,7 +39,7 @@ internal sealed class TrackedKeys
         }
     }
 
-    /// <summary>Null if nobody has read the key.</summary>
+    /// <summary>Null if no client has read the key.</summary>
     public Tracked? Remove(ReadOnlySpan<byte> key)
     {
         if (Count == 0 || !_byName.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(key, out _, out var node))

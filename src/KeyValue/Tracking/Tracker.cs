@@ -3,15 +3,13 @@ using Trefoil.KeyValue.Encodings;
 
 namespace Trefoil.KeyValue.Tracking;
 
-/// <summary>One tracking client of a node, and the invalidations that it is owed.</summary>
-/// <remarks>
-/// Any thread adds invalidations. Only the client's own flow sends them, between commands, so none overtakes the reply
-/// that carried the old value. Redirected ones also wait until the replies before them have left.
-/// </remarks>
+/// <summary>One tracking client and its pending invalidations.</summary>
+/// <remarks>Any thread adds invalidations. Only the client's event loop sends them, between commands, so none overtakes
+/// the reply that carried the old value. Redirected ones also wait until earlier replies are sent.</remarks>
 internal sealed class Tracker(Connection client, TrackingTable table, TrackingOptions options)
     : TrackingState(options), ITracker
 {
-    /// <summary>More waiting invalidations than this are replaced by one that flushes the client's cache.</summary>
+    /// <summary>Pending invalidations above this size are replaced by one flush of the client's cache.</summary>
     private const int MaxOwedBytes = 8 << 20;
 
     private const int KeyOverhead = 48;
@@ -27,9 +25,7 @@ internal sealed class Tracker(Connection client, TrackingTable table, TrackingOp
 
     public Connection Client => client;
 
-    /// <summary>
-    /// From any thread. A null key stands for all keys; keys with the same prefix may share a message.
-    /// </summary>
+    /// <summary>Thread-safe. A null key means all keys. Keys with the same prefix may share a message.</summary>
     public void Invalidate(byte[]? key, byte[]? prefix = null, int database = 0)
     {
         bool isFirst;
@@ -89,9 +85,7 @@ internal sealed class Tracker(Connection client, TrackingTable table, TrackingOp
         }
     }
 
-    /// <summary>
-    /// Tracking has ended. The target of a redirect may outlive the client, and still gets what is owed.
-    /// </summary>
+    /// <summary>Ends tracking. A redirect target may outlive the client, and still gets what is pending.</summary>
     public void Finish()
     {
         Send([.. _held ?? [], .. TakeOwed()]);

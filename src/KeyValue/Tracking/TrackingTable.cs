@@ -7,18 +7,16 @@ using Trefoil.KeyValue.Store;
 namespace Trefoil.KeyValue.Tracking;
 
 /// <summary>Which clients of this node may have cached which keys. Thread-safe.</summary>
-/// <remarks>
-/// A read is remembered, and a change reported, under the lock of the key's slot, so no change falls between a read and
-/// its entry. Locks nest as slot, table, tracker. As in Valkey, a name stands for the key in every database.
-/// The store knows of the table only while somebody tracks.
-/// </remarks>
+/// <remarks>Reads and changes are both recorded under the key's slot lock, so no change falls between a read and its
+/// entry. The lock order is slot, table, tracker. As in Valkey, a name stands for that key in every database. The store
+/// reports to the table only while a client is tracking.</remarks>
 internal sealed class TrackingTable(
     ShardMember member, ClientRegistry clients, Func<Connection, byte[], int, bool> mayRead) : IKeyObserver
 {
-    /// <summary>The table's size if the process has no memory limit. With one, it takes at most a sixteenth.</summary>
+    /// <summary>The table's maximum size. Under a memory limit, it also takes at most a sixteenth of that.</summary>
     private const long MaxBytes = 512L << 20;
 
-    /// <summary>Keys that one call evicts beyond those that it adds, so that a lowered limit stalls nobody.</summary>
+    /// <summary>Keys that one call evicts beyond those it adds, so that a lowered limit stalls no client.</summary>
     private const int ReadEffort = 16, TrimEffort = 10_000;
 
     [ThreadStatic]
@@ -36,7 +34,7 @@ internal sealed class TrackingTable(
 
     public ClientRegistry Clients => clients;
 
-    /// <summary>Whether a client may be told of a key in a database.</summary>
+    /// <summary>Whether a client may be notified about a key in a database.</summary>
     public Func<Connection, byte[], int, bool> MayRead => mayRead;
 
     public (int Clients, int Keys, long Items, int Prefixes) Counts
@@ -61,7 +59,7 @@ internal sealed class TrackingTable(
         }
     }
 
-    /// <summary>On the client's flow: starts tracking, or changes its options.</summary>
+    /// <summary>Starts tracking or changes its options. Runs on the client's event loop.</summary>
     public void Start(Connection client, TrackingOptions options)
     {
         lock (_lock)
@@ -80,7 +78,7 @@ internal sealed class TrackingTable(
         }
     }
 
-    /// <summary>On the client's flow. Does nothing if it does not track.</summary>
+    /// <summary>Runs on the client's event loop. Does nothing if the client is not tracking.</summary>
     public void Stop(Connection client)
     {
         if (client.Tracker is not Tracker tracker)
@@ -139,7 +137,7 @@ internal sealed class TrackingTable(
         }
     }
 
-    /// <summary>Under the slot's lock. An expiry is nobody's own write, even if their command finds it.</summary>
+    /// <summary>Under the slot's lock. An expiry is never a client's own write, so NOLOOP does not apply.</summary>
     public void Changed(ReadOnlySpan<byte> key, int database, bool isExpiry = false)
     {
         var silent = !isExpiry && _writer is { Options.NoLoop: true } writer ? writer : null;
@@ -183,7 +181,7 @@ internal sealed class TrackingTable(
         }
     }
 
-    /// <summary>A tracker has taken what it was owed, and its client may cache again.</summary>
+    /// <summary>Called when a tracker has taken its invalidations, so its client may cache again.</summary>
     public void Sending() => _isFlushOwed = false;
 
     /// <summary>Evicts some of the keys that exceed the limits.</summary>
@@ -195,9 +193,7 @@ internal sealed class TrackingTable(
         }
     }
 
-    /// <summary>
-    /// Invalidates the oldest keys while there are too many. The limit of bytes is kept at any effort.
-    /// </summary>
+    /// <summary>Invalidates the oldest keys while over a limit. The byte limit applies at any effort.</summary>
     private void Evict(int effort)
     {
         var (maxKeys, room) = (member.Settings.TrackingTableMaxKeys, member.Settings.MemoryRoom);

@@ -5,10 +5,10 @@ using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
 
-/// <summary>One client on the epoll loop: reads, runs, and owes bytes. Everything happens on the loop's thread; others post.</summary>
+/// <summary>One client on an epoll loop. All work runs on the loop's thread; other threads post to it.</summary>
 internal sealed unsafe class EpollConnection : IDisposable
 {
-    /// <summary>Milliseconds without a command after which an empty buffer is given back.</summary>
+    /// <summary>Milliseconds without a command after which an empty buffer is released.</summary>
     private const int IdleMs = 2000;
 
     private readonly EpollLoop _loop;
@@ -38,15 +38,14 @@ internal sealed unsafe class EpollConnection : IDisposable
 
     public Connection Client { get; }
 
-    /// <summary>Already on the loop's list of those with replies to send.</summary>
+    /// <summary>Already in the loop's list of connections with replies to send.</summary>
     public bool IsDirty { get; set; }
 
-    /// <summary>Already on the loop's list of those whose replies wait for the log.</summary>
+    /// <summary>Already in the loop's list of connections whose replies wait for the WAL.</summary>
     public bool IsHeld { get; set; }
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>Acts on what epoll said.</summary>
     public void OnReady(int events)
     {
         if (_admission is not null)
@@ -76,7 +75,7 @@ internal sealed unsafe class EpollConnection : IDisposable
 
         if ((events & LibC.EpollIn) != 0)
         {
-            // A client that does not read may be stuck in a write: its commands are taken, and run once it reads.
+            // A client that does not read may be stuck in a write. Buffer its commands and run them once it reads.
             if (_state is LoopState.Hungry or LoopState.Deferred || (_state == LoopState.Full && !isWritable))
             {
                 OnReadable(_loop.Shared);
@@ -88,7 +87,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
-    /// <summary>Runs the paused commands, if the replies before them have left.</summary>
+    /// <summary>Runs the paused commands, if the earlier replies have been sent.</summary>
     public void Resume()
     {
         if (!IsClosed && _state == LoopState.Full && Client.Output.Length == 0)
@@ -117,7 +116,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
-    /// <summary>Takes what the socket has, once: other connections get their turn.</summary>
+    /// <summary>Reads from the socket only once, so that other connections get their turn.</summary>
     private void OnReadable(byte[] shared)
     {
         _server.Statistics.ReadsProcessed++;
@@ -173,7 +172,6 @@ internal sealed unsafe class EpollConnection : IDisposable
         return _query.Run(_commands);
     }
 
-    /// <summary>Does what was posted.</summary>
     public void OnPosted(Posted what)
     {
         switch (what)
@@ -199,7 +197,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
-    /// <summary>The deferred command's reply is written: send it and go on with what waits behind it.</summary>
+    /// <summary>Sends the finished deferred command's reply and runs the commands queued behind it.</summary>
     private void OnDeferredDone()
     {
         if (IsClosed || _state != LoopState.Deferred)
@@ -209,7 +207,7 @@ internal sealed unsafe class EpollConnection : IDisposable
 
         if (!_commands.Work.IsCompletedSuccessfully)
         {
-            // Its reply is unknown, and later ones would be taken for it.
+            // Its reply is unknown, and later replies would be mistaken for it.
             Close();
             return;
         }
@@ -234,7 +232,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         Continue(Client.CloseAfterReply ? LoopState.Closing : RunQuery());
     }
 
-    /// <summary>Sends what may leave; what the socket does not take waits until it is writable, what the log has not released until it has.</summary>
+    /// <summary>Sends what it can. The rest waits until the socket is writable or the WAL releases it.</summary>
     public void Flush()
     {
         if (IsClosed || _admission is not null || !Send())
@@ -266,7 +264,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
-    /// <summary>Ends a handshake that is late, and gives the reply buffer of a silent client back.</summary>
+    /// <summary>Ends an overdue handshake, and releases an idle client's reply buffer.</summary>
     public void Tend(long nowMs)
     {
         if (_admission is { IsLate: true })
@@ -294,7 +292,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
-    /// <summary>Gives the buffers back; only once no deferred work can write to them.</summary>
+    /// <summary>Releases the buffers, except one that deferred work can still write to.</summary>
     public void Dispose()
     {
         _query.Dispose();
@@ -331,13 +329,11 @@ internal sealed unsafe class EpollConnection : IDisposable
         _loop.MarkDirty(this);
     }
 
-    /// <summary>
-    /// Reads while commands may run, or the client is blocked or does not read; waits for room only while bytes are
-    /// owed.
-    /// </summary>
+    /// <summary>Polls for input while commands may run, or the client is blocked or not reading. Polls for writability
+    /// only while output is pending.</summary>
     private void UpdateInterest()
     {
-        // A blocked client may wait for ever, and its end arrives only behind all that it has sent.
+        // A blocked client may wait forever, and its EOF arrives only after all the data that it has sent.
         var blocked = _state == LoopState.Deferred && Client.Blocked is not null;
         var reading = !_inputEnded && (blocked || _state == LoopState.Hungry || (_state == LoopState.Full && _blocked));
         SetInterest((reading ? LibC.EpollIn : 0) | (_blocked ? LibC.EpollOut : 0) | (blocked ? LibC.EpollReadHangUp : 0));
@@ -413,7 +409,7 @@ internal sealed unsafe class EpollConnection : IDisposable
 
         if (sendable == Connection.Deposed)
         {
-            // What these replies tell of may be lost: as after a crash, the client must find out by itself.
+            // The writes behind these replies may be lost. As after a crash, the client must check for itself.
             Close();
             return false;
         }
@@ -421,7 +417,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         return true;
     }
 
-    /// <summary>Bytes received; 0 or less: none now, or the input has ended.</summary>
+    /// <summary>Returns the bytes received; 0 or less if none are available or the input has ended.</summary>
     private int Receive(Span<byte> room)
     {
         nint count;
@@ -440,7 +436,7 @@ internal sealed unsafe class EpollConnection : IDisposable
 
         if (count == 0)
         {
-            // Perhaps only half-closed: what it has sent is still answered.
+            // The client may have only half-closed, so its commands still get replies.
             _inputEnded = true;
             _loop.MarkDirty(this);
         }
@@ -452,7 +448,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         return (int)count;
     }
 
-    /// <summary>As <see cref="Receive"/>, for the first <paramref name="count"/> bytes of the loop's TLS buffer.</summary>
+    /// <summary>As <see cref="Receive"/>, for the first <c>count</c> bytes of the loop's TLS buffer.</summary>
     private int Decrypt(int count, Span<byte> room)
     {
         var length = _tls!.Decrypt(_loop.Encrypted.AsMemory(0, count), room);

@@ -4,21 +4,19 @@ using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
 
-/// <summary>One I/O thread over epoll: read what is ready, run it, send all replies at the end of the round (Redis' ae and beforeSleep).</summary>
-/// <remarks>
-/// Kestrel's sockets read into blocks of 4 KiB and flush a pipe for each; at a pipeline of 64 that costs more than the commands do. Here a
-/// read of 64 KiB is parsed where it lies, and a connection's replies leave in one send. Measurements: bench/README.md.
-/// The first loop also accepts clients and runs the server's tick.
-/// </remarks>
+/// <summary>An epoll event loop. Each round reads ready sockets, runs their commands, then sends all replies, like
+/// Redis' ae and beforeSleep.</summary>
+/// <remarks>Kestrel reads 4 KiB blocks and flushes a pipe for each, which at pipeline depth 64 costs more than the
+/// commands. Here a 64 KiB read is parsed in place, and a connection's replies go out in one send (measured in
+/// bench/README.md). The first loop also accepts clients and runs the server's tick.</remarks>
 internal sealed class EpollLoop : IDisposable
 {
-    /// <summary>Bytes asked of a socket at a time.</summary>
     public const int ReceiveBytes = 64 * 1024;
 
     private const int TickMs = 100;
     private const int TendMs = 1000;
 
-    // What another thread must wake it for: nothing, a post, or also a release of the log.
+    // What another thread must wake the loop for: nothing, a post, or also a WAL release.
     private const int Awake = 0;
     private const int Asleep = 1;
     private const int AwaitsLog = 2;
@@ -55,7 +53,7 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
-    /// <summary>Held while it works on a connection or ticks; null if it is the only loop.</summary>
+    /// <summary>Held while the loop serves a connection or ticks; null if this is the only loop.</summary>
     public LoopLock? Lock { get; }
 
     public LoopLoan Loan { get; } = new();
@@ -70,7 +68,7 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
-    /// <summary>From any thread, when the disk hangs: if the loop's thread is writing the log, another takes over.</summary>
+    /// <summary>From any thread, when the disk hangs: replaces the loop's thread if it is writing the WAL.</summary>
     public void ReplaceIfWriting()
     {
         if (!_stopping && Interlocked.Exchange(ref _writing, null) is not null)
@@ -79,7 +77,7 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
-    /// <summary>Ends the loop: replies that the sockets take at once are sent, everything is closed.</summary>
+    /// <summary>Stops the loop, sends the replies that sockets accept at once, and closes everything.</summary>
     public void Dispose()
     {
         _stopping = true;
@@ -90,7 +88,7 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
-    /// <summary>From any thread, under any lock: something is to be done with the connection before the round ends.</summary>
+    /// <summary>Queues work for a connection, run before the round ends. From any thread, under any lock.</summary>
     public void Post(EpollConnection connection, Posted what)
     {
         _posted.Enqueue((connection, what));
@@ -100,7 +98,7 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
-    /// <summary>From any thread: more may leave, or a commit that had to wait is possible.</summary>
+    /// <summary>From any thread: more replies may be sent, or a delayed commit is now possible.</summary>
     public void OnReleased()
     {
         Volatile.Write(ref _released, 1);
@@ -110,10 +108,10 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
-    /// <summary>The 64 KiB that whoever reads now may use until it returns.</summary>
+    /// <summary>The 64 KiB receive buffer, which the current reader may use until it returns.</summary>
     public byte[] Shared => Loan.IsBorrowed ? _borrowersBuffer ??= new byte[ReceiveBytes] : _shared;
 
-    /// <summary>As <see cref="Shared"/>, for TLS records. What they decrypt to always fits in <see cref="ReceiveBytes"/>.</summary>
+    /// <summary>As <see cref="Shared"/>, for TLS records. Their plaintext always fits in ReceiveBytes.</summary>
     public byte[] Encrypted { get; } = new byte[ReceiveBytes - TlsChannel.RecordBytes];
 
     /// <summary>As <see cref="Shared"/>, for the pending reads of TLS channels.</summary>
@@ -128,7 +126,7 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
-    /// <summary>Its replies wait for the log.</summary>
+    /// <summary>Holds the connection's replies until the WAL releases them.</summary>
     public void Hold(EpollConnection connection)
     {
         if (!connection.IsHeld)
@@ -138,12 +136,12 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
-    /// <summary>It has more commands to run; others get their turn first.</summary>
+    /// <summary>Runs the connection's remaining commands after other connections have had their turn.</summary>
     public void ResumeNextRound(EpollConnection connection) => _resuming.Enqueue(connection);
 
     public void Interest(int descriptor, int interest) => _epoll.Modify(descriptor, interest);
 
-    /// <summary>Begins to poll a connection that was handed to this loop.</summary>
+    /// <summary>Starts polling a connection that was handed to this loop.</summary>
     public void Add(EpollConnection connection)
     {
         var descriptor = connection.Descriptor;
@@ -156,7 +154,7 @@ internal sealed class EpollLoop : IDisposable
         _epoll.Add(descriptor, LibC.EpollIn);
     }
 
-    /// <summary>The descriptor is closed at the end of the round, so that events of this round cannot mean a newcomer.</summary>
+    /// <summary>Closes the descriptor at the round's end, so its events cannot reach a new connection.</summary>
     public void Remove(EpollConnection connection)
     {
         _epoll.Remove(connection.Descriptor);
@@ -169,10 +167,10 @@ internal sealed class EpollLoop : IDisposable
         _closing.Add(connection);
     }
 
-    /// <summary>A borrower leaves this to the loop's own thread.</summary>
+    /// <summary>Used by a borrowing thread to leave work to the loop's own thread.</summary>
     public void Postpone(EpollConnection connection, Posted what) => _postponed.Add((connection, what));
 
-    /// <summary>On the thread of a busy script: one round, if the loop's own thread cannot run it. There is no tick.</summary>
+    /// <summary>Runs one round, without a tick, on a busy script's thread if the loop's thread cannot.</summary>
     public void ServeWhileBusy()
     {
         if (!Loan.TryBorrow())
@@ -206,7 +204,7 @@ internal sealed class EpollLoop : IDisposable
         }
         catch (ThreadReplaced)
         {
-            // The loop is another thread's now.
+            // Another thread has taken over the loop.
         }
     }
 
@@ -253,7 +251,7 @@ internal sealed class EpollLoop : IDisposable
             }
         }
 
-        // This also ends the events of a round that a borrower interrupted. Those that still hold are reported again.
+        // Also drops the remaining events of a round that a borrower interrupted. Epoll repeats those that still apply.
         _ready = 0;
         for (; resuming > 0 && _resuming.TryDequeue(out var paused); resuming--)
         {
@@ -263,7 +261,7 @@ internal sealed class EpollLoop : IDisposable
         FinishRound();
     }
 
-    /// <summary>Says that it sleeps before it looks for work a last time, so others make a system call only then.</summary>
+    /// <summary>Sets the sleep flag before the last check for work. Others make a wake call only if set.</summary>
     private int Wait(int timeoutMs)
     {
         // The first loop also commits the records that no reply waits for.
@@ -346,10 +344,10 @@ internal sealed class EpollLoop : IDisposable
         return isLeft;
     }
 
-    /// <summary>A fault in one command costs its connection, not the server: its reply is unknown, so nothing may follow it.</summary>
+    /// <summary>An exception closes only this connection: the reply is unknown, so nothing may follow it.</summary>
     private void Guarded(EpollConnection connection, int argument, Action<EpollConnection, int> run)
     {
-        // A borrower works under the script's hold of the lock.
+        // A borrower runs under the lock that the script already holds.
         var held = Loan.IsBorrowed ? null : Lock;
         if (connection == Loan.InUse || (held is not null && !TryEnterLock(connection, argument, run)))
         {
@@ -382,7 +380,7 @@ internal sealed class EpollLoop : IDisposable
 
     private void FinishRound()
     {
-        // Replies may free input that was held back, and that may post again: until nothing is left.
+        // Sending replies may resume held-back input, which may post again, so repeat until nothing is left.
         Unhold();
         if (_postponed.Count > 0 && !Loan.IsBorrowed)
         {
@@ -403,7 +401,7 @@ internal sealed class EpollLoop : IDisposable
                 Guarded(posted.Connection, (int)posted.What, static (connection, what) => connection.OnPosted((Posted)what));
             }
 
-            // Every record is with the kernel before its reply is (correctness.md, 4).
+            // Every record reaches the kernel before its reply does (correctness.md, 4).
             CommitLog();
             for (var i = 0; i < _dirty.Count; i++)
             {
@@ -441,7 +439,7 @@ internal sealed class EpollLoop : IDisposable
         CommitLog();
     }
 
-    /// <summary>The one place where the loop may wait for the disk. It holds no lock here, and its state is whole.</summary>
+    /// <summary>The only place the loop may wait for the disk. It holds no lock and its state is consistent.</summary>
     private void CommitLog()
     {
         if (_server.Store.Log is not { } log || log.CommittedLsn == log.LastLsn)
@@ -468,21 +466,20 @@ internal sealed class EpollLoop : IDisposable
     private sealed class ThreadReplaced : Exception;
 }
 
-/// <summary>What other threads ask of a connection.</summary>
+/// <summary>Work that other threads post for a connection.</summary>
 internal enum Posted
 {
-    /// <summary>Poll it: it was just accepted.</summary>
+    /// <summary>Start polling the newly accepted connection.</summary>
     Accepted,
 
-    /// <summary>Close it.</summary>
     Close,
 
-    /// <summary>Go on with it: its deferred command is done.</summary>
+    /// <summary>Resume after the deferred command has finished.</summary>
     Done,
 
-    /// <summary>Send what is in its inbox.</summary>
+    /// <summary>Send the contents of the inbox.</summary>
     Mail,
 
-    /// <summary>Go on with its TLS handshake: a worker has finished a step.</summary>
+    /// <summary>Continue the TLS handshake after a worker has finished a step.</summary>
     Handshake,
 }

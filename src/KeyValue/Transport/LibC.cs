@@ -34,7 +34,7 @@ internal static unsafe partial class LibC
     /// <summary>epoll_event is packed on x86-64 and nowhere else.</summary>
     public static readonly int EventSize = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
 
-    /// <summary>Where its data begins.</summary>
+    /// <summary>The offset of the data field in epoll_event.</summary>
     public static readonly int EventData = EventSize - 8;
 
     [LibraryImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]

@@ -58,7 +58,7 @@ internal sealed class PipePump(
         (_inputEnded, _hasNewInput) = (read.IsCompleted, true);
     }
 
-    /// <summary>Waits for the deferred command; messages do not wait for it.</summary>
+    /// <summary>Waits for the deferred command, and sends messages meanwhile.</summary>
     private async Task WorkAsync()
     {
         if (connection.ConnectionClosed.IsCancellationRequested)
@@ -75,7 +75,7 @@ internal sealed class PipePump(
                 await SendAsync();
             }
 
-            // The end of a blocked client arrives only behind all that it has sent.
+            // A blocked client's EOF arrives only after all the data that it has sent.
             var news = Task.WhenAny(work, bell.Rung);
             await (_client.Blocked is null ? news : ReadAheadAsync(news));
         }
@@ -112,9 +112,7 @@ internal sealed class PipePump(
         _client.Sent(pending.Length);
     }
 
-    /// <summary>
-    /// A client that does not read may be stuck in a write: takes its commands until the wait is over.
-    /// </summary>
+    /// <summary>Buffers input during the wait, as a client that does not read may be stuck in a write.</summary>
     private async Task ReadAheadAsync(Task waiting)
     {
         while (!waiting.IsCompleted && !_inputEnded)
@@ -135,13 +133,13 @@ internal sealed class PipePump(
         await waiting;
     }
 
-    /// <summary>Waits until all of the output may leave.</summary>
-    /// <exception cref="ConnectionAbortedException">It never may.</exception>
+    /// <summary>Waits until all output may be sent.</summary>
+    /// <exception cref="ConnectionAbortedException">The output can never be sent.</exception>
     private async ValueTask HoldAsync()
     {
         while (true)
         {
-            // First the tasks, then the question: what happens in between completes one of them.
+            // Get the tasks before checking, so that any change in between completes one of them.
             var (released, changed) = (server.Store.Log?.NextRelease ?? Task.CompletedTask, server.Gate.Changed);
             server.Member.CommitLog();
             var sendable = _client.Sendable();

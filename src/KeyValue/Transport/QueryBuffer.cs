@@ -5,7 +5,7 @@ using Trefoil.Wire;
 
 namespace Trefoil.KeyValue.Transport;
 
-/// <summary>The bytes of a connection that have not run yet, contiguous and pooled; an idle connection holds none.</summary>
+/// <summary>A connection's unprocessed input, in one pooled buffer. An idle connection holds none.</summary>
 internal sealed class QueryBuffer : IDisposable
 {
     private const int MinBytes = 512;
@@ -14,7 +14,6 @@ internal sealed class QueryBuffer : IDisposable
     private int _start;
     private int _end;
 
-    /// <summary>Bytes held.</summary>
     public int Length => _end - _start;
 
     public void Append(ReadOnlySequence<byte> bytes, long needed)
@@ -30,7 +29,7 @@ internal sealed class QueryBuffer : IDisposable
         _end += bytes.Length;
     }
 
-    /// <summary>Runs what is complete; gives the buffer back once it is empty.</summary>
+    /// <summary>Runs the complete commands, and releases the buffer once it is empty.</summary>
     public LoopState Run(CommandLoop commands)
     {
         var state = commands.Run(_bytes, ref _start, _end, CommandLoop.PauseBytes);
@@ -43,21 +42,20 @@ internal sealed class QueryBuffer : IDisposable
         return state;
     }
 
-    /// <summary>Shows CLIENT LIST what is held.</summary>
+    /// <summary>Publishes the buffer's size for CLIENT LIST.</summary>
     public void Report(Connection client)
     {
         client.QueryBytes = Length;
         client.QueryCapacity = _bytes.Length;
     }
 
-    /// <summary>Room for at least <paramref name="count"/> bytes at the end; after it say <see cref="Added"/>.</summary>
+    /// <summary>Returns at least <paramref name="count"/> free bytes. Call <see cref="Added"/> next.</summary>
     public Span<byte> Reserve(int count, long needed)
     {
         if (_bytes.Length - _end < count)
         {
-            // A bulk whose length is known gets its whole room at once, but only once some of it has arrived, and at most four times what has:
-            // a client cannot make us reserve half a gigabyte by announcing one.
-            // Commands that only wait for their turn grow it by half, which keeps the copying linear.
+            // Reserve a bulk's announced size, but at most four times what has arrived, so a client cannot claim half a
+            // gigabyte by announcing it. For queued commands grow by half, which keeps copying linear.
             var wanted = Math.Max(
                 Length + count, needed > Length ? Math.Min(needed, 4L * (Length + count)) : Length * 3L / 2);
             var larger = Buffers.Rent((int)Math.Min(Math.Max(wanted, MinBytes), Array.MaxLength));
@@ -70,10 +68,9 @@ internal sealed class QueryBuffer : IDisposable
         return _bytes.AsSpan(_end);
     }
 
-    /// <summary><paramref name="count"/> bytes were put into what <see cref="Reserve"/> gave.</summary>
+    /// <summary>Commits <paramref name="count"/> bytes written to the span from <see cref="Reserve"/>.</summary>
     public void Added(int count) => _end += count;
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         if (_bytes.Length > 0)

@@ -8,10 +8,9 @@ using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
 
-/// <summary>Admits a client on Kestrel and ends it; a <see cref="PipePump"/> carries its bytes.</summary>
+/// <summary>Admits and closes a Kestrel client. A <see cref="PipePump"/> carries its bytes.</summary>
 internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionHandler
 {
-    /// <inheritdoc/>
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         // Off the caller's thread, which may hold a lock: with inline scheduling the pump would run on it.
@@ -43,7 +42,7 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException or SocketException)
         {
-            // The client went away, or was sent away: an end like any other. Unsent replies must not hold it open.
+            // The client disconnected or was closed, which is a normal end. Unsent replies must not keep it open.
             connection.Abort();
         }
 #pragma warning disable CA1031 // As in the epoll loop: a fault in one command costs its connection, not the server.
@@ -78,7 +77,7 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
     private static string Text(EndPoint? point) => point?.ToString() ?? "";
 }
 
-/// <summary>Wakes a pump, whatever it waits for, on a thread of its own: with inline scheduling it would else run on the sender's.</summary>
+/// <summary>Wakes a pump from any wait, on a pool thread. Inline scheduling would run it on the sender's.</summary>
 internal sealed class MailBell(System.IO.Pipelines.PipeReader input)
 {
     private volatile TaskCompletionSource _rung = NewSource();
@@ -95,7 +94,7 @@ internal sealed class MailBell(System.IO.Pipelines.PipeReader input)
         this,
         preferLocal: false);
 
-    /// <summary>To be called before looking for mail.</summary>
+    /// <summary>Call before checking the inbox.</summary>
     public void Reset()
     {
         if (_rung.Task.IsCompleted)

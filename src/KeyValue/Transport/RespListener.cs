@@ -4,16 +4,16 @@ using Trefoil.KeyValue.Transport;
 
 namespace Trefoil.KeyValue.Server;
 
-/// <summary>What carries RESP.</summary>
+/// <summary>The transport of the RESP port.</summary>
 public enum RespTransport
 {
-    /// <summary>Epoll where there is one (Linux), Kestrel elsewhere.</summary>
+    /// <summary>Epoll on Linux, Kestrel elsewhere.</summary>
     Auto,
 
-    /// <summary>Event loops of our own, one per I/O thread (Linux).</summary>
+    /// <summary>Custom epoll event loops, one per I/O thread (Linux).</summary>
     Epoll,
 
-    /// <summary>A Kestrel host of its own, scheduled inline.</summary>
+    /// <summary>A dedicated Kestrel host with inline scheduling.</summary>
     Kestrel,
 }
 
@@ -24,11 +24,12 @@ public sealed class RespListener : IAsyncDisposable
 
     private RespListener(Func<ValueTask> stop, IPEndPoint endpoint) => (_stop, Endpoint) = (stop, endpoint);
 
-    /// <summary>Where it listens; the port is the real one when 0 was asked for.</summary>
+    /// <summary>The bound endpoint, with the actual port if 0 was requested.</summary>
     public IPEndPoint Endpoint { get; }
 
-    /// <summary>For the Kestrel transport: sockets complete on the one thread that polls them. To be called before the process touches a socket.</summary>
-    /// <remarks>It holds for every socket of the process, so a process whose other sockets must not share that thread leaves it alone.</remarks>
+    /// <summary>For the Kestrel transport, makes sockets complete on their one polling thread.</summary>
+    /// <remarks>Call it before the process uses any socket. It affects all sockets of the process, so skip it if other
+    /// sockets must not share that thread.</remarks>
     public static void ConfigureSockets()
     {
         Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
@@ -36,7 +37,7 @@ public sealed class RespListener : IAsyncDisposable
     }
 
     /// <summary>Listens on <paramref name="endpoint"/>.</summary>
-    /// <exception cref="IOException">The address is in use or not ours.</exception>
+    /// <exception cref="IOException">The address is in use or not local.</exception>
     public static async Task<RespListener> StartAsync(
         KeyValueServer server, IPEndPoint endpoint, CancellationToken cancellation, RespTransport transport = RespTransport.Auto)
     {
@@ -76,7 +77,7 @@ public sealed class RespListener : IAsyncDisposable
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            // Not SocketOptionName.ReuseAddress: it also sets SO_REUSEPORT, and a second server would share the port in silence.
+            // SocketOptionName.ReuseAddress also sets SO_REUSEPORT, so a second server would silently share the port.
             socket.Blocking = false;
             socket.Bind(endpoint);
             socket.Listen(511);

@@ -9,7 +9,7 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Assertions;
 
-/// <summary>A node's <c>api_port</c>. It opens first and serves health and metrics, with or without assertions.</summary>
+/// <summary>A node's <c>api_port</c>. Opens first and serves health and metrics, even without assertions.</summary>
 internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : IAsyncDisposable
 {
     public AssertionApi Api => api;

@@ -29,7 +29,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private const string Log = "wal/assertions";
     private const string Hints = "wal/hints";
 
-    /// <summary>Of one question to a peer, whose answer has 3 MiB at most and may have to wait for its disk.</summary>
+    /// <summary>Timeout of one request to a peer, whose reply (at most 3 MiB) may wait for its disk.</summary>
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan ClockTimeout = TimeSpan.FromSeconds(1);
@@ -72,7 +72,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     public string? Drain() =>
         _syncer?.HasGivenStrays == false ? "claims" : _hints?.Bytes > 0 ? "hints of claims" : null;
 
-    /// <summary>Reads back what was acknowledged, then serves clients and other nodes.</summary>
+    /// <summary>Recovers the acknowledged records, then serves clients and other nodes.</summary>
     private StartFailure? Recover()
     {
         var (_, _, time, stops, source, disk, random) = node;
@@ -131,7 +131,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         return null;
     }
 
-    /// <summary>Answers other nodes, and compares with them. Calls end before the store that they read is closed.</summary>
+    /// <summary>Serves peers and runs anti-entropy repair. Calls end before the store is closed.</summary>
     private void ServePeers(
         RpcServer calls, IClusterSource source, TimeProvider time, Prng random, Stack<Func<ValueTask>> stops)
     {
@@ -159,8 +159,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             ?? new SyncAnswer.Refused($"{peer} is down");
     }
 
-    /// <summary>Keeps records for a member that is away. They are in no range here, and nobody reads them.</summary>
-    /// <remarks>A leaving node takes none: it may already have reported that it holds nothing.</remarks>
+    /// <summary>Stores hints for an unreachable member, outside all local ranges and hidden from reads.</summary>
+    /// <remarks>A leaving node accepts none, because it may already have reported that it holds nothing.</remarks>
     private Task<bool> KeepAsync(NodeId target, IReadOnlyList<Record> records) =>
         _cluster!.Map is var map && map.Topology.IsLeaving(map.Self) ? Task.FromResult(false)
         : _hints!.KeepAsync(target, [.. records.Select(record => (ReadOnlyMemory<byte>)RecordCodec.Encode(record))]);
@@ -188,7 +188,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         }
     }
 
-    /// <summary>Closes the port, then commits what waits, then closes the store.</summary>
+    /// <summary>Closes the port, commits pending writes, then closes the store.</summary>
     public async ValueTask DisposeAsync()
     {
         await port.DisposeAsync();

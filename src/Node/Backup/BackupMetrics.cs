@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>What <c>trefoil backup</c> last told this node, in Unix milliseconds. A restart forgets it.</summary>
+/// <summary>The times that <c>trefoil backup</c> last reported, in Unix milliseconds. Lost on restart.</summary>
 internal sealed class BackupMetrics
 {
     private readonly Lock _gate = new();
@@ -28,7 +28,7 @@ internal sealed class BackupMetrics
             "trefoil_archive_gap", "1 if the archive has a gap that no later backup covers.", () => node.Backup.Metrics.Gap);
     }
 
-    /// <summary>The request is the byte 1 and three times: of the backup, the archive and its newest gap.</summary>
+    /// <summary>The request is the byte 1, then the times of the backup, the archive and its newest gap.</summary>
     public Task<ReadOnlyMemory<byte>> ReportAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         var reader = new ByteReader(request.Span);

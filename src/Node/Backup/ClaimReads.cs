@@ -6,10 +6,8 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Answers the calls that read this node's assertions for a backup. It keeps nothing between calls.</summary>
-/// <param name="service">The node's assertions.</param>
-/// <param name="store">The store behind them.</param>
-/// <param name="hints">For whom the node keeps hints, and since when.</param>
+/// <summary>Serves the calls that read this node's assertions for a backup. Stateless between calls.</summary>
+/// <remarks><paramref name="hints"/> reports which nodes this node keeps hints for, and since when.</remarks>
 internal sealed class ClaimReads(
     AssertionService service, IOrderedStore store, Func<IReadOnlyList<(NodeId, long)>> hints)
 {

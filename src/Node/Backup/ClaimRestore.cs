@@ -10,10 +10,8 @@ using Trefoil.Primitives;
 namespace Trefoil.Node.Backup;
 
 /// <summary>Merges restored records into this node's ranges, and replicates them like any write.</summary>
-/// <remarks>It waits for every owner unless one is dead, so that all nodes answer alike when a restore ends.</remarks>
-/// <param name="service">The node's assertions.</param>
-/// <param name="cluster">The other owners.</param>
-/// <param name="observe">Moves the node's hybrid clock past a time.</param>
+/// <remarks>It waits for every owner unless one is dead, so that all nodes give the same results after a restore.
+/// <paramref name="observe"/> advances the node's hybrid clock past a time.</remarks>
 internal sealed class ClaimRestore(AssertionService service, AssertionCluster cluster, Action<HybridTime> observe)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -56,7 +54,7 @@ internal sealed class ClaimRestore(AssertionService service, AssertionCluster cl
         return ClaimMessages.Begin().WrittenMemory;
     }
 
-    /// <summary>Checks what a peer's records are checked for, and returns the latest time.</summary>
+    /// <summary>Validates records as it would a peer's, and returns their latest time.</summary>
     private HybridTime Check(List<ClaimEntry> entries)
     {
         var (nowMs, latest) = (service.NowMs, default(HybridTime));

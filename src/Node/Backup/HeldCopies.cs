@@ -7,17 +7,17 @@ using Trefoil.Primitives;
 namespace Trefoil.Node.Backup;
 
 /// <summary>Copies large tables to files, which a backup reads page by page while they are written.</summary>
-/// <remarks>So no call lasts as long as a whole database takes, and a slow backup does not keep old values in memory.</remarks>
+/// <remarks>This keeps each call short, and a slow backup does not pin old values in memory.</remarks>
 internal sealed class HeldCopies(KeyFiles files, TimeProvider time) : IDisposable
 {
     private const int PageBytes = 2 << 20;
 
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>By file. A copy that is whole is removed. One that failed stays until the next one starts.</summary>
+    /// <summary>Writers by file. A finished one is removed; a failed one stays until the next one starts.</summary>
     private readonly ConcurrentDictionary<ulong, Task> _writers = [];
 
-    /// <summary>Takes over the reader, and returns the file.</summary>
+    /// <summary>Takes ownership of the reader, and returns the file's id.</summary>
     public ulong Start(SlotReader reader, int slot)
     {
         foreach (var (failed, _) in _writers.Where(writer => writer.Value.IsFaulted))

@@ -5,7 +5,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Adds the calls of <see cref="KeyCallNames"/>. To be made before anything writes to the log.</summary>
+/// <summary>Registers the calls of <see cref="KeyCallNames"/>. Create it before any write to the WAL.</summary>
 internal sealed class KeyCalls : IDisposable
 {
     private readonly KeyFiles _files;

@@ -10,12 +10,12 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Copies slots for a backup, each as it is at one moment.</summary>
+/// <summary>Copies slots for a backup, each as a point-in-time snapshot.</summary>
 internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopies held)
 {
     private const int AnswerBytes = 2 << 20;
 
-    /// <summary>A larger slot is not sorted, which takes a second copy in memory, and goes to a file.</summary>
+    /// <summary>A larger slot goes to a file unsorted, because sorting needs a second copy in memory.</summary>
     private const long LargeSlotBytes = 8 << 20;
 
     public ReadOnlyMemory<byte> Count(ReadOnlySpan<byte> request)
@@ -81,7 +81,7 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
         return (shard, version, new SlotRange((int)first, (int)last), mustOwn);
     }
 
-    /// <summary>Each shard has its own catalog. The further databases go with the slots.</summary>
+    /// <summary>Each shard has its own catalog. The additional databases follow the slots' owner.</summary>
     private static SlotRole RoleIn(ClusterView view, int slot) => slot switch
     {
         Tables.Catalog => SlotRole.Owner,
@@ -94,7 +94,7 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
         [.. view.Topology.Nodes.Where(node => view.Topology.Marks.Find(slot, node.Id)?.Kind == SlotMarkKind.Importing)
             .Select(KeyCallNames.ShardOf)];
 
-    /// <summary>False if the answer ends before this slot.</summary>
+    /// <summary>False if the reply ends before this slot.</summary>
     private bool TryAdd(Copy copy, int slot, ClusterView first)
     {
         var table = server.Store.ExistingTable(slot);
@@ -105,7 +105,7 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
             var view = server.Member.View;
             (var importers, isLarge) = (ImportersOf(view, slot), table?.Bytes > LargeSlotBytes);
 
-            // A slot that is frozen may have another owner already, who has acknowledged writes.
+            // A frozen slot may already have a new owner that has acknowledged writes.
             if (RoleIn(view, slot) != copy.Role || RoleIn(first, slot) != copy.Role || !copy.HasRoom
                 || (copy.MustOwn && (copy.Role != SlotRole.Owner || table?.IsBarred == true))
                 || (slot != copy.First && (isLarge || importers.Length > 0)))
@@ -166,7 +166,7 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
         table.Clear();
     }
 
-    /// <summary>An answer in the making.</summary>
+    /// <summary>A reply under construction.</summary>
     private sealed class Copy(int first, SlotRole role, bool mustOwn, ulong position) : IDisposable
     {
         public int First => first;

@@ -7,16 +7,14 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Gives an archiver the records of this shard's log that no failover can take back.</summary>
-/// <remarks>
-/// They come from the backlog, which is kept for a while after each call even without replicas. Older ones come from
-/// the WAL files, until a snapshot trims those.
-/// </remarks>
+/// <summary>Feeds an archiver those records of this shard's WAL that no failover can roll back.</summary>
+/// <remarks>Records come from the backlog, which is retained for a while after each call even without replicas. Older
+/// ones come from the WAL files, until a snapshot trims those.</remarks>
 internal sealed class KeyFeed : IDisposable
 {
     private const int MaxAnswerBytes = 8 << 20;
 
-    /// <summary>Bytes of the backlog that are read before whoever writes to it gets a turn.</summary>
+    /// <summary>Backlog bytes read at a time, so that its writer is not blocked for long.</summary>
     private const int LookBytes = 64 << 10;
 
     private static readonly TimeSpan Lease = TimeSpan.FromMinutes(10);
@@ -58,7 +56,7 @@ internal sealed class KeyFeed : IDisposable
 
         ReadOnlyMemory<byte> Answer(LogPlace next, string lost, bool hasMore, ChangeRecord? record)
         {
-            // A shard that the archiver does not know could have taken slots by the time that this answer vouches for.
+            // A shard unknown to the archiver could have taken slots within the time that this reply covers.
             if (KeyCallNames.ShardsOf(_server.Member.View.Topology) != shards || !term.Lasts)
             {
                 throw BackupRefusal.NotOwner("the cluster's shards have changed");
@@ -95,7 +93,7 @@ internal sealed class KeyFeed : IDisposable
             || view.Topology.Marks.Any(mark => mark.Holder == view.Self);
     }
 
-    /// <summary>The place in this log; or none, and why changes are lost (empty if none are).</summary>
+    /// <summary>The position in this log, or null and the reason that changes were lost (empty if none were).</summary>
     private (LogPlace? Place, string? Lost) Locate(LogPlace asked, KeyTerm term)
     {
         switch (asked.Start)
@@ -118,10 +116,10 @@ internal sealed class KeyFeed : IDisposable
         }
     }
 
-    /// <summary>Null if the next record is gone.</summary>
+    /// <summary>Returns null if the next record is no longer available.</summary>
     private (LogPlace Next, ChangeRecord Record, bool HasMore)? Read(LogPlace place, KeyTerm term, int maxBytes)
     {
-        // In this order: whatever is not in hand below has a later time.
+        // Read the time first, so that any record not returned below has a later time.
         var nowMs = _timeline.TimeOf(ulong.MaxValue).Ms;
         var (changes, last) = (_timeline.ChangesAfter(place), term.HeldLsn);
         var (record, version, next, mark) = (new ChangeRecord(place), place.Version, place.Lsn + 1, (Lsn: 0UL, Ms: 0L));

@@ -4,8 +4,8 @@ using Trefoil.Node.Context;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Nameless temporary files for a slot or a record that is too large for one call. Thread-safe.</summary>
-/// <remarks>A file that nobody uses is dropped, and so is the oldest of too many. The client then starts over.</remarks>
+/// <summary>Unnamed temporary files for a slot or record too large for one call. Thread-safe.</summary>
+/// <remarks>Idle files are dropped, as is the oldest when there are too many. The client then starts over.</remarks>
 internal sealed class KeyFiles : IDisposable
 {
     private const int MaxFiles = 8;
@@ -21,7 +21,7 @@ internal sealed class KeyFiles : IDisposable
 
     public KeyFiles(string directory, TimeProvider time)
     {
-        // Ids start at the time, so that one from before a restart names nothing.
+        // Ids start at the current time, so an id from before a restart matches no file.
         (_directory, _time, _lastId) = (directory, time, (ulong)time.GetUtcNow().UtcTicks);
         _sweep = time.CreateTimer(_ => DropIdle(Idle), null, Idle / 5, Idle / 5);
     }
@@ -51,7 +51,7 @@ internal sealed class KeyFiles : IDisposable
         return true;
     });
 
-    /// <summary>Fills <paramref name="target"/>, which does not reach beyond the file's end.</summary>
+    /// <summary>Fills <paramref name="target"/>, which must not extend past the end of the file.</summary>
     public void Read(ulong id, long offset, Memory<byte> target)
     {
         while (!target.IsEmpty)

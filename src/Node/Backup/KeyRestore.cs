@@ -13,14 +13,14 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Writes the records of a backup through the log, and answers once the replicas have them.</summary>
-/// <remarks>A refusal with 421 means that nothing was stored.</remarks>
+/// <summary>Writes backup records through the WAL, and replies once the replicas have them.</summary>
+/// <remarks>A 421 refusal means that nothing was stored.</remarks>
 internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
 {
-    /// <summary>A key and a value, or a field and its value, of 512 MiB each.</summary>
+    /// <summary>Fits a key and a value, or a field and its value, of 512 MiB each.</summary>
     private const long MaxStagedBytes = 1600L << 20;
 
-    /// <summary>More than the store needs for a key or an element besides its bytes.</summary>
+    /// <summary>Upper bound on the store's overhead per key or element.</summary>
     private const int BytesPerEffect = 256;
 
     /// <summary>A pending entry takes at least 4 bytes in a record, and about 60 in the store.</summary>
@@ -60,7 +60,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         return answer.WrittenMemory;
     }
 
-    /// <summary>Checks all that can be checked without the store.</summary>
+    /// <summary>Runs every check that does not need the store.</summary>
     private static Checked Check(ReadOnlyMemory<byte> record)
     {
         var reader = new CopyReader(record.Span);
@@ -102,7 +102,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
             ? DatabaseLayout.TryRead(entry.Bytes, out _)
             : entry.Key.StartsWith(Tables.FunctionPrefix));
 
-    /// <summary>Every member must understand the table, and only a standalone cluster may have further databases.</summary>
+    /// <summary>Every member must support the table, and only a standalone cluster has databases above 0.</summary>
     private void RequireTable(int table, ClusterView view)
     {
         if (table > Tables.Catalog && view is not { IsStandalone: true, IsClosing: false })
@@ -216,7 +216,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         }
     }
 
-    /// <summary>Refuses before the limit is reached, since beyond it keys that were restored may be evicted.</summary>
+    /// <summary>Refuses before the memory limit is reached, since past it restored keys may be evicted.</summary>
     private void RequireRoom(long bytes)
     {
         if (bytes > 0 && server.Settings.MaxMemory is > 0 and var limit && server.Memory.Used + bytes > limit)

@@ -6,7 +6,7 @@ using Trefoil.Replication;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>One call's proof that this node is the primary from its start to its answer.</summary>
+/// <summary>Proves that this node is the primary for the whole duration of one call.</summary>
 internal sealed class KeyTerm
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -29,7 +29,7 @@ internal sealed class KeyTerm
 
     public bool Lasts => _server.Gate.IsServing && !_server.Store.IsFollowing && _server.Gate.Term == _term;
 
-    /// <summary>Records up to here survive any election. Stricter than an acknowledgement in asynchronous mode.</summary>
+    /// <summary>Records up to this LSN survive any election. Stricter than an asynchronous acknowledgement.</summary>
     public ulong HeldLsn
     {
         get
@@ -43,7 +43,7 @@ internal sealed class KeyTerm
         }
     }
 
-    /// <summary>The epoch in which a record was written; the default if it is older than all.</summary>
+    /// <summary>The epoch in which a record was written; the default if it predates every epoch.</summary>
     public EpochStart EpochAt(ulong lsn) =>
         _server.Store.Log!.History.Entries.LastOrDefault(epoch => epoch.FirstLsn <= lsn);
 
@@ -67,7 +67,7 @@ internal sealed class KeyTerm
             _server.Member.CommitLog();
             if (_server.Replication.Status is null)
             {
-                // A static node has no epochs that would tell that a power cut took records back.
+                // A static node has no epochs to reveal that a power failure rolled records back.
                 _server.Store.Log!.MakeDurable();
             }
 

@@ -10,12 +10,8 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>The calls below <c>/v1/backup/points/</c> and <c>/v1/restore/points/</c>. Dispose it before the store.</summary>
-/// <param name="node">The node.</param>
-/// <param name="api">Knows whether points are served, and whether they have shards.</param>
-/// <param name="service">The store.</param>
-/// <param name="router">The current owners of each shard.</param>
-/// <param name="pull">Takes from a peer what this node lacks of some shards; false if that failed.</param>
+/// <summary>Serves <c>/v1/backup/points/</c> and <c>/v1/restore/points/</c>. Dispose before the store.</summary>
+/// <remarks><paramref name="pull"/> fetches missing data of some shards from a peer; false on failure.</remarks>
 internal sealed class PointBackupCalls(
     NodeContext node, TimeSeriesApi api, TimeSeriesService service, Func<ShardRouter> router,
     Func<ShardNode, IReadOnlySet<int>, CancellationToken, Task<bool>> pull) : IAsyncDisposable
@@ -59,13 +55,13 @@ internal sealed class PointBackupCalls(
 
     private static BackupRefusal Stopping() => BackupRefusal.Busy("the node is shutting down");
 
-    /// <summary>The store's thread is the only one that may read <paramref name="registers"/>.</summary>
+    /// <summary>Only the store's thread may read <paramref name="registers"/>.</summary>
     private static List<SchemaRecord> Describe(TimeSeriesStore store, SchemaRegisters? registers)
     {
         using var reader = store.Read();
         if (registers is null)
         {
-            // Without shards a field loses its type with its last value, so the values alone say what it is.
+            // Without shards a field loses its type with its last value, so the values alone determine the type.
             return [.. reader.Databases.SelectMany(database => LoneSchema.Describe(database, null, default))
                 .Where(record => record is not SchemaRecord.KeepField), .. store.ContinuousQueries];
         }
@@ -136,7 +132,7 @@ internal sealed class PointBackupCalls(
         return BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, records));
     }
 
-    /// <summary>Answers with the shards of which this node now has every write acknowledged before the call.</summary>
+    /// <summary>Returns the shards for which this node now has every write acknowledged before the call.</summary>
     private async Task<ReadOnlyMemory<byte>> CatchUpAsync(CancellationToken ended)
     {
         var (before, self) = (Map(), node.Cluster.Self);

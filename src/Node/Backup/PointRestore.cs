@@ -9,13 +9,13 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Restores databases and points by the paths that the statements and writes of clients take.</summary>
+/// <summary>Restores databases and points through the same paths as client statements and writes.</summary>
 internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service, TimeProvider time)
 {
     /// <summary>How long a write waits for owners beyond the quorum, so that a restore does not outrun them.</summary>
     private static readonly TimeSpan Straggling = TimeSpan.FromSeconds(1);
 
-    /// <summary>The database and the policy as texts, then a <see cref="PointBatch"/>.</summary>
+    /// <summary>Reads the database and policy names as strings, then a <see cref="PointBatch"/>.</summary>
     public static (string Database, string Policy, PointBatch Batch) ReadWrite(ref ByteReader reader)
     {
         var (database, policy, batch) =
@@ -47,7 +47,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
         return BackupMessage.Write();
     }
 
-    /// <summary>A node without shards has no types for fields without values.</summary>
+    /// <summary>Restores field types. A node without shards keeps no type for a field without values.</summary>
     public async Task<ReadOnlyMemory<byte>> KeepFieldsAsync(List<SchemaRecord> fields)
     {
         if (!fields.TrueForAll(field => field is SchemaRecord.KeepField { Measurement.Length: > 0, Field.Length: > 0 }))
@@ -72,7 +72,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
         return BackupMessage.Write();
     }
 
-    /// <summary>Continuous queries go on from their progress in the backup.</summary>
+    /// <summary>Continuous queries resume from their progress in the backup.</summary>
     public async Task<ReadOnlyMemory<byte>> CreateQueriesAsync(List<SchemaRecord> queries)
     {
         foreach (var record in queries)

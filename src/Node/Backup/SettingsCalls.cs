@@ -7,7 +7,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Gives a backup the topology, and restores users, cluster settings and the restore mark.</summary>
+/// <summary>Serves the topology to a backup, and restores users, cluster settings and the restore mark.</summary>
 internal sealed class SettingsCalls(NodeContext node)
 {
     /// <summary>The restore mark of a static cluster, which stores no settings.</summary>
@@ -23,7 +23,7 @@ internal sealed class SettingsCalls(NodeContext node)
 
     private static Task<ReadOnlyMemory<byte>> Answer(byte[] bytes) => Task.FromResult<ReadOnlyMemory<byte>>(bytes);
 
-    /// <summary>The default user may close the cluster, so it comes after the others, and the mark goes last.</summary>
+    /// <summary>The default user may lock clients out, so it follows the others. The restore mark is last.</summary>
     private static int OrderOf(Setting setting) =>
         setting.Key == PortableSettings.RestoreKey ? 2 : setting.Key == UserSettings.Prefix + User.DefaultName ? 1 : 0;
 
@@ -40,7 +40,7 @@ internal sealed class SettingsCalls(NodeContext node)
             var (key, value) = setting;
             if (node.Control is null)
             {
-                // Its files hold its users and settings.
+                // A static cluster's users and settings come from its files.
                 _mark = key == PortableSettings.RestoreKey ? value : _mark;
             }
             else if (UserSettings.IsUser(setting))

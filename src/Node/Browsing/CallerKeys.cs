@@ -12,20 +12,18 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Browsing;
 
-/// <summary>Ends a request of the key browser with a problem.</summary>
+/// <summary>Ends a key browser request with a problem response.</summary>
 internal sealed class KeyProblem(string code, string detail) : Exception(detail)
 {
     public string Code => code;
 }
 
-/// <summary>A key's type, its milliseconds to live, and its bytes or elements; null where the user may not ask.</summary>
+/// <summary>A key's type, TTL and size in bytes or elements. Each is null if the user may not read it.</summary>
 internal sealed record KeySummary(ReadOnlyMemory<byte> Key, string? Type, long? TtlMs, long? Size);
 
-/// <summary>The cluster's RESP ports for one HTTP request, logged in with that request's credentials.</summary>
-/// <remarks>
-/// The nodes enforce the rights. They are checked here too, so that the audit log names the client's address, and
-/// a listing causes no refusal for each key that it hides. Only the slot map is read with the node's own login.
-/// </remarks>
+/// <summary>RESP connections to the cluster for one HTTP request, authenticated with its credentials.</summary>
+/// <remarks>The nodes enforce permissions. They are also checked here, so that the audit log has the client's address
+/// and a listing causes no refusal per hidden key. Only the slot map is read with the node's own login.</remarks>
 internal sealed class CallerKeys : IAsyncDisposable
 {
     private static readonly Dictionary<string, CommandSpec> Specs = CommandRows.All.ToDictionary(row => row.Name);
@@ -57,7 +55,7 @@ internal sealed class CallerKeys : IAsyncDisposable
         };
         _guide = new(seeds, options with { Password = node.Password, NodePassword = _identity.Access.NodePassword }, node.Time);
 
-        // An open server ignores a name that it does not know, and takes the client for the default user.
+        // An open server ignores an unknown user name and treats the client as the default user.
         var (name, given) = (_identity.User.Name, Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false));
         if (given is not null && (given.Name ?? name) == name)
         {
@@ -75,8 +73,8 @@ internal sealed class CallerKeys : IAsyncDisposable
 
     public void RequireKey(ReadOnlySpan<byte> key) => Require(MayRead(key), "a pattern that lets it read this key");
 
-    /// <summary>One SCAN from a cursor, limited to the slots that one node owns in a row.</summary>
-    /// <returns>The keys that the user may read, in the order of their slots unless standalone, and the next cursor.</returns>
+    /// <summary>Runs one SCAN from a cursor, limited to a contiguous slot range of one node.</summary>
+    /// <returns>The keys that the user may read, in slot order unless standalone, and the next cursor.</returns>
     public async Task<(List<ReadOnlyMemory<byte>> Keys, ScanCursor Next)> ScanAsync(ScanCursor from, byte[] pattern, int count)
     {
         Client.SlotMap? map = null;
@@ -124,7 +122,7 @@ internal sealed class CallerKeys : IAsyncDisposable
         return type == "none" || ttl == -2 ? null : new(key, type, ttl, size is { IsError: false } ? size.Integer : null);
     }
 
-    /// <summary>Runs a command on a key. The only error that it returns is WRONGTYPE: the key was just replaced.</summary>
+    /// <summary>Runs a command on a key. The only error returned is WRONGTYPE: the key was just replaced.</summary>
     public Task<RespReply> ReadAsync(string command, ReadOnlyMemory<byte> key, params object[] more)
     {
         Require(command);

@@ -3,10 +3,10 @@ using Trefoil.Node.Lifetime;
 
 namespace Trefoil.Node.Clocks;
 
-/// <summary>What the wall clocks of its peers say about a node's own. Pure.</summary>
+/// <summary>Judges a node's wall clock by the clocks of its peers. Pure.</summary>
 internal static class JumpRules
 {
-    /// <summary>Whether to follow a jump: there is nobody to ask, or at least half of the answers agree.</summary>
+    /// <summary>Whether to accept a jump: there are no peers to ask, or at least half of the replies agree.</summary>
     public static bool IsConfirmed(int asked, IReadOnlyList<ClockReading> answers) =>
         asked == 0 || (answers.Count > 0 && 2 * answers.Count(answer => IsNear(answer, 0)) >= answers.Count);
 
@@ -17,7 +17,7 @@ internal static class JumpRules
             ? best.AheadMs
             : 0;
 
-    /// <summary>Whether so many further answers could still make <see cref="CorrectionMs"/> other than 0.</summary>
+    /// <summary>Whether the outstanding replies could still make <see cref="CorrectionMs"/> nonzero.</summary>
     public static bool MayCorrect(IReadOnlyList<ClockReading> answers, int awaited) =>
         answers.Count + awaited >= ClockComparison.FewestPeers && !answers.Any(answer => IsNear(answer, 0));
 

@@ -13,7 +13,7 @@ internal sealed class JumpWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A start asks only once, and its first calls are slow.</summary>
+    /// <summary>Startup queries the peers only once, and its first calls are slow.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
@@ -25,11 +25,11 @@ internal sealed class JumpWatch : IAsyncDisposable
     private JumpWatch(NodeContext node, SteadyClock clock) =>
         (_node, _clock, _calls) = (node, clock, PeerCalls.NewClient(node));
 
-    /// <summary>Only nodes that keep assertions tell their time.</summary>
+    /// <summary>Only nodes that store assertions report their time.</summary>
     private List<NodeRecord> Peers =>
         [.. _node.Cluster.Topology.Nodes.Where(peer => peer.Id != _node.Cluster.Self && peer.KeepsAssertions)];
 
-    /// <summary>Await it before a hybrid clock is read: the wall clock may have jumped since the last run.</summary>
+    /// <summary>Await this before reading a hybrid clock: the wall clock may have jumped since the last run.</summary>
     public static async Task StartAsync(NodeContext node, CancellationToken cancellation)
     {
         if (node is { Time: SteadyClock clock, Control: not null })

@@ -21,7 +21,7 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Cluster;
 
-/// <summary>A node's control plane: its identity and Raft log, then its peer transport, SWIM and control thread.</summary>
+/// <summary>A node's control plane: identity, Raft log, peer transport, SWIM and control thread.</summary>
 internal sealed class ControlHosting(
     NodeConfig config, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops, ControlNode core, ControlStore store)
 {
@@ -42,14 +42,13 @@ internal sealed class ControlHosting(
     /// <summary>The newest topology on disk, with the committed part of the log applied.</summary>
     public required Topology Stored { get; init; }
 
-    /// <summary>What the node knew before anything ran.</summary>
+    /// <summary>The node's state before any component ran.</summary>
     public (Topology First, NodeId Self, uint Boot) AtStart { get; } =
         (core.Topology, core.Identity.Node, core.Identity.BootEpoch);
 
-    /// <summary>Shut until the shard's core opens it and a lease holds.</summary>
+    /// <summary>Closed until the shard's core opens it and a lease is valid.</summary>
     public ServingGate Gate { get; } = new();
 
-    /// <summary>Where peers reach this node.</summary>
     public HostPort Address => new(Source.Endpoints.Host, Source.Endpoints.RpcPort);
 
     /// <summary>Set by <see cref="Start"/>, as are the next three.</summary>
@@ -59,15 +58,15 @@ internal sealed class ControlHosting(
 
     public Departure Departure { get; private set; } = null!;
 
-    /// <summary>This node has received a valid lease in an epoch.</summary>
+    /// <summary>Raised with the epoch when this node receives a valid lease.</summary>
     public event Action<ulong>? Leased;
 
     public LinkWatch Links { get; private set; } = null!;
 
-    /// <summary>Whether a member said that it stops, as opposed to being found dead. Any thread.</summary>
+    /// <summary>Whether a member announced its shutdown, as opposed to being declared dead. Any thread.</summary>
     public Func<NodeId, bool> HasLeft { get; private set; } = static _ => false;
 
-    /// <summary>Takes the data directory and reads the control plane's state. No socket is opened.</summary>
+    /// <summary>Locks the data directory and reads the control plane's state. Opens no socket.</summary>
     public static (ControlHosting? Hosting, StartFailure? Failure) Open(
         NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
     {
@@ -137,7 +136,7 @@ internal sealed class ControlHosting(
         return (hosting, null);
     }
 
-    /// <summary>Binds every socket before any thread runs, so that a port in use leaves no half of a node.</summary>
+    /// <summary>Binds every socket before any thread runs, so a port in use leaves no half-started node.</summary>
     public StartFailure? Start()
     {
         var bind = IPAddress.Parse(config.Bind);
@@ -158,7 +157,7 @@ internal sealed class ControlHosting(
             return StartFailure.Failed($"{((SwimBinding.Refused)binding).Message} (swim_port)");
         }
 
-        // SWIM, then the control thread: each tells the next, and none is told before it is there.
+        // Start SWIM, then the control thread. Each notifies the next, but never before that one exists.
         var identity = core.Identity;
         var swimCore = new Swim(
             Timing.Swim(config), identity.Node, SwimAddress(Source.Endpoints), config.ClusterName, identity.Cluster,

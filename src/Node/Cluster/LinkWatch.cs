@@ -9,15 +9,15 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Cluster;
 
-/// <summary>Finds the members that this node cannot reach. It sends nothing while all of them answer.</summary>
-/// <remarks>SWIM alone hides a broken link, because it then probes through other members.</remarks>
+/// <summary>Finds the members that this node cannot reach. Sends nothing while all of them respond.</summary>
+/// <remarks>SWIM alone hides a broken link, because it falls back to probing through other members.</remarks>
 internal sealed class LinkWatch(
     ConsensusClusterSource source, SwimDriver swim, TimeSpan probeTimeout, ILogger log, TimeProvider time)
     : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Long enough for TCP to repeat a lost SYN, which it does after a second.</summary>
+    /// <summary>Long enough for TCP to retransmit a lost SYN, which it does after a second.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1.5);
 
     private readonly CancellationTokenSource _stop = new();
@@ -25,10 +25,10 @@ internal sealed class LinkWatch(
     private readonly ConcurrentDictionary<NodeId, bool> _doubted = [];
     private Task _running = Task.CompletedTask;
 
-    /// <summary>Whether this is a replica that does not hear its primary. SWIM would notice later.</summary>
+    /// <summary>Whether this is a replica that has lost contact with its primary. SWIM would notice later.</summary>
     public Func<bool> MissesPrimary { get; set; } = static () => false;
 
-    /// <summary>Has the link to a member tested soon. Any thread.</summary>
+    /// <summary>Schedules a test of the link to a member. Any thread.</summary>
     public void Doubt(NodeId member) => _doubted.TryAdd(member, true);
 
     public void Start() => _running = RunAsync();
@@ -91,7 +91,7 @@ internal sealed class LinkWatch(
         }
     }
 
-    /// <summary>Uses <c>rpc_port</c>, where a thread only accepts. Any address of a name may answer.</summary>
+    /// <summary>Connects to <c>rpc_port</c>, whose thread only accepts. Any of the host's addresses will do.</summary>
     private async Task<SocketError> TestAsync(NodeEndpoints member)
     {
         try
@@ -115,7 +115,7 @@ internal sealed class LinkWatch(
         await ((Task)connecting).WaitAsync(ConnectTimeout, time, _stop.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // If this process was the slow one, the kernel has the outcome already.
+        // If this process was the slow side, the kernel already has the result.
         return connecting.IsCompleted || socket.Poll(0, SelectMode.SelectWrite)
             || socket.Poll(0, SelectMode.SelectError)
             ? await connecting

@@ -8,14 +8,14 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Node.Cluster;
 
-/// <summary>Passes SWIM's news on: to the log, to the control plane, to whoever shows the cluster to clients.</summary>
+/// <summary>Forwards SWIM events to the log, the control plane and the clients' view of the cluster.</summary>
 internal sealed class MemberHealth(
     ILogger log, ConsensusClusterSource source, TimeProvider time, string clusterName, Action<ControlInput> control)
 {
-    /// <summary>Lets the source ask when members were last heard.</summary>
+    /// <summary>Lets the cluster source query each member's last contact time.</summary>
     public void Watch(SwimDriver swim) => source.WatchContacts(id => ContactOf(swim, id));
 
-    /// <summary>SWIM thread: one event.</summary>
+    /// <summary>Handles one event on the SWIM thread.</summary>
     public void Notice(SwimEvent news)
     {
         switch (news)
@@ -57,7 +57,7 @@ internal sealed class MemberHealth(
         source.SetHealth(member.Id, liveness);
     }
 
-    /// <summary>Ping and pong times as CLUSTER NODES prints them: milliseconds since 1970, 0 where there is none.</summary>
+    /// <summary>Ping and pong times as in CLUSTER NODES: Unix milliseconds, or 0 if there is none.</summary>
     private (long PingSentMs, long PongReceivedMs) ContactOf(SwimDriver swim, NodeId id)
     {
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();

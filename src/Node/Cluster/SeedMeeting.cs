@@ -84,7 +84,7 @@ internal sealed class SeedMeeting(
         return [.. replies.Select(reply => reply.Answer).OfType<SeedAnswer>()];
     }
 
-    /// <summary>When all members have new addresses, only the seeds can say where they are.</summary>
+    /// <summary>When every member has a new address, only the seeds can supply the addresses.</summary>
     private async Task LocateAsync(MeetPeer self, List<SeedAnswer> answers)
     {
         foreach (var peer in answers.Select(answer => answer.Peer).Where(peer => peer.Cluster == self.Cluster

@@ -8,12 +8,12 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Cluster;
 
-/// <summary>Has another node give up a slot it owns; without it only if it is dead.</summary>
+/// <summary>Asks a slot's owner to release it. Takes it without consent only if the owner is dead.</summary>
 internal sealed class SlotTaking(ConsensusClusterSource source, ConnectionPool links, ILogger log, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Done once this node shows that <paramref name="to"/> owns the slot.</summary>
+    /// <summary>Completes once this node's topology shows <paramref name="to"/> as the slot's owner.</summary>
     public async ValueTask<CommandResult> TakeAsync(NodeId owner, int slot, NodeId to, CancellationToken cancellation)
     {
         if (source.Topology.Find(owner) is not { } node)

@@ -6,10 +6,8 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Node.Cluster;
 
-/// <summary>The shards of a static cluster. Their states follow the cluster file; other changes take a restart.</summary>
-/// <param name="source">Has the file that the node started with.</param>
-/// <param name="load">Reads the file as it is now.</param>
-/// <param name="log">Told of changes and errors.</param>
+/// <summary>The shards of a static cluster. Their states follow the file; other changes need a restart.</summary>
+/// <remarks><paramref name="source"/> has the file as of startup, and <paramref name="load"/> rereads it.</remarks>
 internal sealed class WatchedClusterFile(StaticClusterSource source, Func<ClusterFileResult> load, ILogger log)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -59,7 +57,7 @@ internal sealed class WatchedClusterFile(StaticClusterSource source, Func<Cluste
 
         if (file.States.ToString() is var states && states != running.States.ToString())
         {
-            // What INFO reports is already in force.
+            // Apply the states first, so that whatever INFO reports is already in effect.
             running = running with { States = file.States };
             _router = ShardRouter.Of(running);
             source.File = running;

@@ -3,7 +3,8 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Node.Configuration;
 
-/// <summary>One configuration key: its name in TOML (<c>TREFOIL_NAME</c> in the environment, <c>--name-with-dashes</c> as a flag), its form and meaning.</summary>
+/// <summary>A configuration key. Its TOML name maps to the variable <c>TREFOIL_NAME</c> and the flag
+/// <c>--name-with-dashes</c>.</summary>
 public abstract record ConfigKey(string Name, string Summary)
 {
     /// <summary>The flag, such as <c>--resp-port</c>.</summary>
@@ -12,13 +13,13 @@ public abstract record ConfigKey(string Name, string Summary)
     /// <summary>The environment variable, such as <c>TREFOIL_RESP_PORT</c>.</summary>
     public string Variable => "TREFOIL_" + Name.ToUpperInvariant();
 
-    /// <summary>What a value looks like, for help texts.</summary>
+    /// <summary>The value's format, for help texts.</summary>
     public abstract string Form { get; }
 
-    /// <summary>The default, as it would be written.</summary>
+    /// <summary>The default value, as a user would write it.</summary>
     public abstract string Default { get; }
 
-    /// <summary>Sets the key from the text of a flag or variable; null and the problem when it does not fit.</summary>
+    /// <summary>Sets the key from a flag's or variable's text. Returns null and the problem if it is invalid.</summary>
     public abstract NodeConfig? Set(NodeConfig config, string text, out string problem);
 
     internal virtual SettingType Type => SettingType.AnyText;
@@ -42,7 +43,7 @@ public abstract record ConfigKey(string Name, string Summary)
     /// <summary>The value as CONFIG GET shows it.</summary>
     internal virtual string ValueIn(NodeConfig config) => Default;
 
-    /// <summary>The value as TOML, for people to read. A secret is redacted.</summary>
+    /// <summary>The value as human-readable TOML, with secrets redacted.</summary>
     internal string Show(NodeConfig config) => (ValueIn(config), this) switch
     {
         ({ Length: > 0 }, { IsSecret: true }) => "(redacted)",
@@ -64,12 +65,12 @@ public abstract record ConfigKey(string Name, string Summary)
         return problem.Length == 0 ? Type.Normalize(value) : null;
     }
 
-    /// <summary>A text, possibly restricted to some values.</summary>
+    /// <summary>A string, optionally restricted to certain values.</summary>
     public sealed record Text(
         string Name, string Summary, Func<NodeConfig, string> Get, Func<NodeConfig, string, NodeConfig> With, params string[] Choices)
         : ConfigKey(Name, Summary)
     {
-        /// <summary>What is wrong with a value, as a sentence; null if nothing is.</summary>
+        /// <summary>Returns what is wrong with a value, as a sentence; null if it is valid.</summary>
         public Func<string, string?> Check { get; init; } = static _ => null;
 
         public override string Form => Choices.Length > 0 ? string.Join('|', Choices) : "text";
@@ -88,7 +89,7 @@ public abstract record ConfigKey(string Name, string Summary)
         }
     }
 
-    /// <summary>A whole number in a range.</summary>
+    /// <summary>An integer in a range.</summary>
     public sealed record Number(
         string Name, string Summary, int Min, int Max, Func<NodeConfig, int> Get, Func<NodeConfig, int, NodeConfig> With)
         : ConfigKey(Name, Summary)
@@ -122,7 +123,7 @@ public abstract record ConfigKey(string Name, string Summary)
             Parse(text, out problem) is { } value ? With(config, value == "yes") : null;
     }
 
-    /// <summary>true, false, or auto: as what is installed allows.</summary>
+    /// <summary>true, false, or auto, which depends on what is installed.</summary>
     public sealed record Automatic(
         string Name, string Summary, Func<NodeConfig, bool?> Get, Func<NodeConfig, bool?, NodeConfig> With)
         : ConfigKey(Name, Summary)
@@ -141,7 +142,7 @@ public abstract record ConfigKey(string Name, string Summary)
         }
     }
 
-    /// <summary>A list of addresses: an array of texts in TOML, separated by commas elsewhere.</summary>
+    /// <summary>A list of addresses: a string array in TOML, comma-separated elsewhere.</summary>
     public sealed record Addresses(
         string Name, string Summary, Func<NodeConfig, IReadOnlyList<HostPort>, NodeConfig> With) : ConfigKey(Name, Summary)
     {

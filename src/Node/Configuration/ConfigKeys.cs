@@ -12,19 +12,16 @@ using static Trefoil.Node.Configuration.ConfigKey;
 namespace Trefoil.Node.Configuration;
 
 /// <summary>The settings table. Flags, TOML keys, variables, CONFIG, help and the reference derive from it.</summary>
-/// <remarks>
-/// The rows in this file need a restart. Those that CONFIG SET can change come from the key-value engine's part of the
-/// table, <see cref="ConfigTable"/>. A setting is declared in only one of the two files.
-/// </remarks>
+/// <remarks>Settings in this file need a restart. Those that CONFIG SET can change come from the key-value engine's
+/// <see cref="ConfigTable"/>. Each setting is declared in only one of the two files.</remarks>
 public static class ConfigKeys
 {
-    /// <summary>A line makes up to two records, and a batch must fit into the queues for the disk and a peer.</summary>
+    /// <summary>A line yields up to two records, and a batch must fit in the disk and peer queues.</summary>
     private const int MaxBatchLines = 32_000;
 
     /// <summary>Well below 65 536, since stored keys number fields with 16 bits.</summary>
     private const int MaxFields = 30_000;
 
-    /// <summary>The keys by topic.</summary>
     internal static ILookup<string, ConfigKey> Sections { get; } = new (string Title, ConfigKey[] Keys)[]
     {
         ("Node", Node()), ("Addresses", Network()), ("Cluster", Cluster()), ("Timing", Timings()), ("HTTP", Http()),
@@ -38,7 +35,7 @@ public static class ConfigKeys
     /// <summary>Every key, in the order in which help prints them.</summary>
     public static IReadOnlyList<ConfigKey> All { get; } = [.. Sections.SelectMany(section => section)];
 
-    /// <summary>The keys of a gateway that is a process of its own.</summary>
+    /// <summary>The keys of a gateway that runs as a separate process.</summary>
     public static IReadOnlyList<ConfigKey> OfGateway { get; } =
     [
         Find("seeds")! with { Summary = "RESP addresses of cluster nodes. One reachable node is enough." },
@@ -55,15 +52,15 @@ public static class ConfigKeys
         Find("log_format")!, .. Sections["OpenTelemetry"],
     ];
 
-    /// <summary>A node's key of this name, or null.</summary>
+    /// <summary>The node key with this name, or null.</summary>
     public static ConfigKey? Find(string name) => All.FirstOrDefault(key => key.Name == name);
 
-    /// <summary>The name of the first key that begins and ends so and is not at its default; null if there is none.</summary>
+    /// <summary>The name of the first key with this prefix and suffix that is not at its default, or null.</summary>
     internal static string? FirstChanged(NodeConfig config, string prefix, string suffix) => All.FirstOrDefault(key =>
         key.Name.StartsWith(prefix, StringComparison.Ordinal) && key.Name.EndsWith(suffix, StringComparison.Ordinal)
         && key.Show(config) != key.Default)?.Name;
 
-    /// <summary>The settings that the engine does not know, as read-only CONFIG parameters. Secrets are left out.</summary>
+    /// <summary>The settings unknown to the engine, as read-only CONFIG parameters. Omits secrets.</summary>
     internal static ConfigParameter[] ReadOnlyParameters(NodeConfig config) =>
     [
         .. All.Where(key => key.Parameter is null && !key.IsSecret)
@@ -196,7 +193,7 @@ public static class ConfigKeys
             c => c.Claims.MaxFeeds, (c, v) => c with { Claims = c.Claims with { MaxFeeds = v } }),
     ];
 
-    /// <summary>A limit has the name that its error gives, which is InfluxDB's where InfluxDB has it.</summary>
+    /// <summary>Each limit is named as in its error message, which uses InfluxDB's name if there is one.</summary>
     private static ConfigKey[] TimeSeries() =>
     [
         new Automatic("timeseries", "Serve time series on line_protocol_port (auto = if the bundled RocksDB loads).",
@@ -271,7 +268,7 @@ public static class ConfigKeys
         string name, string summary, SettingType type, Func<NodeConfig, long> get, Func<NodeConfig, long, NodeConfig> with) =>
         new(name, summary, type, c => Format(get(c)), (c, v) => with(c, ToNumber(v)));
 
-    /// <summary>A limit that 0 lifts. It is then stored as <paramref name="max"/>.</summary>
+    /// <summary>A limit for which 0 means unlimited and is stored as <paramref name="max"/>.</summary>
     private static TypedKey Limit(
         string name, string what, Func<NodeConfig, long> get, Func<NodeConfig, long, NodeConfig> with, long max = int.MaxValue) =>
         Long(name, $"Maximum {what} (0 = unlimited).", Whole(0, max),

@@ -4,15 +4,15 @@ using Trefoil.Security;
 
 namespace Trefoil.Node.Configuration;
 
-/// <summary>Merges the three sources of configuration: the file, over it the environment, over it the flags.</summary>
+/// <summary>Merges the configuration sources. Flags override the environment, which overrides the file.</summary>
 public static class ConfigLoader
 {
-    /// <summary>The configuration, or null and every problem found, each naming its source and place.</summary>
+    /// <summary>Returns the configuration, or null and every problem, each with its source and location.</summary>
     /// <param name="path">The TOML file, or a node's redis.conf; null for none.</param>
-    /// <param name="environment">Environment variables; those beginning <c>TREFOIL_</c> that name no key are errors.</param>
-    /// <param name="flags">Key names with the text given on the command line.</param>
-    /// <param name="problems">What is wrong, a line each.</param>
-    /// <param name="keys">Those that there are; null: a node's.</param>
+    /// <param name="environment">Environment variables. An unknown <c>TREFOIL_</c> variable is an error.</param>
+    /// <param name="flags">Key names with their command-line text.</param>
+    /// <param name="problems">One line per problem.</param>
+    /// <param name="keys">The valid keys; null for those of a node.</param>
     public static NodeConfig? Load(
         string? path,
         IReadOnlyDictionary<string, string> environment,
@@ -124,7 +124,7 @@ public static class ConfigLoader
         return config;
     }
 
-    /// <summary>The value as a flag would give it, when its TOML type fits the key.</summary>
+    /// <summary>The value in flag syntax, if its TOML type fits the key.</summary>
     private static string? TextOf(ConfigKey key, TomlValue value) => (key, value) switch
     {
         ({ IsQuoted: true }, TomlValue.Text text) => text.Value,

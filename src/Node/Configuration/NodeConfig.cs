@@ -14,17 +14,17 @@ using static Trefoil.KeyValue.Server.Admin.SettingType;
 
 namespace Trefoil.Node.Configuration;
 
-/// <summary>Everything one node is told at start. Immutable; <see cref="ConfigKeys"/> lists each key with its meaning.</summary>
+/// <summary>A node's immutable startup configuration. <see cref="ConfigKeys"/> describes each key.</summary>
 public sealed record NodeConfig
 {
     public string ClusterName { get; init; } = "trefoil";
 
     public string DataDir { get; init; } = "trefoil-data";
 
-    /// <summary>Loopback unless told otherwise: a store without a password does not listen to the world by default.</summary>
+    /// <summary>Defaults to loopback, so that a store without a password is not exposed by default.</summary>
     public string Bind { get; init; } = "127.0.0.1";
 
-    /// <summary>What other nodes and clients are told; empty means <see cref="Bind"/>.</summary>
+    /// <summary>The host announced to other nodes and clients; empty means <see cref="Bind"/>.</summary>
     public string AnnounceHost { get; init; } = "";
 
     public string AnnounceHostname { get; init; } = "";
@@ -46,13 +46,11 @@ public sealed record NodeConfig
 
     public bool Bootstrap { get; init; } = true;
 
-    /// <summary>
-    /// <c>auto</c>: a cluster that this node founds assigns slots and replicas itself, as under <c>trefoil start</c>.
-    /// <c>manual</c>: an operator does.
-    /// </summary>
+    /// <summary><c>auto</c>: a cluster that this node founds assigns slots and replicas itself, as under <c>trefoil
+    /// start</c>. <c>manual</c>: an operator assigns them.</summary>
     public string Placement { get => this["placement"]; init => this["placement"] = value; }
 
-    /// <summary>With automatic placement: a Redis Cluster with one shard per three nodes, instead of standalone mode.</summary>
+    /// <summary>With automatic placement: a Redis Cluster with one shard per three nodes, not standalone.</summary>
     public bool Sharded { get => this["sharded"] == "yes"; init => this["sharded"] = Format(value); }
 
     /// <summary>The feature level of a cluster that this node founds. At 1, nodes of release 0.1.0 can join.</summary>
@@ -70,10 +68,10 @@ public sealed record NodeConfig
 
     public string SwimProfile { get; init; } = "lan";
 
-    /// <summary>Time between two probes of the failure detector; 0: that of <see cref="SwimProfile"/>.</summary>
+    /// <summary>The failure detector's probe interval; 0 uses that of <see cref="SwimProfile"/>.</summary>
     public int SwimProbeIntervalMs { get; init; }
 
-    /// <summary>The least time from suspecting a member to declaring it dead; 0: that of the profile.</summary>
+    /// <summary>The minimum time from suspecting a member to declaring it dead; 0 uses the profile's.</summary>
     public int SwimSuspicionTimeoutMs { get; init; }
 
     /// <summary>A Raft election begins once the leader has been silent for one to two times this long.</summary>
@@ -82,10 +80,10 @@ public sealed record NodeConfig
     /// <summary>How long a primary may serve without renewing its lease, in a cluster that this node founds.</summary>
     public int LeaseMs { get; init; } = ClusterLease.DefaultMs;
 
-    /// <summary>A static map instead of SWIM and Raft; empty for none.</summary>
+    /// <summary>A static cluster map to use instead of SWIM and Raft; empty for none.</summary>
     public string ClusterFile { get; init; } = "";
 
-    /// <summary>Its name in <see cref="ClusterFile"/>; empty for the one that the file says.</summary>
+    /// <summary>This node's id in <see cref="ClusterFile"/>; empty uses the file's own <c>node_id</c>.</summary>
     public string NodeId { get; init; } = "";
 
     /// <summary>Threads that run the commands of Redis clients; 0: chosen from the number of cores.</summary>
@@ -93,55 +91,56 @@ public sealed record NodeConfig
 
     public int MaxClients { get => Number("maxclients"); init => this["maxclients"] = Format(value); }
 
-    /// <summary>Bytes that keys and buffers may take, with Redis' units; 0: no limit.</summary>
+    /// <summary>The memory limit for keys and buffers, in Redis' units; 0: no limit.</summary>
     public string MaxMemory { get => this["maxmemory"]; init => this["maxmemory"] = value; }
 
-    /// <summary>Which keys go when that is reached.</summary>
+    /// <summary>Which keys are evicted at the memory limit.</summary>
     public string MaxMemoryPolicy { get => this["maxmemory-policy"]; init => this["maxmemory-policy"] = value; }
 
-    /// <summary>Whether changes of keys are logged before they are acknowledged.</summary>
+    /// <summary>Whether key changes are written to the WAL before they are acknowledged.</summary>
     public bool AppendOnly { get; init; } = true;
 
-    /// <summary>When the log of keys is synced: always, everysec or no.</summary>
+    /// <summary>When the key-value WAL is synced: always, everysec or no.</summary>
     public string AppendFsync { get => this["appendfsync"]; init => this["appendfsync"] = value; }
 
-    /// <summary>When snapshots of the keys are taken by themselves: pairs of seconds and changes; empty: never.</summary>
+    /// <summary>The automatic snapshot schedule for keys: pairs of seconds and changes; empty: never.</summary>
     public string Save { get => this["save"]; init => this["save"] = value; }
 
-    /// <summary>How many of a shard's replica set acknowledge a write before its client hears back: asynchronous, quorum or synchronous. For a cluster that this node founds.</summary>
+    /// <summary>Write acknowledgement mode for a new cluster: asynchronous, quorum or synchronous.</summary>
     /// <remarks>The default is quorum with automatic placement, otherwise asynchronous.</remarks>
     public string ReplicationMode { get => this["replication-mode"]; init => this["replication-mode"] = value; }
 
-    /// <summary>When a copy counts: received or durable. For a cluster that this node founds.</summary>
+    /// <summary>When a replica's copy counts in a new cluster: received or durable.</summary>
     public string ReplicationAck { get => this["replication-ack"]; init => this["replication-ack"] = value; }
 
-    /// <summary>Whether assertions and their HTTP port are on; null: wherever the bundled RocksDB loads.</summary>
+    /// <summary>Whether assertions and their HTTP port are on; null: on if the bundled RocksDB loads.</summary>
     public bool? Assertions { get; init; }
 
-    /// <summary>Settings about who keeps assertions and time series that are not left at their defaults, for a cluster that has none of that name.</summary>
+    /// <summary>Non-default placement settings for assertions and time series. Each applies only if the cluster has no
+    /// setting of that name.</summary>
     public IReadOnlyList<Setting> RangeSettings { get; init; } = [];
 
-    /// <summary>Whether this node is a gateway too, on <see cref="GatewayPort"/>.</summary>
+    /// <summary>Whether this node also runs a gateway, on <see cref="GatewayPort"/>.</summary>
     public bool Gateway { get; init; }
 
-    /// <summary>Whom a gateway serves, and how much.</summary>
+    /// <summary>A gateway's access rules and limits.</summary>
     public HttpGatewayOptions HttpGateway { get; init; } = new();
 
-    /// <summary>What a gateway's nodes ask for; a node's own is the key <c>requirepass</c>.</summary>
+    /// <summary>The password that a gateway sends to its nodes. A node's own is <c>requirepass</c>.</summary>
     public string Password { get; init; } = "";
 
-    /// <summary>Whether time series and their port are on; null: wherever the bundled RocksDB loads.</summary>
+    /// <summary>Whether time series and their port are on; null: on if the bundled RocksDB loads.</summary>
     public bool? TimeSeries { get; init; }
 
     public string LogLevel { get; init; } = "info";
 
-    /// <summary>True if a seed is another node: a cluster's nodes may all be given the same list, which then names each of them too.</summary>
+    /// <summary>True if any seed is another node. All nodes may share one seed list that includes themselves.</summary>
     public bool HasOtherSeeds => OtherSeeds.Any();
 
     internal IEnumerable<HostPort> OtherSeeds => Seeds.Where(seed => seed != new HostPort(Bind, RespPort)
         && (seed.Port != Announcement.Of(this).RespPort || (seed.Host != Announced && seed.Host != AnnounceHostname)));
 
-    /// <summary>The ports that others are told, where they differ from the bound ones; otherwise 0.</summary>
+    /// <summary>The announced ports where they differ from the bound ones; otherwise 0.</summary>
     internal NodeEndpoints AnnouncedPorts { get; init; } = new("");
 
     /// <summary>How long a stopping node is unready but still serves, so that load balancers can notice.</summary>
@@ -158,7 +157,7 @@ public sealed record NodeConfig
         private init => Parameters = Parameters.SetItem(name, value);
     }
 
-    /// <summary>As under <c>trefoil start</c>: unless the settings say otherwise, keys are acknowledged once synced.</summary>
+    /// <summary>As under <c>trefoil start</c>: by default, key writes are acknowledged once synced.</summary>
     internal bool PrefersDurable { get; init; }
 
     private bool DefaultsToDurable =>
@@ -166,7 +165,7 @@ public sealed record NodeConfig
 
     internal long QueryBufferBytes => ToNumber(this["client-query-buffer-limit"]);
 
-    /// <summary>What the node logs at start about its configuration file.</summary>
+    /// <summary>Messages about the configuration file, logged at startup.</summary>
     internal IReadOnlyList<string> Notes { get; init; } = [];
 
     internal SettingPlaces Places { get; init; } = SettingPlaces.None;
@@ -188,7 +187,7 @@ public sealed record NodeConfig
     /// <summary>True if the node serves nothing until it has joined or founded a cluster with other nodes.</summary>
     internal bool MustJoin => IsManaged && (HasOtherSeeds || !Bootstrap);
 
-    /// <summary>Why the placement settings cannot work; null if they can.</summary>
+    /// <summary>Why the placement settings are invalid; null if they are valid.</summary>
     internal string? PlacementProblem =>
         !IsManaged && Placement != PlacementSettings.Manual ? $"placement must be auto or manual, not '{Placement}'"
         : FeatureLevel is < Sharding.FeatureLevel.First or > Sharding.FeatureLevel.Newest
@@ -207,7 +206,7 @@ public sealed record NodeConfig
     /// <summary>Every setting, with secrets redacted.</summary>
     public override string ToString() => string.Join(", ", ConfigKeys.All.Select(key => $"{key.Name} = {key.Show(this)}"));
 
-    /// <summary>True for cluster-wide settings that are properties. The others are in <see cref="RangeSettings"/>.</summary>
+    /// <summary>True for cluster-wide settings that are properties. The rest are <see cref="RangeSettings"/>.</summary>
     internal static bool HasProperty(string key) =>
         key is "placement" or "sharded" or "feature_level" or "replication_mode" or "replication_ack";
 
@@ -217,7 +216,7 @@ public sealed record NodeConfig
     internal static bool? IsLoopback(string host) =>
         host == "localhost" ? true : IPAddress.TryParse(host, out var address) ? IPAddress.IsLoopback(address) : null;
 
-    /// <summary>What this node was told of one setting about ranges, or its default.</summary>
+    /// <summary>The configured value of a range setting, or its default.</summary>
     public int RangeSetting(RangeSetting setting)
     {
         ArgumentNullException.ThrowIfNull(setting);
@@ -227,7 +226,7 @@ public sealed record NodeConfig
     /// <summary>The same of any of them, as text.</summary>
     public string RangeSetting(string key, string otherwise) => RangeSettings.FirstOrDefault(each => each.Key == key).Value ?? otherwise;
 
-    /// <summary>With another value for one setting about ranges.</summary>
+    /// <summary>Returns a copy with one range setting changed.</summary>
     public NodeConfig With(RangeSetting setting, int value)
     {
         ArgumentNullException.ThrowIfNull(setting);
@@ -237,11 +236,11 @@ public sealed record NodeConfig
     /// <summary>The same of any of them, as text.</summary>
     public NodeConfig With(string key, string value) => this with { RangeSettings = [.. RangeSettings.Where(each => each.Key != key), new Setting(key, value)] };
 
-    /// <summary>The host others reach this node under.</summary>
+    /// <summary>The host at which others reach this node.</summary>
     public string Announced => AnnounceHost.Length > 0 ? AnnounceHost : Bind;
 
-    /// <summary>What contradicts itself here or what the cluster has agreed on, as a sentence; null if nothing does.</summary>
-    /// <param name="agreedAck">The cluster's <c>replication_ack</c> as far as this node knows; null: none yet.</param>
+    /// <summary>Describes a conflict among these settings or with the cluster's; null if there is none.</summary>
+    /// <param name="agreedAck">The cluster's last known <c>replication_ack</c>; null if it has none yet.</param>
     internal string? ProblemWith(string? agreedAck) => AppendOnly || (ReplicationAck != "durable" && agreedAck != "durable")
         ? null
         : "appendonly = false, but replication_ack is 'durable': without a WAL no write would be acknowledged. "

@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Server.Admin;
 
 namespace Trefoil.Node.Configuration;
 
-/// <summary>Translates a redis.conf or valkey.conf into a node's settings, and names what does not apply.</summary>
+/// <summary>Translates a redis.conf or valkey.conf into node settings, and reports what does not apply.</summary>
 internal sealed class RedisConf
 {
     private readonly string _path;
@@ -31,14 +31,14 @@ internal sealed class RedisConf
         NoteDataFiles();
     }
 
-    /// <summary>Keys and values as flags would give them, each with its place. A later one wins.</summary>
+    /// <summary>Keys and values in flag syntax, each with its location. Later entries win.</summary>
     public List<(string Key, string Value, string Place)> Settings { get; } = [];
 
-    /// <summary>For the log. They name no value that may be secret.</summary>
+    /// <summary>Messages for the log. They contain no value that may be secret.</summary>
     public IReadOnlyList<string> Notes => _unused.Count == 0 ? _notes
         : [.. _notes, $"{_path}: these directives do not apply to Trefoil: {string.Join(", ", _unused.Distinct())}"];
 
-    /// <summary>Why the node must not start with these settings, to which flags and variables have been applied.</summary>
+    /// <summary>Reasons to refuse startup. The configuration must already include flags and variables.</summary>
     public IEnumerable<string> SecurityProblems(NodeConfig config) => RedisConfSecurity.Problems(_security, config, _path);
 
     private RedisDirective? Last(string name) => _directives.FindLast(directive => directive.Name == name);
@@ -54,7 +54,7 @@ internal sealed class RedisConf
             case "bind" or "port" when directive != Last(directive.Name):
                 break;
             case "bind":
-                // One of the addresses is never more than the file allows.
+                // Binding only one of the addresses never exposes more than the file allows.
                 var addresses = directive.Arguments.Select(address => address.TrimStart('-'))
                     .Select(address => address switch { "*" => "0.0.0.0", "::*" => "::", "localhost" => "127.0.0.1", _ => address })
                     .OrderBy(address => NodeConfig.IsLoopback(address) == true).ToList();
@@ -103,7 +103,7 @@ internal sealed class RedisConf
                 Set(directive, "data_dir", Path.Combine(directive.Value, new NodeConfig().DataDir));
                 break;
             case "save" or "client-output-buffer-limit" when directive == Last(directive.Name):
-                // Their lines add up, and an empty one starts again.
+                // These directives accumulate, and an empty one resets the list.
                 Set(directive, directive.Name.Replace('-', '_'), string.Join(' ', _directives
                     .Where(each => each.Name == directive.Name).Select(each => each.Value)
                     .Reverse().TakeWhile(each => each.Length > 0).Reverse()));
@@ -138,7 +138,7 @@ internal sealed class RedisConf
         return true;
     }
 
-    /// <summary>Most directives have the name that CONFIG has. So Trefoil's own settings can stand in the file too.</summary>
+    /// <summary>Most directives use their CONFIG name, so the file can hold Trefoil's own settings too.</summary>
     private void TranslateByName(RedisDirective directive)
     {
         var name = ConfigTable.Find(directive.Name)?.Key ?? directive.Name.Replace('-', '_');
@@ -168,7 +168,7 @@ internal sealed class RedisConf
         }
     }
 
-    /// <summary>A user who expects these to be loaded would otherwise only find an empty server.</summary>
+    /// <summary>Warns a user who expects Redis' data files to be loaded and would find an empty server.</summary>
     private void NoteDataFiles()
     {
         var dump = Path.Combine(Last("dir")?.Value ?? "", Last("dbfilename")?.Value ?? "dump.rdb");

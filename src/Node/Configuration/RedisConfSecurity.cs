@@ -6,8 +6,8 @@ using Trefoil.Security;
 
 namespace Trefoil.Node.Configuration;
 
-/// <summary>The directives of a redis.conf that concern security. Each is honoured or stops the start.</summary>
-/// <remarks>They are checked against the final settings, since a flag or variable can provide what one asks for.</remarks>
+/// <summary>The security directives of a redis.conf. Each is either honoured or prevents startup.</summary>
+/// <remarks>They are checked against the final settings, since a flag or variable can satisfy them.</remarks>
 internal static class RedisConfSecurity
 {
     private const string Remove = "Then remove this line";
@@ -18,7 +18,7 @@ internal static class RedisConfSecurity
     private static readonly string[] OpenRules =
         ["on", "~*", "&*", "+@all", "allkeys", "allchannels", "allcommands", "alldbs", "sanitize-payload"];
 
-    /// <summary>Trefoil is at least as strict for every value, or certs_dir stands in for them.</summary>
+    /// <summary>Trefoil is at least as strict for every value of these, or certs_dir replaces them.</summary>
     private static readonly string[] Harmless =
     [
         "enable-module-command", "enable-protected-configs", "hide-user-data-from-log", "sanitize-dump-payload",
@@ -27,15 +27,14 @@ internal static class RedisConfSecurity
         "tls-session-cache-size", "tls-session-cache-timeout", "tls-prefer-server-ciphers", "tls-auto-reload-interval",
     ];
 
-    /// <summary>True if <see cref="Problems"/> decides about the directive. An unknown one is judged by its name.</summary>
+    /// <summary>True if <see cref="Problems"/> checks the directive. Unknown ones are judged by name.</summary>
     public static bool Covers(string name) => ConfigTable.Find(name) is { } known
         ? (known.ConcernsSecurity && !Harmless.Contains(name)) || name is "bind-source-addr" or "socket-mark-id"
         : Stems.Any(stem => name.Contains(stem, StringComparison.Ordinal))
             || NearestKey.Of(name, ["requirepass", "protected-mode", "bind", "include", "user"]) is not null;
 
-    /// <param name="directives">Those that <see cref="Covers"/> and that are no setting of Trefoil.</param>
-    /// <param name="config">The settings of all sources.</param>
-    /// <param name="path">The file.</param>
+    /// <summary>Checks the directives that <see cref="Covers"/> matches and that are not Trefoil settings against the
+    /// settings merged from all sources.</summary>
     public static IEnumerable<string> Problems(IReadOnlyList<RedisDirective> directives, NodeConfig config, string path)
     {
         RedisDirective? Last(string name) => directives.LastOrDefault(directive => directive.Name == name);
@@ -88,7 +87,7 @@ internal static class RedisConfSecurity
         _ => $"'{directive.Name}' is not supported and may concern security. Correct or remove this line",
     };
 
-    /// <summary>The line that CONFIG REWRITE writes: every right, and no password other than requirepass.</summary>
+    /// <summary>Matches the line that CONFIG REWRITE writes: all permissions, no password but requirepass.</summary>
     private static bool IsDefaultUser(string[] words, string password)
     {
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(password)));

@@ -5,30 +5,28 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Configuration;
 
-/// <summary>One line of a redis.conf.</summary>
-/// <param name="Name">In lower case.</param>
-/// <param name="Arguments">Unquoted. They may be secret.</param>
-/// <param name="Place">The file and line, for messages.</param>
+/// <summary>One line of a redis.conf, with its name in lower case and its arguments unquoted.</summary>
+/// <remarks>Arguments may be secret. <c>Place</c> is the file and line, for messages.</remarks>
 internal sealed record RedisDirective(string Name, string[] Arguments, string Place)
 {
-    /// <summary>It also ends a cycle of includes.</summary>
+    /// <summary>Also ends an include cycle.</summary>
     private const int MaxFiles = 64;
 
     public string Value => string.Join(' ', Arguments);
 
-    /// <summary>It asks for what cannot be changed here anyway.</summary>
+    /// <summary>True if the directive sets an immutable parameter to the value that it already has.</summary>
     public bool IsAlwaysSo => ConfigTable.Find(Name) is { IsImmutable: true } parameter && Is(parameter.Default);
 
     public bool Is(string value) => Value.Equals(value, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Goes by the first directive, not by the name: release 0.1.0 reads TOML from any file.</summary>
+    /// <summary>Decides by the first directive, not the file name: release 0.1.0 reads TOML from any file.</summary>
     public static bool IsRedisConf(string path, string text) =>
         !path.EndsWith(".toml", StringComparison.OrdinalIgnoreCase)
         && Lines(text).FirstOrDefault().Text?.Split([' ', '\t'], 2, StringSplitOptions.TrimEntries)
             is [[not '[', ..] name, [not '=', ..]]
         && !name.Contains('=', StringComparison.Ordinal);
 
-    /// <summary>The directives in order, with those of included files in the place of <c>include</c>.</summary>
+    /// <summary>The directives in order, with each <c>include</c> expanded in place.</summary>
     public static List<RedisDirective> Read(string path, string text, List<string> problems)
     {
         var (directives, files) = (new List<RedisDirective>(), 1);
@@ -83,7 +81,7 @@ internal sealed record RedisDirective(string Name, string[] Arguments, string Pl
         }
     }
 
-    /// <summary>Redis looks in the working directory. A file that is not there is looked for beside the including one.</summary>
+    /// <summary>Looks in the working directory, as Redis does, and then beside the including file.</summary>
     private static string[] Matches(string pattern, string beside)
     {
         var found = Find(Path.GetFullPath(pattern)) is [_, ..] here ? here : Find(Path.GetFullPath(pattern, beside));

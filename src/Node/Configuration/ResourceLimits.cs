@@ -10,7 +10,7 @@ internal sealed record ResourceLimits
 {
     public HttpLimits Http { get; init; } = new();
 
-    /// <summary>Why the limits do not fit together; null if they do.</summary>
+    /// <summary>Why the limits are inconsistent; null if they are consistent.</summary>
     public string? Problem => Http.MaxBodyMemory < Http.MinBodyMemory
         ? $"max_body_memory must be at least {MemoryText.Show(Http.MinBodyMemory)}, "
             + "three times the larger of max_body_size and max_batch_size"

@@ -8,7 +8,7 @@ internal sealed record SecuritySettings
 {
     private readonly bool? _enablesDebug;
 
-    /// <summary>Set by <c>trefoil start</c>, whose defaults are secure. Those of <c>serve</c> are release 0.1.0's.</summary>
+    /// <summary>Set by <c>trefoil start</c> for secure defaults. <c>serve</c> keeps those of release 0.1.0.</summary>
     public bool IsStrict { get; init; }
 
     public bool IsInsecure { get; init; }
@@ -17,7 +17,7 @@ internal sealed record SecuritySettings
 
     public string UsersFile { get; init; } = "";
 
-    /// <summary>Null: as <see cref="IsStrict"/>.</summary>
+    /// <summary>Null follows <see cref="IsStrict"/>.</summary>
     public bool? RequireSignatures { get; init; }
 
     public bool RequiresSignatures => RequireSignatures ?? IsStrict;

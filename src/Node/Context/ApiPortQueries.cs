@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Node.Context;
 
-/// <summary>Gives <c>/query</c> on <c>api_port</c> to the API of the InfluxDB port, for pages of that origin.</summary>
+/// <summary>Routes <c>/query</c> on <c>api_port</c> to the InfluxDB port's API, for same-origin pages.</summary>
 internal sealed class ApiPortQueries(TimeSeriesApi absent) : IDisposable
 {
     private readonly Lock _gate = new();

@@ -7,8 +7,8 @@ using Trefoil.Node.Backup;
 
 namespace Trefoil.Node.Context;
 
-/// <summary>Answers one call of <c>trefoil backup</c>. The request is valid until the task completes.</summary>
-/// <exception cref="BackupRefusal">The call is invalid, or cannot be answered here and now.</exception>
+/// <summary>Handles one call of <c>trefoil backup</c>. The request is valid until the task completes.</summary>
+/// <exception cref="BackupRefusal">The call is invalid, or this node cannot serve it now.</exception>
 internal delegate Task<ReadOnlyMemory<byte>> BackupCall(ReadOnlyMemory<byte> request, CancellationToken cancellation);
 
 /// <summary>Ends a <see cref="BackupCall"/> with one of the <see cref="ProblemCodes"/>.</summary>
@@ -24,7 +24,7 @@ internal sealed class BackupRefusal(string code, string detail) : Exception(deta
     public static BackupRefusal Busy(string detail) => new(ProblemCodes.Busy, detail);
 }
 
-/// <summary><c>/v1/backup/{path}</c>, which reads the node's data, and <c>/v1/restore/{path}</c>, which writes it.</summary>
+/// <summary>Serves <c>/v1/backup/{path}</c> to read node data and <c>/v1/restore/{path}</c> to write it.</summary>
 internal sealed class BackupCalls
 {
     public const int MaxRequestBytes = 32 << 20;

@@ -15,14 +15,9 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Context;
 
-/// <summary>What a node gives its data models.</summary>
-/// <param name="Config">The node's settings.</param>
-/// <param name="Log">The node's log.</param>
-/// <param name="Time">The wall clock.</param>
-/// <param name="Stops">What to do at shutdown, last first.</param>
-/// <param name="Cluster">The cluster as this node sees it.</param>
-/// <param name="Disk">The data directory, locked.</param>
-/// <param name="Random">For the starting thread only; others get a fork.</param>
+/// <summary>The services that a node provides to its data models.</summary>
+/// <remarks><c>Time</c> is the wall clock, and <c>Disk</c> the locked data directory. <c>Stops</c> run at shutdown in
+/// reverse order. <c>Random</c> is for the starting thread only; other threads get a fork.</remarks>
 internal sealed record NodeContext(
     NodeConfig Config, ILogger Log, TimeProvider Time, Stack<Func<ValueTask>> Stops, IClusterSource Cluster,
     IDisk Disk, Prng Random)
@@ -38,10 +33,8 @@ internal sealed record NodeContext(
     public required NodeSecurity Security { get; init; }
 
     /// <summary>Shared by both HTTP ports, so that a client has one rate limit on the node.</summary>
-    /// <remarks>
-    /// Under <c>serve</c> with a gateway, the rates stay the gateway's alone if the node is configured as in release
-    /// 0.1.0, or has no secret: other nodes could then not tell the gateway's requests from those of one client.
-    /// </remarks>
+    /// <remarks>Under <c>serve</c> with a gateway, only the gateway limits rates if the node is configured as in
+    /// release 0.1.0 or has no secret. Other nodes then cannot tell the gateway from a single client.</remarks>
     public HttpGuard Guard => field ??= new(
         Config.Gateway && !Config.Security.IsStrict
         && Security is { Access.NodePassword: null } or { Tls: null, Access.Users.RequirePass: null }
@@ -58,7 +51,7 @@ internal sealed record NodeContext(
     /// <summary>The file that describes a static cluster; null otherwise.</summary>
     public ClusterFile? StaticCluster { get; init; }
 
-    /// <summary>Its time-series shards, with their current states.</summary>
+    /// <summary>A static cluster's time-series shards, with their current states.</summary>
     public WatchedClusterFile? StaticShards { get; init; }
 
     /// <summary>The API port. Add metrics to its <c>Metrics</c> and route handlers to its <c>NodeRoutes</c>.</summary>
@@ -82,11 +75,9 @@ internal sealed record NodeContext(
     /// <summary>Ends the process.</summary>
     public void DiskFailed(IOException error) => Shutdown.AtOnce(Log, error);
 
-    /// <summary>Opens a model's RocksDB store. Neither a store nor a failure: the model is off.</summary>
-    /// <param name="model">The model.</param>
-    /// <param name="setting">The setting that turns it on.</param>
-    /// <param name="isOn">Its value; null means on if RocksDB can be loaded.</param>
-    /// <param name="logOff">Logs that RocksDB cannot be loaded.</param>
+    /// <summary>Opens a model's RocksDB store. Returns neither a store nor a failure if the model is off.</summary>
+    /// <remarks><paramref name="isOn"/> is the value of <paramref name="setting"/>. Null means on if RocksDB can be
+    /// loaded, and <paramref name="logOff"/> logs that it cannot.</remarks>
     public (IOrderedStore? Store, StartFailure? Failure) OpenStore(
         ModelStore model, string setting, bool? isOn, Action<ILogger, string> logOff)
     {

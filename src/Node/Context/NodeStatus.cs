@@ -21,12 +21,12 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
 
     public DiskWatch Disk { get; } = new();
 
-    /// <summary>Admits the requests for claims and points.</summary>
+    /// <summary>Admission control for claim and point requests.</summary>
     public DiskGate Requests { get; } = new();
 
     public HandOverWatch HandOver { get; } = new(cluster);
 
-    /// <summary>Null until all have started.</summary>
+    /// <summary>Null until every model has started.</summary>
     public IReadOnlyList<IDataModel>? Models { get; set; }
 
     /// <summary>Why requests for claims and points are refused; null if they are served.</summary>
@@ -39,7 +39,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
                 return null;
             }
 
-            // Asked for every request, and the answer changes only with the topology.
+            // Cached: this runs for every request, and the result changes only with the topology.
             var (topology, known) = (member.Topology, _checked);
             if (known is null || !ReferenceEquals(known.Topology, topology))
             {
@@ -78,7 +78,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
 
     public void Stop() => _isStopping = true;
 
-    /// <summary>To be called when the disk begins to hang, and when it answers again.</summary>
+    /// <summary>Call when the disk starts to hang, and when it responds again.</summary>
     public void FollowDisk()
     {
         if (Disk.Stall is { } stall)
@@ -91,7 +91,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         }
     }
 
-    /// <summary>Why a load balancer should send no requests for one data model, or for any; empty if it should.</summary>
+    /// <summary>Why the node, or one data model, should get no load-balanced requests; empty if ready.</summary>
     public IReadOnlyList<string> Unready(IDataModel? only = null)
     {
         var models = only is null ? Models : [only];

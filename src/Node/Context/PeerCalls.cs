@@ -7,7 +7,7 @@ namespace Trefoil.Node.Context;
 /// <summary>Builds a node's gRPC server and clients.</summary>
 internal static class PeerCalls
 {
-    /// <summary>Starts to answer whoever begins with HTTP/2 on the transport's port. There is nothing to answer before a leaf adds it.</summary>
+    /// <summary>Serves gRPC on the transport's HTTP/2 connections. Data models add the methods later.</summary>
     public static async Task<RpcServer> ServeAsync(NodeContext node, PeerTransport transport, CancellationToken cancellation)
     {
         var guard = new RpcGuard(ProofOf(node), node.Security.Access, node.Security.Peers);

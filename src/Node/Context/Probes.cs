@@ -6,7 +6,7 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Context;
 
-/// <summary>What a node's parts give its metrics to read. Each sets its own when it starts. No read may block.</summary>
+/// <summary>Metric sources, each set by its component at startup. Reads must not block.</summary>
 internal sealed class Probes
 {
     private static readonly (string Folder, string Name)[] Logs =

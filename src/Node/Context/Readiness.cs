@@ -7,18 +7,18 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Node.Context;
 
-/// <summary>What a topology means for a node's claims and points. Pure.</summary>
+/// <summary>Decides from a topology whether a node can serve claims and points. Pure.</summary>
 internal static class Readiness
 {
-    /// <summary>Why the node must not serve: the cluster would not have what it acknowledges. Null if it may.</summary>
-    /// <remarks>A new address may be recorded for another member, and the node would count itself as two copies.</remarks>
+    /// <summary>Why the node must not serve (the cluster would miss acknowledged writes); null if it may.</summary>
+    /// <remarks>A new address may still be recorded for another member, so the node would count itself twice.</remarks>
     public static string? Refusal(Topology topology, NodeId self, NodeEndpoints endpoints) => Removal(topology, self)
         ?? (topology.Nodes.Count > 1 && topology.Find(self) is { } node
             && !Departures.SharesAddress(node.Endpoints, endpoints)
             ? "The cluster has not recorded this node's new address yet. Try again in a moment"
             : null);
 
-    /// <summary>The refusals that hold for peers too: one with an old topology would count this node as a copy.</summary>
+    /// <summary>Refusals that also apply to peers: one with an old topology would count this node as a copy.</summary>
     public static string? Removal(Topology topology, NodeId self) =>
         topology.IsRemoved()
             ? "This node was removed from its cluster. Use another node, or add this one to a cluster again"
@@ -26,7 +26,7 @@ internal static class Readiness
             ? "This node is being removed from its cluster. Use another node"
         : null;
 
-    /// <summary>Why no range can take a write at the default level; null if one can.</summary>
+    /// <summary>Why no range can take a write at the default consistency level; null if one can.</summary>
     /// <remarks>A single unavailable range is unavailable through every node, so it makes no node unready.</remarks>
     public static string? Unwritable(Topology topology, RangeKind kind, Func<NodeId, bool> isUp)
     {
@@ -37,7 +37,7 @@ internal static class Readiness
             : TooFew(kind, up.Count, keepers.Count);
     }
 
-    /// <summary>How many ranges cannot take a write at the default level, given the model's nodes that are up.</summary>
+    /// <summary>Counts the ranges that the model's live nodes cannot write at the default level.</summary>
     public static int UnwritableRanges(Topology topology, RangeKind kind, IReadOnlySet<NodeId> up)
     {
         var (minimum, level) = (topology.MinCopies(kind), Consistencies.Of(PointSettings.ModeOf(topology)));

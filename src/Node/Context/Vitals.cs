@@ -2,10 +2,10 @@ using Trefoil.Http;
 
 namespace Trefoil.Node.Context;
 
-/// <summary>Clients' requests to one data model since the previous sample. The p99 is null if there were none.</summary>
+/// <summary>Client requests to one data model since the previous sample. The p99 is null without any.</summary>
 internal sealed record ModelLoad(double PerSecond, double? P99Seconds)
 {
-    /// <summary>From bucket counts. A wait belongs to one of the requests, and is taken for that request's latency.</summary>
+    /// <summary>Computes the load from bucket counts. Each wait counts as the latency of one of the requests.</summary>
     public static ModelLoad Of(double seconds, long[] requests, long[] waits)
     {
         var (count, both) = (requests.Sum(), requests.Zip(waits, (ran, waited) => ran + waited).ToArray());

@@ -9,9 +9,9 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Node.Dashboard;
 
-/// <summary>Serves the files that were built from <c>ui/</c>, or a page that says how to build them.</summary>
-/// <param name="assembly">Embeds the files as <c>ui/NAME</c>, if they were there when it was compiled.</param>
-/// <param name="membersFor">The API ports whose health the page may ask for, to move on when its own node dies.</param>
+/// <summary>Serves the files built from <c>ui/</c>, or a page that explains how to build them.</summary>
+/// <param name="assembly">Embeds the files as <c>ui/NAME</c>, if they existed at compile time.</param>
+/// <param name="membersFor">The API ports that the page may health-check, to fail over when its own node dies.</param>
 internal sealed class DashboardFiles(Assembly assembly, Func<Exchange, IEnumerable<HostPort>> membersFor)
 {
     private const string Page = "index.html";
@@ -62,7 +62,7 @@ internal sealed class DashboardFiles(Assembly assembly, Func<Exchange, IEnumerab
     {
         var name = exchange.Variable.Length == 0 ? Page : exchange.Variable;
 
-        // The page's links are relative to /ui, so it has no second address.
+        // The page's links are relative to /ui, so it is not served under its file name.
         if (exchange.Variable == Page || !_files.Value.TryGetValue(name, out var file))
         {
             return exchange.RefuseAsync(ProblemCodes.UnknownRoute, "the dashboard has no such file; its page is /ui");
@@ -90,7 +90,7 @@ internal sealed class DashboardFiles(Assembly assembly, Func<Exchange, IEnumerab
         return exchange.AnswerAsync(200, Types[Path.GetExtension(name)], isPacked ? file.Packed : file.Plain);
     }
 
-    /// <summary>A policy can name only DNS names and IPv4 addresses.</summary>
+    /// <summary>A Content-Security-Policy can list only DNS names and IPv4 addresses.</summary>
     private static string HealthChecks(IEnumerable<HostPort> members) => string.Concat(members
         .Where(member => member.Host.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-'))
         .Take(32) // Proxies limit the size of headers: nginx to 4 KiB.

@@ -3,13 +3,9 @@ using Trefoil.Replication;
 
 namespace Trefoil.Node.Keys;
 
-/// <summary>
-/// Whether this process has been in sync with its shard yet. The replica driver writes; any thread reads.
-/// </summary>
-/// <remarks>
-/// An orchestrator stops the next node once this one is ready, which must leave enough copies for writes. Falling
-/// behind later makes no node unready: it still relays keys and serves the other data models.
-/// </remarks>
+/// <summary>Whether this process has caught up with its shard. The replica driver writes; any thread reads.</summary>
+/// <remarks>An orchestrator stops the next node once this one is ready, which must leave enough copies for writes.
+/// Falling behind later does not make a node unready: it still relays keys and serves the other data models.</remarks>
 internal sealed class FirstSync
 {
     private NodeId? _shard;

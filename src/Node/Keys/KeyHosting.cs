@@ -15,7 +15,7 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Keys;
 
-/// <summary>The key-value leaf of a node: what was acknowledged is back before its port opens.</summary>
+/// <summary>A node's key-value data model. Acknowledged writes are recovered before its port opens.</summary>
 internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IDataModel
 {
     private Func<string?> _unwritable = static () => null;
@@ -100,7 +100,6 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         }
     }
 
-    /// <summary>Starts replication and slot migration for this node's shard.</summary>
     private ShardReplication StartShard(KeyValueServer server, ControlHosting hosting)
     {
         var (source, control, transport, self) = (hosting.Source, hosting.Control, hosting.Transport, hosting.Address);
@@ -121,14 +120,14 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         }
     }
 
-    /// <summary>Tells the relay, the link tests and readiness what they need to know of each other.</summary>
+    /// <summary>Connects the relay, the link tests and readiness to each other.</summary>
     private void WatchPrimary(KeyValueServer server, ControlHosting hosting, FirstSync sync)
     {
         server.Primary.Paths.DiskHangs = () => node.Status.Disk.Stall is not null;
         server.Primary.Paths.Doubt = hosting.Links.Doubt;
         hosting.Links.MissesPrimary = MissesPrimary;
 
-        // Without a Raft leader the primary loses its lease, and no topology says so.
+        // Without a Raft leader the primary loses its lease, and no topology change reports that.
         var readiness = new KeyReadiness(server.Member, server.Primary, () => MissesPrimary() || hosting.Control.Status.Leader.IsNone);
         readiness.Start();
         node.Stops.Push(readiness.DisposeAsync);
@@ -162,7 +161,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         return settings;
     }
 
-    /// <summary>Applies the configuration, then what CONFIG REWRITE stored; null, or what is wrong.</summary>
+    /// <summary>Applies the configuration, then what CONFIG REWRITE stored. Returns the problem, or null.</summary>
     private static string? Configure(KeyValueServer server, NodeConfig config, IDisk disk)
     {
         // These two are applied even at their defaults, because the limits of the process may lower them.

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Scripting;
 
 namespace Trefoil.Node.Keys;
 
-/// <summary>Log events about the limits, settings and imports of keys. Published ids stay.</summary>
+/// <summary>Log events for key limits, settings and imports. Published ids must not change.</summary>
 internal static partial class KeyNotices
 {
     [LoggerMessage(200, LogLevel.Warning, "keys: {Warning}")]

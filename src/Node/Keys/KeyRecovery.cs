@@ -13,10 +13,10 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Keys;
 
-/// <summary>Brings back at a start what was acknowledged before it, and says what that was.</summary>
+/// <summary>Recovers acknowledged writes at startup, and logs what was recovered.</summary>
 internal static class KeyRecovery
 {
-    /// <summary>Opens the storage of keys; null, and why, if it may not be used.</summary>
+    /// <summary>Opens the key storage. Returns null and the reason if it is unusable.</summary>
     public static KeyStorage? Open(
         NodeConfig config, ILogger log, IDisk disk, Keyspace keys, IClusterSource cluster, TimeProvider time,
         Prng random,
@@ -38,7 +38,7 @@ internal static class KeyRecovery
             Warn = warning => KeyNotices.Warning(log, warning),
         };
 
-        // A node that has not founded or joined its cluster yet goes by its settings.
+        // A node that has not founded or joined its cluster yet uses its own settings.
         keys.IsStandalone = topology.AssignedSlots > 0 ? topology.IsStandalone() : config is { IsManaged: true, Sharded: false };
         PackingSettings.ApplyAtStart(keys.Packing, name => RewrittenSettings.ValueOf(disk, name), name => config[name]);
         var opened = Load(disk, options, keys, random.Fork(), time);
@@ -67,7 +67,7 @@ internal static class KeyRecovery
         return storage;
     }
 
-    /// <summary>The limit counts keys, not the buffers of a very large record or slot.</summary>
+    /// <summary>Memory can still run out: the limit counts keys, not the buffers of a huge record or slot.</summary>
     private static KeyStorageResult Load(
         IDisk disk, KeyStorageOptions options, Keyspace keys, Prng random, TimeProvider time)
     {

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Node.Keys;
 
-/// <summary><c>GET /primary</c>: lets a load balancer send Redis clients straight to the primary of a standalone cluster.</summary>
+/// <summary><c>GET /primary</c>: lets a load balancer route Redis clients to a standalone cluster's primary.</summary>
 internal static class PrimaryRoute
 {
     public static Task AnswerAsync(Exchange exchange, KeyValueServer server)

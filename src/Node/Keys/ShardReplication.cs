@@ -13,7 +13,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Keys;
 
-/// <summary>This node's part in its shard, put together: the keys' log, the core that ships or fills it, the gate, and the ways in and out.</summary>
+/// <summary>Wires up this node's shard replication: the WAL, the replication core, the gate and the I/O.</summary>
 internal sealed class ShardReplication : IDisposable
 {
     private readonly KeyReplica _replica;
@@ -28,17 +28,9 @@ internal sealed class ShardReplication : IDisposable
 
     public required FirstSync FirstSync { get; init; }
 
-    /// <summary>Starts to follow, or to be elected; until then the server's gate is shut.</summary>
-    /// <param name="server">Its keys.</param>
-    /// <param name="source">The cluster.</param>
-    /// <param name="control">The way to the control plane.</param>
-    /// <param name="transport">The way to the other members.</param>
-    /// <param name="clusterName">For envelopes.</param>
-    /// <param name="self">Where peers reach this node.</param>
-    /// <param name="start">What the node knew of the cluster when its process started, and how often it was started.</param>
-    /// <param name="log">For events.</param>
-    /// <param name="migrations">Hears where replication stands, and that the log grew.</param>
-    /// <param name="fatal">Ends the process.</param>
+    /// <summary>Starts to follow a primary or to stand for election. The serving gate is closed until then.</summary>
+    /// <remarks><paramref name="start"/> has the initial topology and the boot count. <paramref name="migrations"/> is
+    /// notified of replication status and WAL growth. <paramref name="fatal"/> ends the process.</remarks>
     public static ShardReplication Start(
         KeyValueServer server, ConsensusClusterSource source, ControlDriver control, PeerTransport transport, string clusterName, HostPort self,
         (Topology First, NodeId Self, uint Boot) start, ILogger log, SlotMigrations migrations, Action<string> fatal)
@@ -91,7 +83,7 @@ internal sealed class ShardReplication : IDisposable
     /// <summary>On a primary: hands the shard to a replica. Completes when that is done or refused.</summary>
     public Task HandOverToAsync(NodeId replica) => _driver.HandOver(replica);
 
-    /// <summary>This node holds a valid lease in the epoch. From any thread.</summary>
+    /// <summary>Reports that this node holds a valid lease in the epoch. Any thread.</summary>
     public void Leased(ulong epoch)
     {
         if (_driver.Status.NeedsLease(epoch))
@@ -100,7 +92,6 @@ internal sealed class ShardReplication : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _source.TopologyChanged -= Look;
@@ -108,12 +99,12 @@ internal sealed class ShardReplication : IDisposable
         _replica.Dispose();
     }
 
-    /// <summary>Any thread. Under the lock, so that what is passed on never goes back.</summary>
+    /// <summary>Forwards the topology under the lock, so that it never goes backwards. Any thread.</summary>
     private void Look()
     {
         lock (_looking)
         {
-            // A slot that moves wakes nobody here: redis-cli moves thousands, one after another.
+            // A slot move does not wake the driver: redis-cli moves thousands of slots in a row.
             var (seen, topology) = (_seen, _source.Topology);
             if (seen is not null && seen.ClusterId == topology.ClusterId && ReferenceEquals(seen.Shards, topology.Shards)
                 && ReferenceEquals(seen.Nodes, topology.Nodes) && ReferenceEquals(seen.Settings, topology.Settings)
@@ -133,7 +124,7 @@ internal sealed class ShardReplication : IDisposable
         }
     }
 
-    /// <summary>Where copies count only on the disk, records go there at once: the second of <c>appendfsync everysec</c> would hold every answer up.</summary>
+    /// <summary>Syncs at once if only durable copies count: <c>everysec</c> would delay every reply.</summary>
     private void Count(bool whenDurable)
     {
         if (_replica.SyncsAtOnce != whenDurable)

@@ -13,7 +13,7 @@ using Trefoil.Replication;
 
 namespace Trefoil.Node.Keys;
 
-/// <summary>This node's part in the moves of slots, put together: the slots' contents, the core that moves them, and the ways in and out.</summary>
+/// <summary>Wires up this node's slot migrations: the slots' contents, the migration core and the I/O.</summary>
 internal sealed class SlotMigrations : IDisposable
 {
     private readonly KeyMigration _slots;
@@ -23,15 +23,8 @@ internal sealed class SlotMigrations : IDisposable
 
     private SlotMigrations(KeyMigration slots, MigrationDriver driver, ConsensusClusterSource source) => (_slots, _driver, _source) = (slots, driver, source);
 
-    /// <summary>Starts; it sleeps until the topology shows a migration of this node's shard.</summary>
-    /// <param name="server">Its keys.</param>
-    /// <param name="source">The cluster.</param>
-    /// <param name="control">The way to the control plane.</param>
-    /// <param name="transport">The way to the other ends.</param>
-    /// <param name="clusterName">For envelopes.</param>
-    /// <param name="self">Where peers reach this node.</param>
-    /// <param name="log">For events.</param>
-    /// <param name="fatal">Ends the process.</param>
+    /// <summary>Starts the driver, which sleeps until the topology shows a migration of this node's shard.
+    /// <paramref name="fatal"/> ends the process.</summary>
     public static SlotMigrations Start(
         KeyValueServer server, ConsensusClusterSource source, ControlDriver control, PeerTransport transport, string clusterName, HostPort self,
         ILogger log, Action<string> fatal)
@@ -60,13 +53,11 @@ internal sealed class SlotMigrations : IDisposable
         return migrations;
     }
 
-    /// <summary>Where replication stands: an end of a migration is the primary that serves, and slots come only to where they are held.</summary>
+    /// <summary>Forwards replication status: migrations need a serving primary and replicated imports.</summary>
     public void Report(ReplicaStatus status) => _driver.Report(status);
 
-    /// <summary>The log has grown.</summary>
     public void LogGrew() => _driver.LogGrew();
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _source.TopologyChanged -= Look;
@@ -74,7 +65,8 @@ internal sealed class SlotMigrations : IDisposable
         _slots.Dispose();
     }
 
-    /// <summary>Any thread. Under the lock, so that what is passed on never goes back. Commands ask <see cref="ConsensusClusterSource.Topology"/> itself, so they show it already.</summary>
+    /// <summary>Forwards the topology under the lock, so that it never goes backwards. Any thread.</summary>
+    /// <remarks>Commands read <see cref="ConsensusClusterSource.Topology"/> directly, so they already see it.</remarks>
     private void Look()
     {
         lock (_looking)

@@ -3,10 +3,10 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Lifetime;
 
-/// <summary>Takes a data directory for this process: neither somebody else's files nor another process's node.</summary>
+/// <summary>Locks a data directory for this process. Refuses one with foreign files or one already in use.</summary>
 internal sealed class DataDirectory : IDisposable
 {
-    /// <summary>The topology and the Raft log have password hashes, and the rewritten settings have requirepass.</summary>
+    /// <summary>The topology and Raft log hold password hashes, and the rewritten settings hold requirepass.</summary>
     private static readonly string[] Secrets = ["topology", "wal/raft/", "config-rewrite.toml"];
 
     private readonly DirectoryLock _lock;
@@ -19,7 +19,7 @@ internal sealed class DataDirectory : IDisposable
 
     public FileDisk Disk { get; }
 
-    /// <summary>Opens the directory, or says why not.</summary>
+    /// <summary>Opens the directory, or returns null and the failure.</summary>
     public static DataDirectory? Open(string path, out StartFailure? failure)
     {
         try

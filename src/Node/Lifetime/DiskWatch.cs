@@ -13,10 +13,10 @@ internal sealed class DiskWatch : IDisposable
     private Thread? _thread;
     private volatile string? _stall;
 
-    /// <summary>Raised on the watch's thread: true when the disk begins to hang, false when it answers again.</summary>
+    /// <summary>Raised on the watch's thread: true when the disk starts to hang, false when it recovers.</summary>
     public event Action<bool>? Changed;
 
-    /// <summary>Names the file that hangs, as a clause; null while the disk answers.</summary>
+    /// <summary>A clause that names the hanging file; null while the disk responds.</summary>
     public string? Stall => _stall;
 
     public void Start(FileDisk disk, string dataDir, TimeSpan limit, ILogger log)

@@ -4,25 +4,21 @@ using Trefoil.KeyValue.Memory;
 namespace Trefoil.Node.Lifetime;
 
 /// <summary>Shares the process's memory limit between the managed heap and the keys, which are outside it.</summary>
-/// <remarks>
-/// The collector does not count native memory against its limit. Its garbage and the keys together could fill a
-/// container, so its limit is lowered as the keys grow.
-/// </remarks>
+/// <remarks>The GC does not count native memory against its limit. Garbage and keys together could fill a container, so
+/// the GC limit is lowered as the keys grow.</remarks>
 internal sealed class HeapLimit(ILogger log)
 {
     private readonly Lock _gate = new();
     private long _applied = Given;
 
-    /// <summary>
-    /// The limit that the process started with: 75 % of a container's, or DOTNET_GCHeapHardLimit; 0: none.
-    /// </summary>
+    /// <summary>The limit at process start: 75 % of a container's, or DOTNET_GCHeapHardLimit; 0: none.</summary>
     public static long Given { get; } =
         GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long bytes ? bytes : 0;
 
-    /// <summary>What keys may take of <see cref="Given"/> at the very most; 0: no limit.</summary>
+    /// <summary>The most of <see cref="Given"/> that keys may use; 0: no limit.</summary>
     public static long KeyRoom => Math.Max(Given / 4, Given - Math.Clamp(Given / 4, 64L << 20, 256L << 20));
 
-    /// <summary>Follows the keys' size until the timer is disposed. Only if there is a limit.</summary>
+    /// <summary>Tracks the keys' size until the timer is disposed. Call only if there is a limit.</summary>
     public static ITimer Share(TimeProvider time, ILogger log)
     {
         SlabHeap.Limit = Given / 8 * 7;
@@ -45,7 +41,7 @@ internal sealed class HeapLimit(ILogger log)
             _applied = wanted;
             if (!TryRefresh(wanted))
             {
-                // More is committed than that. If collecting does not help, the old limit stays until the next step.
+                // More than the new limit is committed. If a GC does not help, keep the old one until the next step.
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 if (!TryRefresh(wanted))
                 {

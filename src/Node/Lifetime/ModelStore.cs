@@ -7,12 +7,10 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.Node.Lifetime;
 
 /// <summary>The files of one data model, and when the cluster can do without them.</summary>
-/// <param name="Name">The model, in messages.</param>
-/// <param name="Folder">Its folder below <c>db</c> and <c>wal</c>.</param>
-/// <param name="Kind">Its kind of ranges; null for keys.</param>
+/// <remarks><c>Folder</c> is below <c>db</c> and <c>wal</c>. <c>Kind</c> is null for keys.</remarks>
 internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 {
-    /// <summary>The storage layer returns refusals as text, and every one about damage has these words.</summary>
+    /// <summary>The storage layer returns refusals as text. Every refusal about damage contains these words.</summary>
     private const string DamageWords = "this node from a replica";
 
     public static ModelStore Keys { get; } = new("keys", "kv", null);
@@ -25,23 +23,23 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     public static IReadOnlyList<ModelStore> All { get; } = [Keys, Claims, Points];
 
-    /// <summary>The most for RocksDB's write buffer, if that is less than usual.</summary>
+    /// <summary>A cap on RocksDB's write buffer, which applies if it is below the usual size.</summary>
     public long WriteBufferBytes { get; private init; } = long.MaxValue;
 
     public string Directories => $"'db/{Folder}' and 'wal/{Folder}'";
 
-    /// <summary>A file that asks the next start to repair this store. It goes wherever the store's files go.</summary>
+    /// <summary>A marker file that makes the next start repair this store. It moves with the store's files.</summary>
     public string MarkerIn(string dataDir) => Path.Combine(dataDir, "db", Folder, "damaged");
 
     public bool IsMarked(string dataDir) => File.Exists(MarkerIn(dataDir));
 
-    /// <summary>A failure to open this store. It names the store if the cause is damage.</summary>
+    /// <summary>Attributes an open failure to this store if the cause is damage.</summary>
     public StartFailure? Blame(StartFailure? failure) =>
         failure?.Message.Contains(DamageWords, StringComparison.Ordinal) == true ? failure with { Damaged = this } : failure;
 
     public StartFailure Refused(string refusal) => Blame(StartFailure.Failed(refusal))!;
 
-    /// <summary>Runs a recovery that may meet a damaged block, and turns that into a failure to start.</summary>
+    /// <summary>Runs a recovery, and turns a damaged block into a start failure.</summary>
     public T? TryRead<T>(Func<T> recover, out StartFailure? failure)
         where T : class
     {
@@ -68,7 +66,7 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
         ? topology.Find(self)?.Keeps(kind) == false && !topology.MapOf(kind).Ranges.Any(range => range.IsOwnedBy(self))
         : topology.ShardOf(self) is { } shard && (!topology.HoldsKeys(shard) || !shard.ReplicaSet.Contains(self)));
 
-    /// <summary>Moves the files below <c>damaged</c>, and returns where. Nothing is deleted.</summary>
+    /// <summary>Moves the files under <c>damaged</c> and returns the new path. Nothing is deleted.</summary>
     public string SetAside(string dataDir, DateTimeOffset now)
     {
         var stamp = now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Trefoil.Node.Lifetime;
 
-/// <summary>The whole log vocabulary of a node. Ids and names once published stay.</summary>
+/// <summary>A node's log events. Published ids and names must not change.</summary>
 internal static partial class NodeLog
 {
     [LoggerMessage(1, LogLevel.Information, "trefoil {Version} node {NodeId} of cluster '{ClusterName}', data in {DataDir}")]

@@ -5,7 +5,7 @@ namespace Trefoil.Node.Lifetime;
 
 internal static class Shutdown
 {
-    /// <summary>After a failed write or sync nobody knows what the disk holds: nothing more may be acknowledged.</summary>
+    /// <summary>After a failed write or sync the disk's state is unknown: nothing more may be acknowledged.</summary>
     public static void AtOnce(ILogger log, Exception error)
     {
         if (error is UnknownFormat)

@@ -1,9 +1,8 @@
 namespace Trefoil.Node.Lifetime;
 
-/// <summary>The wall clock without its jumps: after one, time goes on by the monotonic clock. Any thread.</summary>
-/// <remarks>A jump cannot be undone: expired data does not come back, and a hybrid clock never goes back.</remarks>
-/// <param name="wall">The machine's clock.</param>
-/// <param name="uptimeMs">A monotonic clock, which may be coarse.</param>
+/// <summary>The wall clock without jumps: after one, time follows the monotonic clock. Any thread.</summary>
+/// <remarks>A jump cannot be undone: expired data does not come back, and a hybrid clock never goes back.
+/// <paramref name="uptimeMs"/> is the monotonic clock, and may be coarse.</remarks>
 internal sealed class SteadyClock(TimeProvider wall, Func<long> uptimeMs) : TimeProvider
 {
     /// <summary>Smaller steps of the wall clock are followed at once.</summary>
@@ -21,7 +20,7 @@ internal sealed class SteadyClock(TimeProvider wall, Func<long> uptimeMs) : Time
         {
             while (true)
             {
-                // Again if the thread was paused between the two clocks.
+                // Retry if the thread was paused between the two clock reads.
                 var (before, now) = (uptimeMs(), wall.GetUtcNow().ToUnixTimeMilliseconds());
                 if (uptimeMs() == before)
                 {
@@ -31,10 +30,10 @@ internal sealed class SteadyClock(TimeProvider wall, Func<long> uptimeMs) : Time
         }
     }
 
-    /// <summary>The machine's clock under a node's time, which may be a steady one.</summary>
+    /// <summary>The machine's clock behind a node's time provider, which may be a steady clock.</summary>
     public static TimeProvider WallOf(TimeProvider time) => time is SteadyClock steady ? steady.Wall : time;
 
-    /// <summary>From now on, time is the monotonic clock plus this. Until then it is the wall clock.</summary>
+    /// <summary>Makes time the monotonic clock plus this offset. Before the first call it is the wall clock.</summary>
     public void Trust(long offsetMs) => Volatile.Write(ref _trustedMs, offsetMs);
 
     /// <summary>How far a wall clock with this offset has jumped ahead; 0 if it is followed.</summary>

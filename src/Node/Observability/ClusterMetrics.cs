@@ -53,7 +53,7 @@ internal static class ClusterMetrics
             name, help, ["model"], () => CopiesOf(node).Select(model => new Reading(count(model), model.Model)));
     }
 
-    /// <summary>The other members by RESP address. Of two at one address, the one that is up stands for it.</summary>
+    /// <summary>The other members by RESP address. If two share an address, the one that is up wins.</summary>
     public static IEnumerable<(NodeId Id, string Address)> PeersOf(NodeContext node) => node.Cluster.Topology.Nodes
         .Where(member => member.Id != node.Cluster.Self)
         .OrderByDescending(member => IsUp(node, member.Id))
@@ -97,7 +97,7 @@ internal static class ClusterMetrics
 
     private static bool IsUp(NodeContext node, NodeId id) => StateOf(node, id) is "alive" or "suspect";
 
-    /// <summary>A member that has not been heard since this node started counts as dead.</summary>
+    /// <summary>A member not heard from since this node started counts as dead.</summary>
     private static string StateOf(NodeContext node, NodeId id) => node.Probes.StaticPeers?.IsUp(id) == false ? "dead"
         : node.Cluster.HealthOf(id).State switch
         {

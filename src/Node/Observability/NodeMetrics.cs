@@ -41,7 +41,7 @@ internal static class NodeMetrics
         ProcessMetrics.Register(metrics, () => node.Security.Tls);
     }
 
-    /// <summary>The free and total bytes of the data directory's file system; null if it cannot be asked.</summary>
+    /// <summary>The free and total bytes of the data directory's file system; null if unavailable.</summary>
     public static (long Free, long Size)? DiskOf(NodeContext node)
     {
         try

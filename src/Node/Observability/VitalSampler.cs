@@ -4,7 +4,7 @@ using Trefoil.Node.Lifetime;
 
 namespace Trefoil.Node.Observability;
 
-/// <summary>Fills a node's <see cref="Vitals"/> from the changes of its histograms.</summary>
+/// <summary>Fills a node's <see cref="Vitals"/> from the deltas of its histograms.</summary>
 internal sealed class VitalSampler : IAsyncDisposable
 {
     private readonly NodeContext _node;

@@ -5,7 +5,7 @@ using Trefoil.Node.Context;
 namespace Trefoil.Node.Overview;
 
 /// <summary>The response of <c>/v1/overview</c>. Times are Unix milliseconds.</summary>
-/// <remarks><c>Self</c> and a node's <c>Primary</c> are ids. Migrations and events name nodes by RESP address.</remarks>
+/// <remarks><c>Self</c> and a node's <c>Primary</c> are ids. Migrations and events use RESP addresses.</remarks>
 internal sealed record ClusterOverview(
     long Time, ClusterFacts Cluster, string Self, Safety Safety, IReadOnlyList<NodeRow> Nodes,
     IReadOnlyList<ModelCopies> Models, IReadOnlyList<Transfer> Migrations, IReadOnlyList<ClusterEvent> Events)
@@ -19,7 +19,7 @@ internal sealed record ClusterFacts(
 
 internal sealed record Safety(string Level, string Summary, IReadOnlyList<SafetyFinding> Findings)
 {
-    /// <summary>Everything is served, all nodes are up, and losing any one of them loses no acknowledged write.</summary>
+    /// <summary>All data is served, all nodes are up, and losing any one node loses no acknowledged write.</summary>
     public const string Safe = "safe";
 
     public const string Degraded = "degraded";
@@ -38,7 +38,7 @@ internal sealed record NodeRow(
     int AssertionRanges, int TimeseriesRanges, long? UptimeSeconds, long? Keys, long? Claims,
     IReadOnlyList<VitalSample> Samples, string? Commit = null, int? MaxFeatureLevel = null);
 
-/// <summary>Slots that move, or a copy that is being made.</summary>
+/// <summary>A slot migration, or a copy in progress.</summary>
 internal sealed record Transfer(string Model, string? From, string To, string What, string Phase, double? Progress);
 
 internal sealed record ClusterEvent(long Time, string Severity, string? Node, string Text);

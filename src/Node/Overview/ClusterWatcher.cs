@@ -5,10 +5,10 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary>Feeds the node's <see cref="Timeline"/>, whether or not anybody looks. It asks no other node.</summary>
+/// <summary>Feeds the node's <see cref="Timeline"/>, even without viewers. Queries no other node.</summary>
 internal sealed class ClusterWatcher : IAsyncDisposable
 {
-    /// <summary>For what raises no event: the Raft leader, and damage.</summary>
+    /// <summary>Polling interval for changes that raise no event: the Raft leader and store damage.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -24,7 +24,6 @@ internal sealed class ClusterWatcher : IAsyncDisposable
         node.Cluster.TopologyChanged += Wake;
     }
 
-    /// <summary>Brings the timeline up to date.</summary>
     public (Moment Now, IReadOnlyList<ClusterEvent> Events) Look()
     {
         lock (_gate)

@@ -8,7 +8,7 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary>Composes the overview on demand. Callers within the same second share one gathering. Any thread.</summary>
+/// <summary>Builds the overview on demand. Callers within the same second share one result. Any thread.</summary>
 internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberCalls calls) : IAsyncDisposable
 {
     /// <summary>Just below the feed's interval, so that a lone viewer never gets the same overview twice.</summary>
@@ -42,7 +42,7 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         }
     }
 
-    /// <summary>Lets a running gathering end, and closes the connections.</summary>
+    /// <summary>Waits for a running collection to finish, and closes the connections.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)
@@ -54,7 +54,7 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         await calls.DisposeAsync();
     }
 
-    /// <summary>The reports, best first on a tie. If there is none, this node's own map stands in.</summary>
+    /// <summary>Merges the reports, preferring this node's on a tie. Without any, uses this node's own map.</summary>
     private static ClusterView ViewOf(Moment now, MemberAnswer[] answers)
     {
         List<NodeReport> reports =
@@ -89,7 +89,7 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
             : topology.Nodes);
         var view = ViewOf(now, answers);
 
-        // Nodes learn of a change one after the other, so only the same difference seen twice counts.
+        // Nodes learn of a change at different times, so a difference counts only if it is seen twice.
         (var before, _lastFindings) = (_lastFindings, [.. Check.Of(view)]);
         List<Finding> findings =
             [.. _lastFindings.Where(found => found.Code is not ("map-differs" or "topology-lags") || before.Contains(found))];

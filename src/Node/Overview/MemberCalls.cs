@@ -13,7 +13,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary>What one member said. <c>Details</c> is null for a node of an earlier release, and for a silent one.</summary>
+/// <summary>One member's reply. <c>Details</c> is null if it runs an earlier release or did not respond.</summary>
 internal sealed record MemberAnswer(NodeRecord Node, NodeReport? Report, string? Failure)
 {
     public string? Damage { get; init; }
@@ -26,7 +26,7 @@ internal sealed record MemberAnswer(NodeRecord Node, NodeReport? Report, string?
     public IReadOnlyList<VitalSample> Samples { get; init; } = [];
 }
 
-/// <summary>Asks all members at once: over RESP what <c>trefoil cluster</c> asks, and over gRPC the rest.</summary>
+/// <summary>Queries all members in parallel: over RESP as <c>trefoil cluster</c> does, the rest over gRPC.</summary>
 internal sealed class MemberCalls : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -43,7 +43,7 @@ internal sealed class MemberCalls : IAsyncDisposable
 
     public MemberCalls(NodeContext node)
     {
-        // A connection that takes longer than one gathering is there for the next.
+        // A connection that takes longer than one collection to open is ready for the next.
         var login = new ClusterClientOptions
         {
             Dialer = node.Security.Tls?.Dialer,

@@ -9,12 +9,12 @@ using Trefoil.Sharding.Routing;
 namespace Trefoil.Node.Overview;
 
 /// <summary>How well one data model is replicated. For keys a range is a shard. Pure.</summary>
-/// <remarks><c>Unwritable</c> ranges refuse writes at the default consistency, and include the unavailable ones.</remarks>
+/// <remarks><c>Unwritable</c> ranges refuse writes at the default level, and include unavailable ones.</remarks>
 internal sealed record ModelCopies(
     string Model, bool Enabled, int Ranges, int UnderReplicated, int Unavailable, int Unwritable, int CopiesWanted,
     int FewestCopies)
 {
-    /// <summary>What sentences call its data.</summary>
+    /// <summary>The name of the model's data in messages.</summary>
     [JsonIgnore]
     public string Noun => Model switch { "assertions" => "claims", "timeseries" => "points", _ => Model };
 
@@ -35,11 +35,8 @@ internal sealed record ModelCopies(
         }
     }
 
-    /// <summary>The same for a static cluster, where each node has the only copy of its keys and claims.</summary>
-    /// <param name="topology">The slots.</param>
-    /// <param name="points">The shards of time series; null if that model is off.</param>
-    /// <param name="hasClaims">Assertions are on.</param>
-    /// <param name="isUp">Whether a node answers.</param>
+    /// <summary>The same for a static cluster, where each node has the only copy of its keys and claims.
+    /// <paramref name="points"/> is null if time series are off.</summary>
     public static IReadOnlyList<ModelCopies> Of(Topology topology, ShardRouter? points, bool hasClaims, Func<NodeId, bool> isUp) =>
     [
         OfKeys(topology, isUp, hasMajority: true),

@@ -5,14 +5,11 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary>What a node knows at one time without asking the others.</summary>
-/// <param name="Time">Unix milliseconds.</param>
-/// <param name="Self">This node.</param>
-/// <param name="Topology">Its topology.</param>
-/// <param name="Absent">The members that are not alive: suspect, dead or left.</param>
+/// <summary>A node's local view of the cluster at one time, in Unix milliseconds.</summary>
+/// <remarks><c>Absent</c> has the members that are suspect, dead or left.</remarks>
 internal sealed record Moment(long Time, NodeId Self, Topology Topology, IReadOnlyDictionary<NodeId, string> Absent)
 {
-    /// <summary>Names this node while it is in no topology.</summary>
+    /// <summary>Identifies this node while it is not in a topology.</summary>
     public HostPort Address { get; init; }
 
     public NodeId Leader { get; init; }

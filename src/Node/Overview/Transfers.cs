@@ -5,7 +5,7 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary>The data that is on its way from node to node. Pure.</summary>
+/// <summary>The data transfers in progress between nodes. Pure.</summary>
 internal static class Transfers
 {
     public static IReadOnlyList<Transfer> Of(ClusterView view, Topology topology) =>

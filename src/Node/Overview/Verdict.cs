@@ -5,15 +5,13 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary>Says whether the data is safe, and if not, why. Pure.</summary>
+/// <summary>Decides whether the data is safe, and if not, why. Pure.</summary>
 internal static class Verdict
 {
     private const int MostNamed = 3;
 
-    /// <param name="view">The members' reports, and the topology.</param>
-    /// <param name="models">The copies of each model.</param>
-    /// <param name="findings">Those of <see cref="Check"/>.</param>
-    /// <param name="asynchronous">The nouns of the models that acknowledge a write before a replica has it.</param>
+    /// <summary><paramref name="findings"/> come from <see cref="Check"/>. <paramref name="asynchronous"/> has the
+    /// nouns of the models that acknowledge a write before a replica has it.</summary>
     public static Safety Of(
         ClusterView view, IReadOnlyList<ModelCopies> models, IReadOnlyList<Finding> findings, IReadOnlyList<string> asynchronous)
     {
@@ -41,7 +39,7 @@ internal static class Verdict
 
     public static bool HasMajority(ClusterView view) => view.Best.Voters.Count is var all && (all == 0 || VotersUp(view) > all / 2);
 
-    /// <summary><c>a, b and c</c>.</summary>
+    /// <summary>Formats names as <c>a, b and c</c>.</summary>
     private static string List(List<string> names) => names.Count switch
     {
         1 => names[0],

@@ -6,17 +6,19 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Recovery;
 
-/// <summary>What a recovery did.</summary>
+/// <summary>The result of a cluster recovery.</summary>
 /// <param name="Cluster">The new cluster's id.</param>
-/// <param name="Members">The 40 hex digits of its members.</param>
+/// <param name="Members">Its members' ids, as 40 hex digits each.</param>
 /// <param name="Losses">What is or may be lost.</param>
-/// <param name="Plan">For the other survivors.</param>
+/// <param name="Plan">The plan to apply on the other survivors.</param>
 public sealed record RecoveryReport(ClusterId Cluster, IReadOnlyList<string> Members, IReadOnlyList<string> Losses, byte[] Plan);
 
-/// <summary>Makes a new cluster of the survivors of one that has lost its majority for good (correctness.md, 6): offline, one directory at a time.</summary>
+/// <summary>Builds a new cluster from the survivors of one that has permanently lost its majority (correctness.md, 6).
+/// Runs offline, one directory at a time.</summary>
 public static class ClusterRecovery
 {
-    /// <summary>On the first survivor: it becomes the sole voter of a cluster of <paramref name="kept"/> and itself. Null and the reason when nothing was changed.</summary>
+    /// <summary>Makes the first survivor the sole voter of a cluster of itself and <paramref name="kept"/>.</summary>
+    /// <returns>The report, or null and the reason if nothing was changed.</returns>
     public static (RecoveryReport? Report, string Problem) Lead(string directory, IReadOnlyList<string> kept)
     {
         ArgumentNullException.ThrowIfNull(kept);
@@ -47,7 +49,7 @@ public static class ClusterRecovery
         });
     }
 
-    /// <summary>On every other survivor, with the first one's plan.</summary>
+    /// <summary>Applies the first survivor's plan. Run it on every other survivor.</summary>
     public static (RecoveryReport? Report, string Problem) Follow(string directory, byte[] plan) => In(directory, (store, restore, _) =>
     {
         var machine = new TopologyMachine();

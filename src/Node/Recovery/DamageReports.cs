@@ -5,7 +5,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Recovery;
 
-/// <summary>Damage that a running node finds in its stores. It turns unready, and its next start repairs them.</summary>
+/// <summary>Damage that a running node finds in its stores. The node turns unready and repairs on restart.</summary>
 internal sealed class DamageReports(NodeConfig config)
 {
     private readonly ConcurrentDictionary<ModelStore, bool> _found =
@@ -22,11 +22,11 @@ internal sealed class DamageReports(NodeConfig config)
 
     public bool Has(ModelStore store) => _found.ContainsKey(store);
 
-    /// <summary>Has every failure of a store noticed, whichever thread meets it.</summary>
+    /// <summary>Reports every failure of a store, on whichever thread it occurs.</summary>
     public void Watch(ModelStore store, IOrderedStore ordered) =>
         ((RocksStore)ordered).Failed = failure => Notice(store, failure);
 
-    /// <summary>Takes any failure; only corruption counts.</summary>
+    /// <summary>Accepts any failure, but records only corruption.</summary>
     public void Notice(ModelStore store, Exception failure)
     {
         if (failure is OrderedStoreFailure { IsCorruption: true } && _found.TryAdd(store, true))

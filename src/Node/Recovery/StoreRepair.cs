@@ -7,10 +7,8 @@ using Trefoil.Sharding;
 namespace Trefoil.Node.Recovery;
 
 /// <summary>Replaces a damaged store with an empty one, which replication then fills.</summary>
-/// <remarks>
-/// An empty store must never count as a copy. So the node first runs only its control plane, until the cluster has
-/// dropped it from the replica set or from its ranges, which the cluster does only while another copy is up.
-/// </remarks>
+/// <remarks>An empty store must never count as a copy. The node therefore runs only its control plane until the cluster
+/// drops it from the replica set or its ranges, which happens only while another copy is up.</remarks>
 internal sealed class StoreRepair(ModelStore store, string dataDir, ILogger log, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -47,7 +45,7 @@ internal sealed class StoreRepair(ModelStore store, string dataDir, ILogger log,
             hosting.Control.Post(new ControlInput.KeepsRanges(kind, Keeps: false));
         }
 
-        // The stored topology may be old. After a commit of its own, this node shows a current one.
+        // The stored topology may be stale. It is current once this node has committed a command of its own.
         var (source, began, isCurrent) = (hosting.Source, time.GetTimestamp(), false);
         while (!isCurrent || !store.IsReleased(source.Topology, source.Self))
         {

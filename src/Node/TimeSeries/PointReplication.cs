@@ -13,12 +13,12 @@ using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Node.TimeSeries;
 
-/// <summary>What a node needs to write points to others: calls, hints, and who puts them to use.</summary>
+/// <summary>Replicates points to other nodes: the RPC client, hinted handoff and the write coordinator.</summary>
 internal sealed class PointReplication : IAsyncDisposable
 {
     private const string Hints = "wal/hints-ts";
 
-    /// <summary>Whoever was away is to be equal within a minute, without a membership that says when it is back.</summary>
+    /// <summary>A returning node must catch up within a minute, even if no membership event announces it.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
     private readonly PointPeers _peers;
@@ -26,7 +26,6 @@ internal sealed class PointReplication : IAsyncDisposable
 
     private PointReplication(PointPeers peers, HintKeeper hints, WriteCoordinator coordinator) => (_peers, _hints, Coordinator) = (peers, hints, coordinator);
 
-    /// <summary>Takes writes of clients.</summary>
     public WriteCoordinator Coordinator { get; }
 
     /// <summary>Why the stored hints cannot be used; null if they can.</summary>
@@ -39,7 +38,7 @@ internal sealed class PointReplication : IAsyncDisposable
         return opened is HintOpenResult.Refused refused ? HintKeeper.Refusal(refused, Hints) : null;
     }
 
-    /// <summary>Opens the hints and begins to deliver them; null, and why, if they are damaged.</summary>
+    /// <summary>Opens the hints and starts to deliver them. Returns null and the reason if they are damaged.</summary>
     public static PointReplication? Start(
         TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, NodeConfig config, ILogger log,
         IDisk disk, Prng random, TimeProvider time, Action<IOException> diskFailed, Func<RpcClient> newClient,
@@ -63,7 +62,7 @@ internal sealed class PointReplication : IAsyncDisposable
             {
                 NodeLog.HintsLost(log, "points", lost.Expired, lost.Refused, lost.Unreadable);
 
-                // No delivery will settle lost hints, so from now on only the remaining ones count as lag.
+                // Lost hints will never be delivered, so from now on only the remaining ones count as lag.
                 peers.Backlog.Behind.ToList().ForEach(peer => peers.Backlog.Repaired(peer));
             });
         var coordinator = new WriteCoordinator(
@@ -81,7 +80,7 @@ internal sealed class PointReplication : IAsyncDisposable
 
     public TimeSpan LagOf(NodeId peer) => _hints.LagOf(peer, _peers.Backlog);
 
-    /// <summary>Ends calls, then what is kept for others.</summary>
+    /// <summary>Ends peer calls, then closes the hints.</summary>
     public async ValueTask DisposeAsync()
     {
         _peers.Dispose();

@@ -14,12 +14,8 @@ using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Node.TimeSeries;
 
-/// <summary>Compares the points of a node with those of the others that keep the same shards, and what all agree on with every node, where there are others.</summary>
-/// <param name="node">The node.</param>
-/// <param name="service">Its store.</param>
-/// <param name="map">The current owners of each shard.</param>
-/// <param name="clock">The clock that versions come from.</param>
-/// <param name="stops">What to do at shutdown, last first.</param>
+/// <summary>Anti-entropy repair in a multi-node cluster: of points with the other owners of each shard, and of the
+/// schema with every node.</summary>
 internal sealed class ShardSyncing(
     NodeContext node, TimeSeriesService service, Func<ShardRouter> map, ClockFile clock, Stack<Func<ValueTask>> stops)
 {
@@ -29,7 +25,7 @@ internal sealed class ShardSyncing(
     /// <summary>Tells the cluster that this node has caught up on a shard; null in a static cluster.</summary>
     public Func<int, CancellationToken, Task>? ConfirmShard { get; init; }
 
-    /// <summary>Starts to compare databases, policies, types and deletions, and answers others that do.</summary>
+    /// <summary>Starts and serves anti-entropy repair of databases, policies, field types and deletions.</summary>
     public SchemaSyncer StartSchema(SchemaPeers peers)
     {
         var answers = new SchemaAnswers(service, clock.Observe, Tell);
@@ -43,7 +39,7 @@ internal sealed class ShardSyncing(
         return syncer;
     }
 
-    /// <summary>Starts to compare points once <paramref name="after"/> completes, and answers others that do.</summary>
+    /// <summary>Serves anti-entropy repair of points, and starts it once <paramref name="after"/> completes.</summary>
     public ShardSyncer Start(Task after)
     {
         var placement = map().Placement;
@@ -67,7 +63,7 @@ internal sealed class ShardSyncing(
             ?? new ShardAnswer.Refused($"{peer} is down");
     }
 
-    /// <summary>Takes the schema and all points of some shards from a peer now, the newest too. False if that failed.</summary>
+    /// <summary>Pulls the schema and all points of some shards from a peer, even the newest; false on error.</summary>
     public async Task<bool> PullAsync(ShardNode peer, IReadOnlySet<int> shards, CancellationToken ended)
     {
         var schema = new SyncSession(default);

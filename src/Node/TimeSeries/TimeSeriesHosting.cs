@@ -31,13 +31,12 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private const string Log = "wal/ts";
     private const string Clock = "hlc-ts";
 
-    /// <summary>How often a node by itself looks whether it has points by now.</summary>
+    /// <summary>How often a lone node checks whether it has stored any points yet.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
-    /// <summary>With other nodes, before this one goes on without them.</summary>
+    /// <summary>How long to wait for other nodes before continuing without them.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>For queries that are running when the node stops.</summary>
     private static readonly TimeSpan QueryGrace = TimeSpan.FromSeconds(3);
 
     private readonly NodeConfig _config = node.Config;
@@ -84,7 +83,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         : _staticPeers is { } peers ? Readiness.Unwritable(peers.Router, peers.IsUp)
         : node.Status.Unwritable(RangeKind.TimeSeries);
 
-    /// <summary>Anti-entropy gives a shard to its owners and then drops it here; this hurries it.</summary>
+    /// <summary>Speeds up anti-entropy repair, which hands a shard to its owners and then drops it here.</summary>
     public string? Drain()
     {
         var store = _service?.Store;
@@ -97,7 +96,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         return _replication?.Coordinator.HintBytes() > 0 ? "hints of points" : null;
     }
 
-    /// <summary>Ends what works with the store, closes the port, then commits what waits, then closes the store.</summary>
+    /// <summary>Stops the store's users, closes the port, commits pending writes, then closes the store.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
@@ -253,7 +252,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         _backup.Add();
     }
 
-    /// <summary>Serves as a node by itself until there are others, then as one of the cluster. Requests wait in between.</summary>
+    /// <summary>Serves alone until there are other nodes, then as a cluster member. Requests wait in between.</summary>
     private async Task FollowAsync(AgreedShards shards, Func<(WriteCoordinator?, string)> share, TimeProvider time)
     {
         var stopped = Task.Delay(Timeout.Infinite, _stopping.Token);
@@ -280,7 +279,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // Others were asked, and this node stops.
+            // The node stopped while it was waiting for its peers.
         }
         finally
         {
@@ -288,7 +287,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
     }
 
-    /// <summary>Becomes one of several; why not, if it cannot.</summary>
+    /// <summary>Switches from serving alone to serving in the cluster. Returns the reason on failure.</summary>
     private async Task<string?> JoinAsync(ShardPlacement placement, Func<ShardRouter> map, Func<(WriteCoordinator?, string)> share, TimeProvider time)
     {
         var isFirstJoin = _service!.Store.Placement is null;
@@ -306,7 +305,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
 
         if (isFirstJoin)
         {
-            // Owners of a new cluster begin one after the other, and the first would find no peer to copy to.
+            // A new cluster's owners start one by one, and the first would find no peer to replicate to.
             await _peers!.AwaitStartingAsync(Patience, _stopping.Token);
         }
 
@@ -316,8 +315,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         return null;
     }
 
-    /// <summary>What others have agreed on who keep the cluster's points; null if this node is the first to say something.</summary>
-    /// <remarks>Owners that begin together speak one after the other, so that none overrules another unheard.</remarks>
+    /// <summary>Fetches the schema that the other owners agreed on; null if this node is the first.</summary>
+    /// <remarks>Owners that start together take turns, so that none overrides a schema it has not seen.</remarks>
     private async Task<SchemaRegisters?> AskOwnersAsync(Func<ShardRouter> map, TimeProvider time)
     {
         for (var began = time.GetTimestamp(); ;)
@@ -363,7 +362,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
     }
 
-    /// <summary>The node goes on without its time series, which stay where they are.</summary>
+    /// <summary>Stops serving time series and leaves their data in place. The node keeps running.</summary>
     private void Close(AgreedShards shards, string reason)
     {
         shards.Leave();
@@ -371,7 +370,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         NodeLog.TimeSeriesClosed(_log, reason);
     }
 
-    /// <summary>Other nodes keep points too: answers them and speaks to them. Returns what takes writes of clients; null, and why, if that cannot be.</summary>
+    /// <summary>Starts replication with peers. Returns the write coordinator, or null and the reason.</summary>
     private WriteCoordinator? Share(ShardSyncing syncing, Func<ShardRouter> shards, ClockFile clock, out string refusal)
     {
         var (service, time, placement) = (_service!, node.Time, shards().Placement);

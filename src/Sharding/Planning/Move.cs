@@ -1,9 +1,6 @@
 namespace Trefoil.Sharding.Planning;
 
-/// <summary>Slots that go from one primary to another.</summary>
-/// <param name="Source">Id of who has them.</param>
-/// <param name="Target">Id of who gets them.</param>
-/// <param name="Ranges">Ascending, not empty.</param>
+/// <summary>Slots that move between two primaries, given by id. The ranges are ascending and not empty.</summary>
 internal sealed record Move(string Source, string Target, IReadOnlyList<SlotRange> Ranges)
 {
     public int Count => SlotRanges.Count(Ranges);

@@ -1,11 +1,10 @@
 namespace Trefoil.Sharding.Planning;
 
-/// <summary>Who gives which slots to whom. Pure, and the same for the same input.</summary>
+/// <summary>Plans slot moves between primaries. Pure and deterministic.</summary>
 internal static class MovePlan
 {
-    /// <summary>Makes each holder have its target number of slots; moves no slot twice and none without need.</summary>
-    /// <param name="holders">All primaries that take part.</param>
-    /// <param name="targets">One number per holder; their sum is that of the holders' slots.</param>
+    /// <summary>Brings each holder to its target slot count, moving no slot twice or needlessly.</summary>
+    /// <remarks>There is one target per holder, and the targets add up to the holders' total slots.</remarks>
     public static IReadOnlyList<Move> ToCounts(IReadOnlyList<Holder> holders, IReadOnlyList<int> targets)
     {
         var moves = new List<Move>();
@@ -13,7 +12,7 @@ internal static class MovePlan
         var next = 0;
         for (var i = 0; i < holders.Count; i++)
         {
-            // The last slots: a primary that began with one range keeps one, however often it gives.
+            // Give the last slots, so that a primary with a single range keeps a single range.
             var (give, _) = SlotRanges.TakeLast(holders[i].Ranges, Math.Max(0, holders[i].Count - targets[i]));
             while (give.Count > 0 && next < wants.Count)
             {
@@ -28,7 +27,7 @@ internal static class MovePlan
         return moves;
     }
 
-    /// <summary>Takes <paramref name="count"/> slots from the sources in proportion to what they have.</summary>
+    /// <summary>Takes <paramref name="count"/> slots from the sources in proportion to their slot counts.</summary>
     public static IReadOnlyList<Move> Reshard(IReadOnlyList<Holder> sources, string target, int count)
     {
         var shares = Shares.Proportional(Math.Min(count, sources.Sum(source => source.Count)), [.. sources.Select(source => (double)source.Count)], [.. sources.Select(source => source.Count)]);
@@ -39,14 +38,14 @@ internal static class MovePlan
         ];
     }
 
-    /// <summary>Named slots, each from its present owner; those that the target has already stay out.</summary>
+    /// <summary>Moves the given slots from their current owners, skipping those that the target already has.</summary>
     public static IReadOnlyList<Move> ReshardRanges(IReadOnlyList<Holder> holders, string target, IReadOnlyList<SlotRange> ranges) =>
     [
         .. holders.Where(holder => holder.Id != target).Select(holder => new Move(holder.Id, target, SlotRanges.Common(holder.Ranges, ranges)))
             .Where(move => move.Ranges.Count > 0),
     ];
 
-    /// <summary>Levels the holders by weight. Nothing moves while nobody is further than <paramref name="threshold"/> percent from its share.</summary>
+    /// <summary>Rebalances by weight, unless all are within <paramref name="threshold"/> % of their share.</summary>
     public static IReadOnlyList<Move> Rebalance(IReadOnlyList<Holder> holders, IReadOnlyList<double> weights, double threshold)
     {
         var total = holders.Sum(holder => holder.Count);
@@ -59,7 +58,7 @@ internal static class MovePlan
         return ToCounts(holders, Shares.Proportional(total, weights, [.. holders.Select(holder => holder.Count)]));
     }
 
-    /// <summary>Empties one holder into the others, the one with the fewest slots first, so that they end as level as they can without giving any.</summary>
+    /// <summary>Empties a holder into the others, smallest first, to even them out without taking from them.</summary>
     public static IReadOnlyList<Move> Drain(Holder leaving, IReadOnlyList<Holder> receivers)
     {
         var filled = Shares.FillLowest([.. receivers.Select(receiver => receiver.Count)], leaving.Count);
@@ -77,7 +76,7 @@ internal static class MovePlan
         return moves;
     }
 
-    /// <summary>Cuts moves into pieces of at most <paramref name="most"/> slots: what a failure makes begin again.</summary>
+    /// <summary>Splits moves into jobs of at most <paramref name="most"/> slots. A failure restarts one job.</summary>
     public static IReadOnlyList<Move> Jobs(IReadOnlyList<Move> moves, int most)
     {
         var jobs = new List<Move>();

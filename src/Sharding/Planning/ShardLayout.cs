@@ -1,15 +1,15 @@
 namespace Trefoil.Sharding.Planning;
 
-/// <summary>A node that is to become part of a new cluster, and what it would fail together with.</summary>
+/// <summary>A node of a new cluster, and its failure domain.</summary>
 internal sealed record Candidate(string Name, string Domain);
 
-/// <summary>Who becomes a primary and who whose replica, so that no two nodes of a shard fail together where that can be avoided. Pure.</summary>
+/// <summary>Assigns primaries and replicas, spreading each shard over failure domains if possible. Pure.</summary>
 internal static class ShardLayout
 {
     /// <summary>One list per shard, its primary first. Nodes that are left over become replicas too.</summary>
     public static IReadOnlyList<IReadOnlyList<Candidate>> Of(IReadOnlyList<Candidate> nodes, int replicas)
     {
-        // Primaries are taken from the domains in turn: the loss of one costs as few shards as possible their primary.
+        // Pick primaries from the domains round-robin, so that losing a domain loses as few primaries as possible.
         var dealt = nodes.GroupBy(node => node.Domain, StringComparer.Ordinal)
             .SelectMany(group => group.Select((node, turn) => (node, turn)))
             .OrderBy(entry => entry.turn).Select(entry => entry.node).ToList();
@@ -31,19 +31,18 @@ internal static class ShardLayout
         return shards;
     }
 
-    /// <summary>Pairs of nodes of one shard that would fail together.</summary>
+    /// <summary>Counts the pairs of a shard's nodes that share a failure domain.</summary>
     public static int Conflicts(IEnumerable<Candidate> shard) =>
         shard.Sum(node => Zones.Overlap(node, shard, other => other.Domain)) / 2;
 
-    /// <summary>The primary that a replica should copy: in another domain than the whole shard if possible, then the one with the fewest replicas.</summary>
-    /// <param name="domain">The replica's.</param>
-    /// <param name="shards">Per primary: its name and the domains of its shard's nodes, its own included.</param>
+    /// <summary>Picks a new replica's primary: if possible one whose shard has no node in the replica's domain, then
+    /// the one with the fewest replicas. Each shard's domains include that of its primary.</summary>
     public static string? PrimaryFor(string domain, IReadOnlyList<(string Primary, IReadOnlyList<string> Domains)> shards) =>
         shards.Count == 0
             ? null
             : shards.OrderBy(shard => shard.Domains.Count(other => other == domain)).ThenBy(shard => shard.Domains.Count).First().Primary;
 
-    /// <summary>Swaps two replicas if that leaves fewer conflicts: each swap lowers a number that cannot go below 0, so it ends.</summary>
+    /// <summary>Swaps two replicas if that reduces conflicts. The count only falls, so repeating terminates.</summary>
     private static bool TrySwap(List<List<Candidate>> shards)
     {
         foreach (var one in shards)

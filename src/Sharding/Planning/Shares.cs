@@ -5,10 +5,9 @@ namespace Trefoil.Sharding.Planning;
 /// <summary>Divides a number of slots. Pure.</summary>
 internal static class Shares
 {
-    /// <summary>Whole numbers in proportion to the weights, each less than one away from its exact share; they add up to <paramref name="total"/>.</summary>
-    /// <param name="total">What is divided.</param>
-    /// <param name="weights">None below 0; 0 gets nothing.</param>
-    /// <param name="has">What each has now: who has more than its share, rounded down, keeps one slot that is left over before others get it.</param>
+    /// <summary>Splits a total by weight into integers, each less than 1 from its exact share.</summary>
+    /// <remarks>Weights must not be negative, and 0 gets nothing. Leftover slots go first to entries whose current
+    /// count in <paramref name="has"/> exceeds their rounded-down share.</remarks>
     public static IReadOnlyList<int> Proportional(int total, IReadOnlyList<double> weights, IReadOnlyList<int> has)
     {
         var sum = weights.Sum();
@@ -30,7 +29,7 @@ internal static class Shares
         return shares;
     }
 
-    /// <summary>Gives out <paramref name="more"/>, one by one, always to who has least; returns what each has then.</summary>
+    /// <summary>Adds <paramref name="more"/> one at a time to the lowest count, and returns the new counts.</summary>
     public static IReadOnlyList<int> FillLowest(IReadOnlyList<int> has, int more)
     {
         var filled = has.ToArray();

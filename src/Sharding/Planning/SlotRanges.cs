@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Sharding.Planning;
 
-/// <summary>Sets of slots as ascending ranges that do not touch. Pure.</summary>
+/// <summary>Sets of slots as ascending, non-adjacent ranges. Pure.</summary>
 internal static class SlotRanges
 {
     public static int Count(IEnumerable<SlotRange> ranges) => ranges.Sum(range => range.Count);
@@ -15,7 +15,7 @@ internal static class SlotRanges
     public static string Show(IReadOnlyList<SlotRange> ranges, int most) =>
         ranges.Count <= most ? Show(ranges) : $"{Show([.. ranges.Take(most)])} and {ranges.Count - most} more ranges";
 
-    /// <summary>Reads <c>7</c> or <c>0-5</c>; null if it is neither, or not a range of slots.</summary>
+    /// <summary>Parses <c>7</c> or <c>0-5</c>; null if the text is not a valid slot or slot range.</summary>
     public static SlotRange? ReadOne(string text)
     {
         var ends = text.Split('-');
@@ -27,7 +27,7 @@ internal static class SlotRanges
             : null;
     }
 
-    /// <summary>Sorts, merges what overlaps or touches.</summary>
+    /// <summary>Sorts the ranges and merges overlapping or adjacent ones.</summary>
     public static IReadOnlyList<SlotRange> Normal(IEnumerable<SlotRange> ranges)
     {
         var normal = new List<SlotRange>();
@@ -46,7 +46,6 @@ internal static class SlotRanges
         return normal;
     }
 
-    /// <summary>What is in <paramref name="from"/> and not in <paramref name="without"/>.</summary>
     public static IReadOnlyList<SlotRange> Except(IReadOnlyList<SlotRange> from, IReadOnlyList<SlotRange> without)
     {
         var left = new List<SlotRange>();
@@ -72,10 +71,9 @@ internal static class SlotRanges
         return left;
     }
 
-    /// <summary>What is in both.</summary>
     public static IReadOnlyList<SlotRange> Common(IReadOnlyList<SlotRange> one, IReadOnlyList<SlotRange> other) => Except(one, Except(one, other));
 
-    /// <summary>Slots that are in none of them.</summary>
+    /// <summary>The slots that are in none of the ranges.</summary>
     public static IReadOnlyList<SlotRange> Missing(IEnumerable<SlotRange> ranges) => Except([SlotRange.All], Normal(ranges));
 
     /// <summary>The first <paramref name="count"/> slots, or all if there are fewer, and the rest.</summary>
@@ -102,11 +100,11 @@ internal static class SlotRanges
         return (taken, left);
     }
 
-    /// <summary>Arguments of CLUSTER verbs that want start and end in pairs.</summary>
+    /// <summary>The ranges as start and end pairs, for CLUSTER subcommands.</summary>
     public static IEnumerable<string> Arguments(IEnumerable<SlotRange> ranges) =>
         ranges.SelectMany(range => new[] { range.Start, range.End }).Select(slot => slot.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Reads <c>0-99,200</c>, blanks allowed too; the text says what is wrong.</summary>
+    /// <summary>Parses <c>0-99,200</c>, with blanks allowed. Returns the ranges or the problem.</summary>
     public static (IReadOnlyList<SlotRange>? Ranges, string? Problem) Read(string text)
     {
         var ranges = new List<SlotRange>();
@@ -139,7 +137,7 @@ internal static class SlotRanges
         }
     }
 
-    /// <summary>Whether <paramref name="slot"/> is in one of them, which ascend. O(log ranges).</summary>
+    /// <summary>Whether <paramref name="slot"/> is in one of the ranges, which must ascend. O(log ranges).</summary>
     public static bool Contains(this IReadOnlyList<SlotRange> ranges, int slot)
     {
         var (low, high) = (0, ranges.Count - 1);

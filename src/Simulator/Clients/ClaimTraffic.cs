@@ -7,7 +7,7 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Clients that claim things which contradict each other, and vote on them, at any node; it hands them to an owner by the map that it shows.</summary>
+/// <summary>Clients that send conflicting claims and votes to any node, which routes them by its own map.</summary>
 internal sealed class ClaimTraffic
 {
     private const int Letters = 26;
@@ -19,15 +19,11 @@ internal sealed class ClaimTraffic
 
     public ClaimTraffic(Simulation world, Prng random) => (_world, _random, Oracle) = (world, random, new ClaimOracle(world));
 
-    /// <summary>Judges what was acknowledged.</summary>
     public ClaimOracle Oracle { get; }
 
     public void Start() => Next();
 
-    /// <summary>A client was told that a record is kept.</summary>
-    /// <param name="record">Which.</param>
-    /// <param name="subject">What it is about.</param>
-    /// <param name="holders">Who has it on its disk; there may be more later.</param>
+    /// <summary>Records an acknowledgement. The holders have the record on disk; more may be added later.</summary>
     public void Acknowledged(Record record, byte[] subject, IReadOnlyList<SimulatedNode> holders)
     {
         _world.Counts.Add(SimulationCounts.Progress.ClaimsAcknowledged);

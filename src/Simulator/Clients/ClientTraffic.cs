@@ -4,19 +4,19 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Clients at work: each does one thing after the other, in bursts with calm in between; and at the end all look at what is left of it.</summary>
+/// <summary>Clients that each send requests sequentially, in bursts, and read everything back at the end.</summary>
 internal sealed class ClientTraffic
 {
-    /// <summary>Machines that clients run on.</summary>
+    /// <summary>The number of client machines.</summary>
     public const int Clients = 6;
 
-    /// <summary>Those, and the operators'.</summary>
+    /// <summary>The client machines plus the operators' machine.</summary>
     public const int Machines = Clients + 1;
 
-    /// <summary>How often it is looked at who serves what.</summary>
+    /// <summary>How often to check which nodes serve which shards and slots.</summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How long a client of a healed cluster tries at most.</summary>
+    /// <summary>How long a client retries in a healed cluster.</summary>
     public static readonly TimeSpan LastPatience = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan FinishLimit = TimeSpan.FromSeconds(60);
@@ -42,29 +42,28 @@ internal sealed class ClientTraffic
             : [Registers, new PairWorkload(this), new CollectionWorkload(this), new ExpiryWorkload(this)];
     }
 
-    /// <summary>All that clients do. Other leaves add theirs here.</summary>
+    /// <summary>All client workloads. Other data models add theirs here.</summary>
     public IReadOnlyList<IWorkload> Workloads { get; }
 
-    /// <summary>The registers, whose histories may be written down.</summary>
+    /// <summary>The register workload, whose histories may be saved.</summary>
     public RegisterWorkload Registers { get; }
 
     public Operators Operators { get; }
 
     public Simulation World => _world;
 
-    /// <summary>What the cluster promises its clients in this run.</summary>
     public ReplicationMode Mode { get; private set; }
 
-    /// <summary>A write that was acknowledged is there for ever, and reads see it.</summary>
+    /// <summary>Whether acknowledged writes are never lost and are visible to reads.</summary>
     public bool IsDurable => Mode != ReplicationMode.Asynchronous;
 
-    /// <summary>What a key holds was known at all times: nobody emptied a node, and no key of the slot was in two places for want of an answer.</summary>
+    /// <summary>Whether the slot's values were always known: no flush, lost write or key-by-key move.</summary>
     public bool IsExact(int slot) => IsDurable && !Flushes && !_lost.Contains(slot) && !Operators.MovedByKey.Contains(slot);
 
-    /// <summary>What was acknowledged on the slot's keys can still be there.</summary>
+    /// <summary>Whether the slot's acknowledged writes can all have survived.</summary>
     public bool IsWhole(int slot) => !Operators.Halved.Contains(slot) && !_lost.Contains(slot);
 
-    /// <summary>The shard has lost acknowledged writes, and said so. They may be of any slot that it had a part in.</summary>
+    /// <summary>Records a shard's reported loss of acknowledged writes, in any slot that it owned or moved.</summary>
     public void Lost(Topology topology, ShardRecord shard)
     {
         _world.Atomicity?.ForgetAcknowledgements();
@@ -74,22 +73,23 @@ internal sealed class ClientTraffic
 
     public bool LostMigrate(int slot) => _lost.Contains(slot) && Operators.MovedByKey.Contains(slot);
 
-    /// <summary>Two keys of the slot that were written together can still be so.</summary>
+    /// <summary>Whether two keys of the slot that were written together must still match.</summary>
     public bool KeepsPairs(int slot) => IsWhole(slot) && !Operators.Doubled.Contains(slot);
 
-    /// <summary>Somebody empties nodes in this run (FLUSHALL).</summary>
+    /// <summary>Whether this run sends FLUSHALL.</summary>
     public bool Flushes { get; private set; }
 
-    /// <summary>When somebody did so last, if at all.</summary>
+    /// <summary>The time of the last FLUSHALL, if any.</summary>
     public TimeSpan? FlushedAt { get; private set; }
 
-    /// <summary>Whatever clients touch at the moment, most of them.</summary>
+    /// <summary>Picks a slot, usually the current hot one.</summary>
     public int PickSlot(ClusterClient client) => client.Random.Chance(0.7) ? _focus : client.Random.Below(TestKeys.Slots);
 
-    /// <summary>The one cluster that has slots, and so clients: the first that asks. Two that are not alone never become one.</summary>
+    /// <summary>Only the first cluster to ask gets slots and clients, since multi-node clusters never merge.</summary>
     public bool IsHome(ClusterId cluster) => (_home ??= cluster) == cluster;
 
-    /// <summary>The next that is still to be looked at and whose slot anybody serves: of a shard that is gone for good nothing can be asked, nor of any where too many are.</summary>
+    /// <summary>Dequeues the next unread entry whose slot is served. A permanently lost shard cannot be read, nor can
+    /// any shard if too many are lost.</summary>
     public bool TryNext<T>(Queue<T> unread, Func<T, int> slotOf, [NotNullWhen(true)] out T? next)
         where T : class
     {
@@ -105,7 +105,7 @@ internal sealed class ClientTraffic
         return false;
     }
 
-    /// <summary>A client's last look at a key, which a healed cluster must allow.</summary>
+    /// <summary>Requires a client's final read of a key to succeed, since the cluster has healed.</summary>
     public static void Require(ClientAnswer answer, TimeSpan patience, string key)
     {
         if (patience == LastPatience && answer.Kind != AnswerKind.Done)
@@ -137,15 +137,15 @@ internal sealed class ClientTraffic
         }
     }
 
-    /// <summary>Nobody begins anything more; what was left open is seen to.</summary>
+    /// <summary>Stops new requests, and has the operators finish open slot moves.</summary>
     public void Stop()
     {
         _stopped = true;
         Operators.Hurry();
     }
 
-    /// <summary>After healing: has clients look at everything, and judges what they were told.</summary>
-    /// <exception cref="OracleViolation">They were told what must not be, or nothing.</exception>
+    /// <summary>After healing, has the clients read everything, and checks the replies.</summary>
+    /// <exception cref="OracleViolation">A reply is wrong or missing.</exception>
     public void Finish()
     {
         Await(() => _busy == 0);
@@ -227,7 +227,7 @@ internal sealed class ClientTraffic
         });
     }
 
-    /// <summary>FLUSHALL at one node: whatever it owns at the moment is gone, or not.</summary>
+    /// <summary>Sends FLUSHALL to one node. The keys that it owns at that moment may or may not be deleted.</summary>
     private void Flush()
     {
         if (_stopped)

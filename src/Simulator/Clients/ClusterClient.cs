@@ -5,35 +5,34 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>A machine with a client library that knows clusters: it remembers which node has which slot, follows redirections, and tries again what surely did not happen.</summary>
-/// <remarks>One request at a time. It never sends a write again that it has no answer to: that would be a second write.</remarks>
+/// <summary>A cluster client: it caches slot owners, follows redirections, and retries what did not run.</summary>
+/// <remarks>One request at a time. It never resends an unanswered write, which could then apply twice.</remarks>
 internal sealed class ClusterClient(Simulation world, int index, Prng random)
 {
-    /// <summary>Redirections that are followed at once; then it waits as if told to try again.</summary>
+    /// <summary>Redirections followed immediately. After that the client waits, as for TRYAGAIN.</summary>
     private const int MaxRedirections = 5;
 
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(4);
 
-    /// <summary>What a server says to a command that it has not run and will not run.</summary>
+    /// <summary>Errors that guarantee that the command has not run and will not run.</summary>
     private static readonly string[] Refusals = ["MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "NOREPLICAS ", "READONLY ", "MASTERDOWN ", "LOADING ", "EXECABORT ", "CROSSSLOT "];
 
     private readonly SortedDictionary<(int Node, bool IsReadOnly), VirtualConnection> _connections = [];
     private readonly SortedDictionary<int, SimulatedNode> _owners = [];
 
-    /// <summary>Its number; it is machine <c>nodes + index</c> of the network.</summary>
+    /// <summary>This client is machine <c>nodes + index</c> of the network.</summary>
     public int Index => index;
 
-    /// <summary>Its own choices.</summary>
     public Prng Random => random;
 
-    /// <summary>Sends a request to whoever has its slot, until it is done, or its fate is unknown, or <paramref name="patience"/> has passed without it.</summary>
+    /// <summary>Sends a request to its slot's owner until it has run, its outcome is unknown, or time is up.</summary>
     public void Do(ClientRequest request, TimeSpan patience, Action<ClientAnswer> told) => new Attempts(this, request, world.Now + patience, told).Send();
 
     /// <summary>Sends a command to this node and no other, once.</summary>
     public void Ask(SimulatedNode node, Action<ClientAnswer> told, params string[] command) =>
         new Attempts(this, ClientRequest.Write(-1, command), world.Now, told).SendTo(node, asking: false);
 
-    /// <summary>Asks a replica, stale as it may be, over a connection that is for nothing else.</summary>
+    /// <summary>Reads from a possibly stale replica over a dedicated connection.</summary>
     public void AskReplica(SimulatedNode node, Action<RespReply?> told, params string[] command)
     {
         var connection = To(node, isReadOnly: true);
@@ -53,7 +52,6 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
         });
     }
 
-    /// <summary>Closes whatever is open.</summary>
     public void Disconnect()
     {
         foreach (var connection in _connections.Values)
@@ -86,7 +84,7 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
         return world.Nodes[random.Below(world.Nodes.Count)];
     }
 
-    /// <summary>One request on its way.</summary>
+    /// <summary>One request in flight.</summary>
     private sealed class Attempts(ClusterClient client, ClientRequest request, TimeSpan until, Action<ClientAnswer> told)
     {
         private readonly Simulation _world = client.World;
@@ -135,7 +133,7 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
                 connection.Call(command, Heard);
             }
 
-            // Impatient ones give up on a connection now and then, and leave it open what becomes of their request.
+            // Occasionally give up on a connection early, which leaves the request's outcome unknown.
             var limit = client.Random.Chance(0.01)
                 ? client.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5))
                 : _world.Plan.ClientTimeout;
@@ -171,7 +169,7 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
             }
             else if (!IsRefusal(error.Text))
             {
-                // A client's fault, or the server's: whoever asked knows whether it may be.
+                // A client or server error. The caller decides whether it is acceptable.
                 Tell(AnswerKind.Done, error);
             }
             else if (Redirection(error.Text!) is var (node, asking) && _redirections++ < MaxRedirections && _world.Now < until)
@@ -211,7 +209,7 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
             });
         }
 
-        /// <summary>As in <c>MOVED 5 10.0.0.3:7000</c>.</summary>
+        /// <summary>Parses an error such as <c>MOVED 5 10.0.0.3:7000</c>.</summary>
         private (SimulatedNode Node, bool Asking)? Redirection(string error)
         {
             var words = error.Split(' ');
@@ -229,6 +227,5 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
 
     private Simulation World => world;
 
-    /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"client {index}");
 }

@@ -7,7 +7,7 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>An operator who starts, moves, wipes, drains and removes nodes while faults and client traffic go on.</summary>
+/// <summary>An operator that starts, moves, wipes, drains and removes nodes during faults and client traffic.</summary>
 internal sealed class ClusterLifecycle
 {
     /// <summary>Nodes start in any order from one seed list, and must form one cluster.</summary>
@@ -150,7 +150,7 @@ internal sealed class ClusterLifecycle
         AwaitLayout();
     }
 
-    /// <summary>Its successor starts empty at the same address, and must take its place unaided.</summary>
+    /// <summary>Wipes a node. Its successor starts empty at the same address and must replace it unaided.</summary>
     private void Wipe(SimulatedNode node, SimulatedNode successor)
     {
         Await(_ => _world.Faults.Ease > 1 && Present.TrueForAll(each => each.Up) ? null : "the cluster is never quiet");
@@ -162,7 +162,7 @@ internal sealed class ClusterLifecycle
         _world.Counts.Add(SimulationCounts.Progress.DisksWiped);
     }
 
-    /// <summary>Drains a node and removes it. While scaling, it may be destroyed first in quiet times.</summary>
+    /// <summary>Drains and removes a node. While scaling with few faults, it may be destroyed first.</summary>
     private void Remove(SimulatedNode node)
     {
         var id = node.Identity.Node;

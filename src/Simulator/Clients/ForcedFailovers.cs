@@ -3,7 +3,7 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>An operator who ends an election that waits for a member that is gone for good, as the cluster check advises.</summary>
+/// <summary>An operator that ends an election stuck on a lost member, as the cluster check advises.</summary>
 internal sealed class ForcedFailovers(Simulation world)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -22,7 +22,7 @@ internal sealed class ForcedFailovers(Simulation world)
         Start();
     });
 
-    /// <summary>The longest log of the replica set, if some of its members are up and the others will never answer.</summary>
+    /// <summary>The member with the longest log, if some of the replica set is up and the rest is gone.</summary>
     private SimulatedNode? Survivor(SimulatedNode asker, ShardRecord shard)
     {
         var members = world.Nodes.Where(node => !node.Gone && shard.ReplicaSet.Contains(node.Identity.Node)

@@ -5,18 +5,18 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Moves one slot key by key, as redis-cli does: both marks, MIGRATE until nothing is left, SETSLOT NODE at both ends.</summary>
-/// <remarks>A step that fails is tried again; an operator who gives up leaves the slot open, and another one takes it up where it stands.</remarks>
+/// <summary>Moves a slot as redis-cli does: both marks, MIGRATE until empty, then SETSLOT NODE at both ends.</summary>
+/// <remarks>A failed step is retried. An operator that gives up leaves the slot open for another to resume.</remarks>
 internal sealed class KeyByKey(Simulation world, ClusterClient client, Prng random, int slot, SimulatedNode source, SimulatedNode target)
 {
     private const int MaxFailures = 12;
 
     private int _failures;
 
-    /// <summary>Told that it is over, or given up.</summary>
+    /// <summary>Called when the move is finished or abandoned.</summary>
     public Action Ended { get; init; } = () => { };
 
-    /// <summary>Told of a MIGRATE that may have moved its keys or not.</summary>
+    /// <summary>Called for a MIGRATE that may or may not have moved its keys.</summary>
     public Action Unanswered { get; init; } = () => { };
 
     private string Slot { get; } = slot.ToString(CultureInfo.InvariantCulture);

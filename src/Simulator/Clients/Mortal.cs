@@ -3,38 +3,38 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>A key of one client's that may have an end, and what it must hold.</summary>
+/// <summary>One client's key that may expire, and its expected value.</summary>
 internal sealed class Mortal(int slot, string name)
 {
-    /// <summary>Between reading the clock and reading it again in the course of a command, in milliseconds.</summary>
+    /// <summary>The tolerance in milliseconds between two clock reads within one command.</summary>
     public const long Slack = 1;
 
     public int Slot => slot;
 
     public string Name => name;
 
-    /// <summary>Null: nothing, or it is over.</summary>
+    /// <summary>Null if the key is unset or expired.</summary>
     public string? Value { get; private set; }
 
-    /// <summary>When it ends, milliseconds since 1970; null: never.</summary>
+    /// <summary>The expiry time in Unix milliseconds; null: never.</summary>
     public long? DueMs { get; private set; }
 
-    /// <summary>The latest end that this value ever had, null if it once had none: whoever missed what came after goes by that.</summary>
+    /// <summary>This value's latest expiry ever, which a stale node may still use; null if it once had none.</summary>
     public long? LatestDueMs { get; private set; }
 
-    /// <summary>A write of it has no answer.</summary>
+    /// <summary>Whether a write to this key got no reply.</summary>
     public bool IsLost { get; private set; }
 
-    /// <summary>Who answered last.</summary>
+    /// <summary>The node that replied last.</summary>
     public SimulatedNode? Node { get; set; }
 
-    /// <summary>It holds this, until then.</summary>
+    /// <summary>Records a new value and its expiry.</summary>
     public void Holds(string value, long? dueMs) => (Value, DueMs, LatestDueMs) = (value, dueMs, dueMs);
 
-    /// <summary>What it holds ends then, and no more when it was to before.</summary>
+    /// <summary>Replaces the current value's expiry.</summary>
     public void Ends(long? dueMs) => (DueMs, LatestDueMs) = (dueMs, dueMs is { } due && LatestDueMs is { } latest ? Math.Max(due, latest) : null);
 
-    /// <summary>True if the write was done.</summary>
+    /// <summary>Records a write's outcome. Returns true if the write ran.</summary>
     public bool Told(ClientAnswer answer)
     {
         if (answer is { Kind: AnswerKind.Done, Reply.IsError: true })
@@ -47,7 +47,7 @@ internal sealed class Mortal(int slot, string name)
         return answer.Kind == AnswerKind.Done;
     }
 
-    /// <summary>It was read when its owner's clock showed this, or later.</summary>
+    /// <summary>Checks a read made when the owner's clock showed <paramref name="wallMs"/> or later.</summary>
     public void Seen(RespReply reply, long wallMs, bool isDurable)
     {
         if (reply.IsError || (isDurable && reply.Text != Value))
@@ -55,7 +55,7 @@ internal sealed class Mortal(int slot, string name)
             throw new OracleViolation($"{name} was read as {reply.Text}, and {Value ?? "nothing"} was its last value");
         }
 
-        // Where an acknowledged write may be lost with its primary, so may the one that brought the end nearer.
+        // If acknowledged writes can be lost with their primary, so can one that shortened the TTL.
         var due = isDurable ? DueMs : LatestDueMs;
         if (due + Slack < wallMs && reply.Text == Value)
         {
@@ -63,7 +63,7 @@ internal sealed class Mortal(int slot, string name)
         }
     }
 
-    /// <summary>Somebody says that it is not there, and no clock of an owner showed more than this until now.</summary>
+    /// <summary>Checks a report that the key is absent. No owner's clock has passed the given time yet.</summary>
     public void Gone(string how, long latestMs)
     {
         if (Value is not null && (DueMs is null ? latestMs < long.MaxValue : DueMs - Slack > latestMs))

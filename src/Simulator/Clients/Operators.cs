@@ -5,23 +5,23 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Operators make replicas, give out slots and move them about, hand shards over, kill primaries and change settings, by the commands that people use.</summary>
-/// <remarks>
-/// Left out: CLIENT PAUSE, WAIT, SAVE and SHUTDOWN, whose effect is on one connection or one process alone, and CLUSTER FAILOVER FORCE where writes are to
-/// survive, since it promotes whoever asks.
-/// </remarks>
+/// <summary>Operators that use the ordinary commands to add replicas, assign and move slots, fail over shards and
+/// change settings. They also kill primaries.</summary>
+/// <remarks>Not used: CLIENT PAUSE, WAIT, SAVE and SHUTDOWN, which affect only one connection or process, and CLUSTER
+/// FAILOVER FORCE when writes must survive, since it promotes any replica that receives it.</remarks>
 internal sealed class Operators(Simulation world, ClusterClient client, Prng random)
 {
     private readonly SortedSet<int> _open = [];
     private long _turn;
 
-    /// <summary>Slots that were moved key by key: a key whose MIGRATE had no answer may have been in two places.</summary>
+    /// <summary>Slots moved key by key. A key whose MIGRATE got no reply may have been on both nodes.</summary>
     public SortedSet<int> MovedByKey { get; } = [];
 
-    /// <summary>Slots of which a MIGRATE had no answer: its keys may be at both ends, and a transaction at the far end goes by copies that the next MIGRATE replaces, as with Redis.</summary>
+    /// <summary>Slots with an unanswered MIGRATE. Their keys may be on both nodes, so a transaction on the target uses
+    /// copies that the next MIGRATE overwrites, as in Redis.</summary>
     public SortedSet<int> Doubled { get; } = [];
 
-    /// <summary>Slots of which some keys had been moved to a shard that was lost with its only copy, while the rest is served: no protocol could keep those.</summary>
+    /// <summary>Slots still served whose moved keys were lost with a single-copy shard, which is unavoidable.</summary>
     public SortedSet<int> Halved { get; } = [];
 
     public void Start()
@@ -49,7 +49,7 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         }
     }
 
-    /// <summary>Nodes of the upper half that are alone become replicas of those of the lower half, as <c>create --cluster-replicas</c> would have it.</summary>
+    /// <summary>Makes lone higher-numbered nodes replicas of the first ones, like <c>--cluster-replicas</c>.</summary>
     private void Arrange()
     {
         if (world.IsHealing)
@@ -81,12 +81,12 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         }
         else if (world.Traffic.IsDurable && random.Chance(0.08))
         {
-            // As if somebody had taken its primary for dead: what that has under way meets the fence.
+            // Act as if the primary had been declared dead, so that its in-flight writes hit the fence.
             world.Workload.Propose(node, "BeginElection", id => new TopologyCommand.BeginElection(id, shard.Id, shard.Epoch, NodeId.None, IsForced: false));
         }
     }
 
-    /// <summary>Again and again, a standalone cluster's primary is killed or asked to hand over.</summary>
+    /// <summary>Repeatedly kills a standalone cluster's primary or asks it to hand over.</summary>
     private void ChangePrimary()
     {
         if (world.Now >= world.Options.FaultPhase)
@@ -106,7 +106,7 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         }
     }
 
-    /// <summary>Faults are over: whoever is at leisure looks at once what is left open.</summary>
+    /// <summary>Call when faults end: an idle operator checks for open slots at once.</summary>
     public void Hurry()
     {
         if (_turn > 0)
@@ -134,14 +134,14 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         OperateAfter(TimeSpan.FromSeconds(pause * world.Faults.Ease));
         var node = world.Nodes[random.Below(world.Nodes.Count)];
         var topology = node.Replica.Topology;
-        // Whoever is alone may be absorbed, and has no keys then; a shard that has not taken up its mode yet promises nothing.
+        // A lone node may join a cluster and then has no keys. A shard not yet in the run's mode guarantees nothing.
         if (!node.Up || topology.Nodes.Count < 2 || node.Replica.Shard is not { } shard
             || (!world.Churns && (!Promises(shard) || !world.Traffic.IsHome(topology.ClusterId))))
         {
             return;
         }
 
-        // A mark of a node that is gone stays with it; the one at the other end does not have to.
+        // A mark held by a lost node cannot be cleared, but the one at the other end can.
         var open = topology.Marks.Where(mark => Find(mark.Holder) is not null).Take(1).ToList();
         if (open.Count > 0 && (world.IsHealing || random.Chance(0.5)))
         {
@@ -186,7 +186,7 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
                 Tell(node, "CONFIG", "SET", "slot-migration-rate", Text(random.Chance(0.5) ? 0 : 500 << random.Below(8)));
                 break;
             case 17 when world.Traffic.IsDurable:
-                // The two modes promise the same to whoever is answered.
+                // Both modes give the same guarantee for acknowledged writes.
                 Tell(node, "CONFIG", "SET", "replication-mode", random.Chance(0.5) ? "quorum" : "synchronous");
                 break;
             case 18 when Find(owner.Id) is { Up: true } victim && random.Chance(0.6):
@@ -198,7 +198,7 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         }
     }
 
-    /// <summary>A primary ends; mostly one of its copies has missed what it recorded last, so that the election has to tell the copies apart.</summary>
+    /// <summary>Kills a primary. Usually one replica misses its last writes, so the election must choose.</summary>
     private void KillPrimary(SimulatedNode victim)
     {
         var copies = world.Nodes.Where(node => node.Up && node != victim && node.Replica.Shard?.Primary == victim.Identity.Node).ToList();
@@ -226,7 +226,7 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         world.Faults.CrashAndRestart(victim);
     }
 
-    /// <summary>One command for some slots of a node, to one or two targets.</summary>
+    /// <summary>Moves some of a node's slots to one or two targets with one command.</summary>
     private void Migrate(SimulatedNode source, Topology topology, int slot, List<ShardRecord> targets)
     {
         var end = Math.Min(TestKeys.Slots - 1, slot + random.Below(4));
@@ -241,7 +241,7 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         Tell(source, [.. command]);
     }
 
-    /// <summary>A machine is gone for good.</summary>
+    /// <summary>Records that a machine is permanently gone.</summary>
     public void Lost(SimulatedNode node)
     {
         var topology = world.Nodes.Where(each => each.Identity.Cluster == node.Identity.Cluster).MaxBy(each => each.Replica.Topology.Version)!.Replica.Topology;
@@ -251,7 +251,7 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         }
     }
 
-    /// <summary>A slot that somebody left open has keys at the other end: whoever opens it towards a third node leaves them there, here as with Redis.</summary>
+    /// <summary>Skips an open slot: moving it to a third node would strand its moved keys, as in Redis.</summary>
     private void BeginByKey(int slot, SimulatedNode source, SimulatedNode target)
     {
         if (!world.Nodes.Any(node => node.Replica.Topology.Marks.Any(mark => mark.Slot == slot)))
@@ -269,10 +269,11 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
         }
     }
 
-    /// <summary>A slot that somebody left open: what is left of it goes where it was to go.</summary>
+    /// <summary>Resumes the move of a slot that was left open.</summary>
     private void GoOn(Topology topology, SlotMark mark)
     {
-        // A replica will inherit the mark and the keys of an end that is gone. STABLE before that has clients make those keys anew, as with Redis.
+        // A replica will inherit a lost node's mark and keys. An earlier STABLE lets clients recreate them, as in
+        // Redis.
         if (Find(mark.Peer) is null && topology.ShardOf(mark.Peer) is { } shard && shard.ReplicaSet.Any(member => Find(member) is not null))
         {
             return;
@@ -295,14 +296,15 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
     private void Tell(SimulatedNode node, params string[] command) => client.Ask(
         node, answer => world.Counts.Add(SimulationCounts.Progress.Operated, answer.Reply is { IsError: false } ? 1 : 0), command);
 
-    /// <summary>It has taken up what this run promises: one of the two modes that wait for others, between which operators may change, or the one that does not.</summary>
+    /// <summary>Whether the shard has this run's mode. Quorum and synchronous are interchangeable.</summary>
     private bool Promises(ShardRecord shard) => shard.Mode != ReplicationMode.Asynchronous == world.Traffic.IsDurable;
 
     private SimulatedNode? Find(NodeId? id) => world.Nodes.FirstOrDefault(node => node.Identity.Node == id && !node.Gone);
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>For enumerated crashes: two shards of three, all slots in the first; once both sets are whole, half of the slots are moved to the second.</summary>
+    /// <summary>Sets up crash enumeration: two shards of three nodes, with all slots in the first. Once both replica
+    /// sets are complete, half of the slots move to the second.</summary>
     private void Prepare()
     {
         var (first, second) = (world.Nodes[0], world.Nodes[1]);

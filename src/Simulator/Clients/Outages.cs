@@ -5,19 +5,19 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Fails one machine of a healthy cluster, and checks that the others go on taking writes of all three models.</summary>
+/// <summary>Fails one machine of a healthy cluster, and checks that all three models still accept writes.</summary>
 internal sealed class Outages(Simulation world, Prng random)
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ProbeEvery = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The longest time without a key write if a failover may be needed, and if only a replica's disk fails.</summary>
+    /// <summary>The longest allowed gap in key writes: with a failover, and if only a replica's disk fails.</summary>
     private static readonly TimeSpan Failover = TimeSpan.FromSeconds(5), NoPause = TimeSpan.FromMilliseconds(100) + ProbeEvery;
 
     private ClusterClient? _client;
     private TimeSpan _writtenAt;
 
-    /// <summary>Why the next outage would not be the only one; null if it would.</summary>
+    /// <summary>Why another outage would overlap an existing failure; null if it would not.</summary>
     public string? Problem =>
         Primary is not { } primary || primary.Replica.Shard!.ReplicaSet.Count < 3 ? "the replica set is not complete"
         : world.Nodes.Any(node => !node.Up || node.Replica.Core.Status().IsIncomplete) ? "a member has not caught up"
@@ -68,7 +68,7 @@ internal sealed class Outages(Simulation world, Prng random)
                 victim.Crash(CrashMode.Tear);
                 return ("is without power", Failover, victim.Start);
             case 4:
-                // It answers the election with a short log, before the replica that has everything.
+                // The primary answers the election with a short log, before the replica that has every write.
                 return ("lost power for a moment", Failover, BlinkWhileReplicasLag(primary));
             case 5:
                 return Cut($"is cut off from n{other.Index}", [(victim, other), (other, victim)]);
@@ -100,7 +100,7 @@ internal sealed class Outages(Simulation world, Prng random)
         return (what, Failover, () => Array.ForEach(links, link => world.Network.Mend(link.From.Index, link.To.Index)));
     }
 
-    /// <summary>Writes a key at whichever node serves, again and again.</summary>
+    /// <summary>Repeatedly writes a key to whichever node serves it.</summary>
     private void Probe(TimeSpan length, TimeSpan longestPause, string what)
     {
         _client ??= new ClusterClient(world, ClientTraffic.Clients, random.Fork());

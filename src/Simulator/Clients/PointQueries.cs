@@ -7,14 +7,14 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Asks a store what clients ask it, with what <c>QueryEngine</c> answers them by.</summary>
+/// <summary>Runs a client query on a store, with the planner and runner that <c>QueryEngine</c> uses.</summary>
 internal static class PointQueries
 {
     private const string Text = "SELECT count(a), sum(a), mean(b), last(b) FROM cpu, mem GROUP BY *";
 
     private static readonly Statement.Select Select = (Statement.Select)((ParsedQuery.Parsed)ParsedQuery.Parse(Text)).Statements[0];
 
-    /// <summary>What a store says of one shard.</summary>
+    /// <summary>The store's query result for one shard.</summary>
     public static string Answer(TimeSeriesStore store, int shard)
     {
         var budget = new Budget(new QueryLimits(), CancellationToken.None);

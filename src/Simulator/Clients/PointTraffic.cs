@@ -7,7 +7,7 @@ using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Clients that write points at any node, often the same ones, with every level of consistency.</summary>
+/// <summary>Clients that write often overlapping points to any node, at every consistency level.</summary>
 internal sealed class PointTraffic
 {
     private const int Hosts = 3;
@@ -30,16 +30,14 @@ internal sealed class PointTraffic
         Oracle = new PointOracle(world);
     }
 
-    /// <summary>Who keeps what.</summary>
     public PointMap Map { get; }
 
-    /// <summary>The control plane decides who keeps points, and they move with their shards.</summary>
+    /// <summary>Whether the control plane assigns the owners, so that points move with their shards.</summary>
     public bool FollowsTopology => Map is TopologyPointMap;
 
-    /// <summary>Judges what becomes of it.</summary>
     public PointOracle Oracle { get; }
 
-    /// <summary>By how much the clocks are ahead of the world once people have set them.</summary>
+    /// <summary>How far the clocks are ahead of the world's time once healing has corrected them.</summary>
     public long AheadMs => _aheadMs ??= Math.Max(0, _world.Nodes.Max(node => node.Points.Clock.AheadMs));
 
     private TimeSpan LongestPause => TimeSpan.FromSeconds(FollowsTopology ? 1 : 3);
@@ -55,7 +53,7 @@ internal sealed class PointTraffic
         {
             if (_world.Nodes[_random.Below(_world.Nodes.Count)] is { Up: true, IsPaused: false } node)
             {
-                // Mostly as the cluster's mode has it.
+                // Mostly use the level that the cluster's mode implies.
                 var (batch, level) = (Draw(), _random.Chance(0.5) ? null : (Consistency?)_random.Below(4));
                 node.Points.After(TimeSpan.Zero, () => CoordinatedWrite.Begin(node, _world, batch, level));
             }
@@ -64,7 +62,8 @@ internal sealed class PointTraffic
         }
     });
 
-    /// <summary>A few points whose values are the write's number. Times are in two windows of comparison, and in some slices and moments of these.</summary>
+    /// <summary>A few points whose values are the write's number. Their times fall on a few slices and instants of two
+    /// anti-entropy windows.</summary>
     private PointBatch Draw()
     {
         var batch = new PointBatch();

@@ -7,22 +7,17 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>What has one value at a time: a field of a series at a moment.</summary>
-/// <param name="Shard">Where it belongs.</param>
-/// <param name="Series">Its id.</param>
-/// <param name="TimeNs">Nanoseconds since 1970.</param>
-/// <param name="Field">The hash of its name.</param>
+/// <summary>One field of a series at one time, in Unix nanoseconds. <c>Field</c> is its name's hash.</summary>
 internal readonly record struct PointCell(int Shard, ulong Series, long TimeNs, ulong Field);
 
-/// <summary>A value as it was written. Each write has a number of its own, which is the value of all its fields.</summary>
-/// <param name="Version">The higher one stays.</param>
-/// <param name="Number">Of equal versions the greater one stays.</param>
+/// <summary>A written value. Each write has a unique number, which is the value of all its fields.</summary>
+/// <remarks>The higher version wins, and on a tie the greater number.</remarks>
 internal readonly record struct PointValue(ulong Version, long Number) : IComparable<PointValue>
 {
     public int CompareTo(PointValue other) => Version != other.Version ? Version.CompareTo(other.Version) : Number.CompareTo(other.Number);
 }
 
-/// <summary>Reads values where they are: in batches, and in stores.</summary>
+/// <summary>Extracts values from batches and stores.</summary>
 internal static class PointValues
 {
     /// <summary>All values of a batch that was accepted with this version.</summary>
@@ -54,7 +49,7 @@ internal static class PointValues
         return values;
     }
 
-    /// <summary>Everything that a query would see: numbers of writes.</summary>
+    /// <summary>Every value that a query would see, as write numbers.</summary>
     public static Dictionary<PointCell, long> In(TimeSeriesStore store)
     {
         var values = new Dictionary<PointCell, long>();

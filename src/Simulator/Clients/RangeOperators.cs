@@ -6,25 +6,23 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>What owners and operators ask for: splits, merges and moves by what a node shows, however old that is.</summary>
-/// <remarks>Who is given a range says itself when it has caught up (<see cref="Claims.ClaimComparisons"/>).</remarks>
+/// <summary>Requests range splits, merges and moves based on a node's possibly stale topology.</summary>
+/// <remarks>A new owner reports by itself when it has caught up (<see cref="Claims.ClaimComparisons"/>).</remarks>
 internal sealed class RangeOperators(Simulation world, Prng random)
 {
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(90);
 
-    /// <summary>
-    /// Settings that make ranges few, and owners that stay away replaceable within a run. In every other run that has ranges there are two owners of each: when one
-    /// is away, a write needs somebody to keep it for that one.
-    /// </summary>
+    /// <summary>Settings for few ranges, and for replacing unreachable owners within a run. Every other run with ranges
+    /// has two owners per range, so a write needs hinted handoff while one is unreachable.</summary>
     public static IReadOnlyList<Setting> SettingsOf(ulong seed) =>
         [new("assertion_shards", "3"), new("assertion_replace_after", "10"), new("assertion_moves", "4"), new("assertion_replicas", seed % 4 == 3 ? "2" : "3")];
 
-    /// <summary>Some members keep none.</summary>
+    /// <summary>Whether a node stores ranges. Some members do not.</summary>
     public static bool Keeps(SimulatedNode node) => node.Index % 5 != 4 || node.World.Lifecycle is not null;
 
     public void Start() => Next();
 
-    /// <summary>After healing: all maps are equal, since topologies are; and each range that somebody still serves has as many owners as it should.</summary>
+    /// <summary>After healing, waits for equal maps and the full owner count in each range still served.</summary>
     public void AwaitOwners(RangeKind kind, Func<IEnumerable<SimulatedNode>> members)
     {
         for (var end = world.Now + Settled; Problem(kind, [.. members()]) is { } problem;)

@@ -5,13 +5,13 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>What owners and operators of shards of time series ask for. There are no points: who is given a shard has caught up after a while.</summary>
+/// <summary>Time-series shard owners and operators, without points: new owners catch up after a delay.</summary>
 internal sealed class ShardOperators(Simulation world, Prng random)
 {
-    /// <summary>Settings that make shards few, and owners that stay away replaceable within a run.</summary>
+    /// <summary>Settings for few shards, and for replacing unreachable owners within a run.</summary>
     public static IReadOnlyList<Setting> Settings { get; } = [new("timeseries_shards", "6"), new("timeseries_replace_after", "10"), new("timeseries_moves", "3")];
 
-    /// <summary>Owners go on to catch up while the cluster heals; operators have gone by then.</summary>
+    /// <summary>Owners keep catching up while the cluster heals, but operators stop.</summary>
     public void Start() => world.Queue.At(world.Now + random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(200)), () =>
     {
         if (world.Nodes[random.Below(world.Nodes.Count)] is { Up: true } node && node.Control.Topology.TimeSeries is { ShardCount: > 0 } map)

@@ -4,7 +4,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Clients of a standalone cluster, whose commands span slots and databases. Each write advances an <see cref="Item"/>.</summary>
+/// <summary>Standalone clients whose commands span slots and databases. Each write advances an item.</summary>
 internal sealed class SpanningWorkload(Simulation world, AtomicityOracle oracle) : IWorkload
 {
     /// <summary>ARGV: the amount, the databases of the first key and of the others.</summary>
@@ -14,17 +14,15 @@ internal sealed class SpanningWorkload(Simulation world, AtomicityOracle oracle)
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Second steps, which the next client takes.</summary>
+    /// <summary>Follow-up steps for the next client to run.</summary>
     private readonly Queue<Action<ClusterClient, Action>> _next = [];
     private readonly List<Item> _flushable = [];
     private (Area Area, string[] Keys) _newest = (Area.Fixed, ["none"]);
     private int _openFlushes; // an unanswered one stays open
     private int _names;
 
-    /// <inheritdoc/>
     public int Weight => 1;
 
-    /// <inheritdoc/>
     public void Act(ClusterClient client, Action done)
     {
         if (client.Random.Chance(0.05))
@@ -45,10 +43,8 @@ internal sealed class SpanningWorkload(Simulation world, AtomicityOracle oracle)
         step(client, done);
     }
 
-    /// <inheritdoc/>
     public bool Finish(ClusterClient client, Action done) => false;
 
-    /// <inheritdoc/>
     public void Judge()
     {
         foreach (var node in world.Nodes.Where(node => node.Up))
@@ -193,7 +189,7 @@ internal sealed class SpanningWorkload(Simulation world, AtomicityOracle oracle)
             done();
         });
 
-    /// <summary>Of the swapped two, the number that the first one's keys probably have now.</summary>
+    /// <summary>An area's database number. For the swapped pair, where the first one's keys probably are now.</summary>
     private string Database(Area area)
     {
         var physical = oracle.DatabasesOf(area)[0];

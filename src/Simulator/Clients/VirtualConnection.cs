@@ -5,7 +5,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>A client's end of a connection: commands out, replies in, in order; a stream, whatever the network does to its packets.</summary>
+/// <summary>A client's end of a connection: an ordered, reliable stream over a faulty packet network.</summary>
 internal sealed class VirtualConnection
 {
     private static readonly TimeSpan ResendAfter = TimeSpan.FromMilliseconds(250);
@@ -16,11 +16,9 @@ internal sealed class VirtualConnection
     private readonly Stream _down;
     private ServerConnection? _server;
 
-    /// <summary>A connection over a world of one's own; what leaves at either end is handed to <paramref name="carry"/>.</summary>
-    /// <param name="connections">Where it leads.</param>
-    /// <param name="address">The client's address, as the server sees it.</param>
-    /// <param name="carry">Carries a packet: to the server if true. It may come late, twice or never.</param>
-    /// <param name="later">Runs something after a delay.</param>
+    /// <summary>Connects over a custom network. The server sees the client at <paramref name="address"/>.</summary>
+    /// <remarks><paramref name="carry"/> delivers a packet (to the server if true), possibly late, twice or never.
+    /// <paramref name="later"/> runs an action after a delay.</remarks>
     public VirtualConnection(NodeConnections connections, string address, Action<bool, Action> carry, Action<TimeSpan, Action> later)
     {
         (_up, _down) = (new Stream(arrive => carry(true, arrive), later), new Stream(arrive => carry(false, arrive), later));
@@ -39,37 +37,34 @@ internal sealed class VirtualConnection
         Connections = connections;
     }
 
-    /// <summary>Neither end has closed it, as far as this one knows.</summary>
+    /// <summary>Whether neither end has closed the connection, as far as this end knows.</summary>
     public bool IsOpen { get; private set; } = true;
 
-    /// <summary>Nobody listened: no command of it ever ran.</summary>
+    /// <summary>Whether the server was not listening, so that none of the commands ran.</summary>
     public bool WasRefused { get; private set; }
 
-    /// <summary>Told once the server has accepted, or that it has closed; set when the connection is made, or never.</summary>
+    /// <summary>Called with true on accept and false on close. Set it right after construction, or never.</summary>
     public Action<bool>? Connected { get; set; }
 
-    /// <summary>Takes replies to what <see cref="Send"/> sent; null once it is closed.</summary>
+    /// <summary>Receives the replies to <see cref="Send"/>, and null when the connection closes.</summary>
     public Action<RespReply?>? Unasked { get; set; }
 
-    /// <summary>Calls that are not answered yet.</summary>
+    /// <summary>The number of calls that await a reply.</summary>
     public int Waiting => _waiting.Count;
 
     private NodeConnections Connections { get; }
 
-    /// <summary>Connects a client, a machine of its own, to a node.</summary>
+    /// <summary>Connects a client, which has its own machine, to a node.</summary>
     public static VirtualConnection Open(Simulation world, int client, SimulatedNode node) =>
         Between(world, world.Nodes.Count + client, string.Create(CultureInfo.InvariantCulture, $"10.0.1.{client + 1}:{50000 + client}"), node);
 
-    /// <summary>Connects a machine of the network to a node.</summary>
     public static VirtualConnection Between(Simulation world, int machine, string address, SimulatedNode node) =>
         new(
             node.Connections, address,
             (toNode, arrive) => world.Network.Send(world.Now, toNode ? machine : node.Index, toNode ? node.Index : machine, arrive),
             (delay, action) => world.Queue.At(world.Now + delay, action));
 
-    /// <summary>Sends a command behind those before it.</summary>
-    /// <param name="arguments">With the command's name.</param>
-    /// <param name="answered">Its reply; null: the connection closed without one.</param>
+    /// <summary>Queues a command, name first. The callback gets null if the connection closes first.</summary>
     public void Call(IReadOnlyList<string> arguments, Action<RespReply?> answered)
     {
         if (!IsOpen)
@@ -82,7 +77,7 @@ internal sealed class VirtualConnection
         Send(Encode(arguments));
     }
 
-    /// <summary>Sends bytes behind those before them; their replies are <see cref="Unasked"/> ones.</summary>
+    /// <summary>Queues raw bytes. Their replies go to <see cref="Unasked"/>.</summary>
     public void Send(byte[] bytes) => _up.Send(() =>
     {
         if (_server is { } server)
@@ -91,7 +86,7 @@ internal sealed class VirtualConnection
         }
     });
 
-    /// <summary>Closes: what is not answered yet never is, though it may still be done.</summary>
+    /// <summary>Closes the connection. Pending commands get no reply, but may still run.</summary>
     public void Close()
     {
         if (IsOpen)
@@ -168,7 +163,7 @@ internal sealed class VirtualConnection
         Unasked?.Invoke(null);
     }
 
-    /// <summary>One direction: what is sent arrives once and in order, or is sent again, until somebody stops it.</summary>
+    /// <summary>One direction: delivers exactly once and in order, retransmitting until it is stopped.</summary>
     private sealed class Stream(Action<Action> carry, Action<TimeSpan, Action> later)
     {
         private readonly SortedDictionary<long, Action> _sent = [];

@@ -6,14 +6,14 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>What people and programs ask of the cluster, and whether the answers are kept.</summary>
+/// <summary>Sends control-plane requests to the cluster, and checks that acknowledged changes persist.</summary>
 internal sealed class Workload(Simulation world, Prng random)
 {
-    /// <summary>No request may stay unanswered for longer than the longest of the core's own timeouts, and some.</summary>
+    /// <summary>The deadline for any reply: the core's longest timeout plus a margin.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(25);
 
     private readonly SortedDictionary<ulong, Asked> _open = [];
-    /// <summary>Settings in use at once; every change of the topology costs what they weigh.</summary>
+    /// <summary>The most settings in use at once. Every topology change costs in proportion to their size.</summary>
     private const int MostKeys = 64;
 
     private readonly SortedDictionary<(string Cluster, string Key), string> _acknowledged = [];
@@ -21,7 +21,7 @@ internal sealed class Workload(Simulation world, Prng random)
     private ulong _lastToken;
     private bool _stopped;
 
-    /// <summary>Something that one of these nodes was asked for waits for its answer.</summary>
+    /// <summary>Whether a request to one of these nodes still awaits its reply.</summary>
     public bool Awaits(Func<SimulatedNode, bool> among) => _open.Values.Any(asked => among(asked.Node));
 
     public void Start()
@@ -37,7 +37,6 @@ internal sealed class Workload(Simulation world, Prng random)
 
     public void Stop() => _stopped = true;
 
-    /// <summary>An answer reached its caller.</summary>
     public void Answered(SimulatedNode node, ControlEffect.Answer answer)
     {
         if (!_open.Remove(answer.Token, out var asked))
@@ -60,7 +59,7 @@ internal sealed class Workload(Simulation world, Prng random)
         }
     }
 
-    /// <summary>Every request of a process that lives was answered in time; called often.</summary>
+    /// <summary>Checks that every request to a live process was answered in time. Called often.</summary>
     public void CheckAnswers()
     {
         foreach (var (token, asked) in _open.ToArray())
@@ -76,7 +75,7 @@ internal sealed class Workload(Simulation world, Prng random)
         }
     }
 
-    /// <summary>Nothing that was acknowledged in this cluster is missing from its topology.</summary>
+    /// <summary>Checks that the topology has every change acknowledged in its cluster.</summary>
     public void CheckKept(Topology topology)
     {
         var id = topology.ClusterId.ToString();
@@ -89,7 +88,7 @@ internal sealed class Workload(Simulation world, Prng random)
         }
     }
 
-    /// <summary>A change that leaves a trace: a setting under a key that nobody else writes until this is answered, and never again when it is not.</summary>
+    /// <summary>Proposes a traceable setting. Its key is reused only after the proposal is answered.</summary>
     public void ProposeSetting(SimulatedNode node)
     {
         if (!node.Up)
@@ -101,14 +100,14 @@ internal sealed class Workload(Simulation world, Prng random)
         var (key, value) = (_keys.Count >= MostKeys ? _keys.Dequeue() : Text($"k{_lastToken + 1}"), Text($"v{random.Next():x}"));
         Ask(node, "SetSetting", token => new ControlInput.Propose(token, id =>
         {
-            // A process that was paused may be in another cluster by the time it takes the request up.
+            // A paused process may be in another cluster by the time it handles the request.
             _open[token].Cluster = node.Control.Identity.Cluster;
             _acknowledged.Remove((_open[token].Cluster.ToString(), key));
             return new TopologyCommand.SetSetting(id, key, value);
         }), key, value);
     }
 
-    /// <summary>CLUSTER MEET: asks the other for its identity, then tells the node.</summary>
+    /// <summary>CLUSTER MEET: fetches the other node's identity and passes it to this node.</summary>
     public void Meet(SimulatedNode node, SimulatedNode other)
     {
         if (node == other || !node.Up || !other.Up || world.Network.IsCut(node.Index, other.Index) || world.Network.IsCut(other.Index, node.Index))
@@ -128,7 +127,7 @@ internal sealed class Workload(Simulation world, Prng random)
         });
     }
 
-    /// <summary>The first members come together: in one of the ways that tools do it.</summary>
+    /// <summary>Forms the initial cluster in one of the ways that tools do.</summary>
     private void Grow()
     {
         var nodes = world.Nodes;
@@ -232,7 +231,7 @@ internal sealed class Workload(Simulation world, Prng random)
         }
     }
 
-    /// <summary>As the command: refused at a primary that holds keys; then they are emptied, and somebody tries again.</summary>
+    /// <summary>Like CLUSTER RESET, refused on a primary with keys. They are then flushed for a later retry.</summary>
     private void Reset(SimulatedNode node)
     {
         if (world.Options.Shards && node.Keys.Store.TotalCount > 0 && !node.Keys.Server.Member.View.IsReplica)
@@ -245,7 +244,7 @@ internal sealed class Workload(Simulation world, Prng random)
         Ask(node, "RESET", token => new ControlInput.Reset(token, hard, now));
     }
 
-    /// <summary>Replicas come, count, and take over: what operators and primaries ask for, in no particular order.</summary>
+    /// <summary>Proposes a random shard change: add a replica, change the replica set, or start an election.</summary>
     private void ChangeShard(SimulatedNode node, NodeId someone)
     {
         var topology = node.Control.Topology;
@@ -271,7 +270,7 @@ internal sealed class Workload(Simulation world, Prng random)
         }
     }
 
-    /// <summary>One step of what redis-cli does to a slot, in no particular order: a mark at either end, a change of owner, a mark taken away.</summary>
+    /// <summary>Runs a random step of a redis-cli slot move: mark either end, change the owner, or unmark.</summary>
     private void MoveKeyByKey(SimulatedNode node, int slot, NodeId someone)
     {
         var owner = node.Control.Topology.OwnerOf(slot)?.Id ?? NodeId.None;
@@ -318,7 +317,7 @@ internal sealed class Workload(Simulation world, Prng random)
 
     private sealed record Asked(SimulatedNode Node, uint Life, string What, TimeSpan At, string? Key, string? Value)
     {
-        /// <summary>Of which it was asked.</summary>
+        /// <summary>The cluster that received the request.</summary>
         public ClusterId Cluster { get; set; } = Node.Control.Identity.Cluster;
     }
 }

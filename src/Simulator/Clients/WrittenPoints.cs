@@ -3,17 +3,14 @@ using Trefoil.TimeSeries.Cluster;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Points that a client wrote, and that the same nodes are to keep.</summary>
-/// <param name="Values">What was written.</param>
-/// <param name="Group">Who keeps them.</param>
-/// <param name="Level">What the client was promised.</param>
-/// <param name="MinCopies">Above 1: how many owners or joining nodes must have them, at any level.</param>
+/// <summary>Points of one client write that share their owners, and the consistency level promised.</summary>
+/// <remarks>A <c>MinCopies</c> above 1 is how many owners or joining nodes must have them, at any level.</remarks>
 internal sealed record WrittenPoints(
     IReadOnlyList<(PointCell Cell, PointValue Value)> Values, OwnerGroup Group, Consistency Level, int MinCopies)
 {
-    /// <summary>Whose disk has them as a hint, and for whom.</summary>
+    /// <summary>The nodes that store the points as hints on disk, and each hint's target.</summary>
     public SortedSet<(int By, int For)> Hints { get; } = [];
 
-    /// <summary>Nodes that had them on their disks when the client was told that they are written.</summary>
+    /// <summary>The nodes that had the points on disk when the write was acknowledged.</summary>
     public IReadOnlyList<int> Holders { get; set; } = [];
 }

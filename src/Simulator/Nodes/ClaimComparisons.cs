@@ -6,7 +6,8 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Compares a node's ranges with their other owners, as production's plan says, and asks for its promotion where it has everything.</summary>
+/// <summary>Runs anti-entropy repair of a node's ranges on the production schedule, and requests the node's promotion
+/// for ranges where it has caught up.</summary>
 internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prng random)
 {
     private const int MaxAtOnce = 2;
@@ -19,7 +20,6 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
 
     private RangeTrees Trees => node.Claims.Store.Ranges;
 
-    /// <summary>A process starts: it knows nothing of what the one before it compared.</summary>
     public void Start()
     {
         (_plan, _underWay, _isGiving) = (new SyncPlan(random), 0, false);
@@ -27,11 +27,11 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         node.Claims.After(Tick * random.Fraction(), Turn);
     }
 
-    /// <summary>True if it owns no range, and owners have all of its records.</summary>
+    /// <summary>True if the node owns no range and has handed all its records to their owners.</summary>
     public bool HasGivenAll => node.Claims.Map.Ranges.Ranges.All(range => !range.IsOwnedBy(node.Identity.Node)
         && Trees.SizeOf(range.Id) is { } size && (size.Records == 0 || _given.GetValueOrDefault(range.Id) == size.Root));
 
-    /// <summary>Everything is compared now.</summary>
+    /// <summary>Makes all repairs due now.</summary>
     public void Hurry() => _plan.Hurry(NodeId.None, node.Clock.Now);
 
     private void Turn()
@@ -66,7 +66,7 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         }
     }
 
-    /// <summary>Gives an owner what is here of a range that others keep.</summary>
+    /// <summary>Sends an owner the local records of a range that this node does not own.</summary>
     private void Give(ClusterMap map)
     {
         foreach (var range in map.Ranges.Ranges.Where(range => !_isGiving && range.Owners.Count > 0 && !range.IsOwnedBy(map.Self)))

@@ -6,7 +6,8 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A client's write on its way, as <see cref="ReplicatedWriter"/> takes it: to this owner's disk and the other living owners; where those are too few, to members that keep it for one.</summary>
+/// <summary>A client write in flight, routed like <see cref="ReplicatedWriter"/>: to the local disk and the other live
+/// owners and, if those are too few, to other members as hints.</summary>
 internal sealed class ClaimWrite
 {
     private readonly SimulatedNode _node;
@@ -24,7 +25,8 @@ internal sealed class ClaimWrite
         _copies = CopyCount.For(map, level, range);
     }
 
-    /// <summary>Begins, if this node keeps the subject and the level can be reached; the client hears of it once there are enough copies, one of them here.</summary>
+    /// <summary>Starts the write if this node owns the subject and the level is reachable. It is acknowledged once
+    /// enough copies exist, one of them local.</summary>
     public static void Begin(SimulatedNode node, Simulation world, AckLevel level, Record record, byte[] subject)
     {
         var map = node.Claims.Map;
@@ -46,7 +48,7 @@ internal sealed class ClaimWrite
         }
     }
 
-    /// <summary>Once it is on this disk: any other member keeps a copy for an owner that has none and is not about to get one.</summary>
+    /// <summary>Once durable locally, sends other members hints for owners with no copy stored or in flight.</summary>
     private void AskHolders(byte[] subject)
     {
         foreach (var peer in _map.Peers.Where(peer => _holders.Contains(_node) && _copies.NeedsHintOn(peer)))

@@ -10,10 +10,11 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>One part of a client's write on its way to the owners of its shards: does what a <see cref="QuorumWrite"/> says, as <c>PartWrite</c> does with threads.</summary>
+/// <summary>One part of a client write in flight to the owners of its shards. Drives a <see cref="QuorumWrite"/>, as
+/// <c>PartWrite</c> does with threads.</summary>
 internal sealed class CoordinatedWrite
 {
-    /// <summary>Then the client is told what there is.</summary>
+    /// <summary>After this timeout the client gets the result so far.</summary>
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(5);
 
     private readonly SimulatedNode _node;
@@ -37,7 +38,7 @@ internal sealed class CoordinatedWrite
             !node.Swim.Members.Any(member => member.Id == id && member.State != MemberState.Alive);
     }
 
-    /// <summary>Sends a client's points to who keeps them, as <c>WriteCoordinator</c> does.</summary>
+    /// <summary>Sends a client's points to their owners, as <c>WriteCoordinator</c> does.</summary>
     public static void Begin(SimulatedNode node, Simulation world, PointBatch batch, Consistency? level)
     {
         var map = node.Points.Map;

@@ -2,10 +2,10 @@ using Trefoil.ControlPlane;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A machine's disk while it answers nothing: the control thread that it blocks, and the watch that notices it.</summary>
+/// <summary>Models a hung disk: the control thread that it blocks and the watchdog that detects it.</summary>
 internal sealed class DiskHang(SimulatedNode node, Simulation world)
 {
-    /// <summary>As a node's watch with default settings, at the latest.</summary>
+    /// <summary>The longest that a node's watchdog takes with default settings.</summary>
     private static readonly TimeSpan NoticedAfter = TimeSpan.FromSeconds(2.25);
 
     private readonly List<ControlInput> _inbox = [];
@@ -14,10 +14,10 @@ internal sealed class DiskHang(SimulatedNode node, Simulation world)
 
     public bool IsOn => world.Now < _until;
 
-    /// <summary>Zero if it does not hang.</summary>
+    /// <summary>Remaining duration of the hang; zero if there is none.</summary>
     public TimeSpan Left => IsOn ? _until - world.Now : TimeSpan.Zero;
 
-    /// <summary>The control thread is in a write.</summary>
+    /// <summary>True while the control thread is blocked in a write.</summary>
     public bool BlocksControl => _unperformed is not null;
 
     public void Begin(TimeSpan length)
@@ -37,14 +37,14 @@ internal sealed class DiskHang(SimulatedNode node, Simulation world)
         }
     }
 
-    /// <summary>The process has ended. The next one finds a disk that works.</summary>
+    /// <summary>Ends the hang with the process. The next process finds a working disk.</summary>
     public void Clear()
     {
         (_until, _unperformed) = (TimeSpan.Zero, null);
         _inbox.Clear();
     }
 
-    /// <summary>The first of these effects writes: all wait until the disk answers.</summary>
+    /// <summary>Holds these effects, the first of which writes, until the disk responds.</summary>
     public void Block(ControlEffect[] effects) => _unperformed = effects;
 
     /// <summary>True if the input has to wait for the control thread.</summary>
@@ -58,7 +58,7 @@ internal sealed class DiskHang(SimulatedNode node, Simulation world)
         return BlocksControl;
     }
 
-    /// <summary>What waited, in order.</summary>
+    /// <summary>Returns the held effects and inputs, in order.</summary>
     public (ControlEffect[] Effects, ControlInput[] Inputs) Unblock()
     {
         (ControlEffect[], ControlInput[]) waited = (_unperformed!, [.. _inbox]);

@@ -1,29 +1,24 @@
 #pragma warning disable RS0030 // This is where time comes from: it asks nobody else's.
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>The clocks of one simulated machine, as the key-value engine asks for them.</summary>
-/// <param name="now">Time since the machine's beginning; never goes back.</param>
-/// <param name="wallMs">Milliseconds since 1970 as the machine believes.</param>
-/// <param name="later">Runs something after a delay, if the process still lives.</param>
+/// <summary>A simulated machine's clocks, for the key-value engine.</summary>
+/// <param name="now">Monotonic time since the machine's start.</param>
+/// <param name="wallMs">The machine's wall clock, in milliseconds since 1970.</param>
+/// <param name="later">Runs an action after a delay, if the process is still alive.</param>
 internal sealed class MachineTime(Func<TimeSpan> now, Func<long> wallMs, Action<TimeSpan, Action> later) : TimeProvider
 {
-    /// <inheritdoc/>
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    /// <inheritdoc/>
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    /// <inheritdoc/>
     public override long GetTimestamp() => now().Ticks;
 
-    /// <inheritdoc/>
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(wallMs());
 
-    /// <inheritdoc/>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         new MachineTimer(later, () => callback(state), dueTime, period);
 
-    /// <summary>Rings as an event of the world.</summary>
+    /// <summary>A timer that fires as a world event.</summary>
     private sealed class MachineTimer : ITimer
     {
         private readonly Action<TimeSpan, Action> _later;

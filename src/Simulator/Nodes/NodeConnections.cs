@@ -13,10 +13,10 @@ namespace Trefoil.Simulator.Nodes;
 /// </remarks>
 internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng random)
 {
-    /// <summary>How often deferred commands are looked at.</summary>
+    /// <summary>Polling interval for deferred commands.</summary>
     public static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>As often as the real loop's.</summary>
+    /// <summary>The same interval as in the real event loop.</summary>
     public static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(100);
 
     private readonly List<ServerConnection> _connections = [];
@@ -30,19 +30,16 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
     private bool _polling;
     private bool _inRound;
 
-    /// <summary>True if the process is paused: then the action is done when it runs again, unless it ends before.</summary>
+    /// <summary>True if the process is paused. The action then runs when it resumes, unless it ends first.</summary>
     public Func<Action, bool> PostponedWhilePaused { get; init; } = _ => false;
 
-    /// <summary>Has the last word on how many bytes of replies leave a connection.</summary>
+    /// <summary>Overrides how many reply bytes a connection may send.</summary>
     public Func<Connection, int, int> Sendable { get; init; } = (_, bytes) => bytes;
 
-    /// <summary>Connections that are open.</summary>
     public int Count => _connections.Count;
 
-    /// <summary>A process listens here.</summary>
     public bool IsListening => _server is not null;
 
-    /// <summary>A process has begun to listen.</summary>
     public void Started(KeyValueServer server)
     {
         _server = server;
@@ -57,7 +54,7 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
         queue.At(now() + TickEvery, () => Tick(life));
     }
 
-    /// <summary>The process has ended: every client hears of it, sooner or later.</summary>
+    /// <summary>Closes all connections after a crash. Every client eventually notices.</summary>
     public void Crashed()
     {
         _life++;
@@ -73,10 +70,10 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
         }
     }
 
-    /// <summary>A client has connected; null: nobody listens.</summary>
-    /// <param name="address">Its <c>ip:port</c>.</param>
-    /// <param name="send">Carries bytes to it.</param>
-    /// <param name="closed">Told once, that nothing follows what was sent.</param>
+    /// <summary>Accepts a client connection; null if no process is listening.</summary>
+    /// <param name="address">The client's <c>ip:port</c>.</param>
+    /// <param name="send">Sends bytes to the client.</param>
+    /// <param name="closed">Called once, after the last bytes were sent.</param>
     public ServerConnection? Accept(string address, Action<byte[]> send, Action closed)
     {
         if (_server is null || _server.Clients.Count >= _server.Settings.MaxClients)
@@ -91,21 +88,19 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
         return connection;
     }
 
-    /// <summary>Bytes from a client.</summary>
     public void Arrive(ServerConnection connection, byte[] bytes)
     {
         connection.Arrive(bytes);
         Take(connection);
     }
 
-    /// <summary>A client sends no more.</summary>
     public void End(ServerConnection connection)
     {
         connection.End();
         Take(connection);
     }
 
-    /// <summary>Goes on with whatever can: deferred commands whose work is done, replies that may leave by now.</summary>
+    /// <summary>Resumes deferred commands whose work is done and sends the replies that may now leave.</summary>
     public void Flush()
     {
         if (_inRound)
@@ -162,7 +157,7 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
 
         Within(connection.Run);
 
-        // Others may join the round, and the process may end before its records are anywhere but in memory.
+        // // Other commands may join the round, and the process may crash while its records are only in memory.
         RoundSoon(random.Chance(0.3) ? random.Between(TimeSpan.Zero, TimeSpan.FromMicroseconds(200)) : TimeSpan.Zero);
     }
 
@@ -188,7 +183,7 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
         Poll();
     }
 
-    /// <summary>From the log or the gate, perhaps in the middle of a command: soon, not at once.</summary>
+    /// <summary>Schedules a flush for later, because the WAL or the gate may call this mid-command.</summary>
     private void FlushSoon()
     {
         if (_flushDue || _server is null)
@@ -222,7 +217,7 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
         }
     }
 
-    /// <summary>While a command waits for something, looks now and then whether it is there.</summary>
+    /// <summary>Polls periodically while any command is deferred.</summary>
     private void Poll()
     {
         if (_polling || !_connections.Exists(connection => connection.IsDeferred))
@@ -251,7 +246,7 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
                 posted.Connection.OnPosted(posted.What);
             }
 
-            // Every record is with the kernel before its reply is (correctness.md, 4).
+            // // Every record is written to the kernel before its reply is (correctness.md, 4).
             _server!.Member.CommitLog();
             ServerConnection[] dirty = [.. _dirty];
             _dirty.Clear();
@@ -263,7 +258,8 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
         }
     }
 
-    /// <summary>Whatever the code awaits in there goes on as an event of the world. A disk that fails ends the process, and its owner is told so by the server.</summary>
+    /// <summary>Runs an action whose continuations become world events. A disk failure ends the process, and the server
+    /// reports it to its owner.</summary>
     private void Within(Action run)
     {
         if (_inRound)

@@ -3,7 +3,7 @@ using Trefoil.Replication;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Another log under the same contract: what stands between a core and it overrides what it is about.</summary>
+/// <summary>A log decorator that forwards every call. Subclasses override the calls they intercept.</summary>
 internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog
 {
     public ulong FirstLsn => log.FirstLsn;

@@ -4,12 +4,12 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Slots that pass everything on; where an oracle listens, or a planted bug interferes.</summary>
+/// <summary>A slots decorator that forwards every call, with hooks for oracles and planted bugs.</summary>
 internal sealed class PassingSlots(IMigratingSlots slots) : IMigratingSlots
 {
     public Action<IReadOnlyList<SlotRange>>? AfterFreeze { get; init; }
 
-    /// <summary>Told where the log ends once what a target took is in it.</summary>
+    /// <summary>Receives the log's end once the records that a target imported are in the log.</summary>
     public Action<ulong>? AfterCommit { get; init; }
 
     public bool KeepsEarlierAttempts { get; init; }

@@ -4,28 +4,26 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>The time that a node stamps points with: a hybrid clock over a wall clock that is wrong, whose bound is on the disk.</summary>
+/// <summary>Stamps a node's points: a hybrid clock over a skewed wall clock, with a persisted bound.</summary>
 internal sealed class PointClock(SimulatedNode node, Simulation world, IDisk disk)
 {
     private const string Path = "hlc-ts";
 
     private HybridClock _clock = new(NodeId.None, 0);
 
-    /// <summary>Milliseconds since 1970. Once faults are over, people have set all clocks to the latest time that one has shown.</summary>
+    /// <summary>Milliseconds since 1970. After the faults, all clocks are set to the latest one's time.</summary>
     public long WallMs => TrueMs + (world.IsHealing ? world.Points.AheadMs : Math.Clamp(node.Clock.WallMs - TrueMs, -MaxWrongMs, MaxWrongMs));
 
-    /// <summary>By how much the last reading is ahead of the world.</summary>
+    /// <summary>How far the last reading is ahead of world time.</summary>
     public long AheadMs => _clock.Last.PhysicalMs - TrueMs;
 
-    /// <summary>
-    /// Hints live for three hours by the wall clock. Nodes that are ten minutes apart refuse each other's points, so
-    /// no shard could move before the clocks are set.
-    /// </summary>
+    /// <summary>Hints expire after three hours of wall clock time. Nodes that are ten minutes apart refuse each other's
+    /// points, so no shard could move until the clocks are corrected.</summary>
     private long MaxWrongMs => (world.Points.FollowsTopology ? 4 : 30) * 60_000;
 
     private long TrueMs => Simulation.WallClockStart + (long)world.Now.TotalMilliseconds;
 
-    /// <summary>A process starts: no reading of those before it comes again.</summary>
+    /// <summary>Restores the bound, so that a new process never repeats an earlier reading.</summary>
     public void Start()
     {
         var bound = AtomicFile.Read(disk, Path) switch
@@ -38,7 +36,7 @@ internal sealed class PointClock(SimulatedNode node, Simulation world, IDisk dis
         _clock = new HybridClock(world.Points.Map.IdOf(node), bound);
     }
 
-    /// <summary>Later than all readings before.</summary>
+    /// <summary>Returns a reading later than all previous ones.</summary>
     public HybridTime Read()
     {
         HybridTime reading;
@@ -53,6 +51,6 @@ internal sealed class PointClock(SimulatedNode node, Simulation world, IDisk dis
         return reading;
     }
 
-    /// <summary>Takes in when another node accepted something.</summary>
+    /// <summary>Advances the clock to a version assigned by another node.</summary>
     public void Observe(ulong version) => _clock.TryObserve(WallMs, HybridTime.Unpack(version, NodeId.None));
 }

@@ -7,12 +7,12 @@ using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Compares a node's shards with their other owners: drives <see cref="ShardComparisons"/> as <c>ShardSyncer</c> does.</summary>
+/// <summary>Anti-entropy repair: drives <see cref="ShardComparisons"/> as <c>ShardSyncer</c> does.</summary>
 internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prng random)
 {
     private const int MaxAtOnce = 2;
 
-    /// <summary>A pause that others may have taken for this node's end: they wrote without it since.</summary>
+    /// <summary>After a longer pause, peers may have considered this node dead and written without it.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     private ShardComparisons _comparisons = new(random);
@@ -21,11 +21,9 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
     private TimeSpan? _last;
     private int _underWay;
 
-    /// <summary>A process starts: it knows nothing of what the one before it compared.</summary>
     public void Start() =>
         (_comparisons, _contents, _last, _underWay) = (new ShardComparisons(random), new ShardContents(node.Points.Store, node.Points.Map.Placement), null, 0);
 
-    /// <summary>Begins what is due.</summary>
     public void Turn()
     {
         var now = node.Clock.Now;
@@ -43,7 +41,7 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
         }
     }
 
-    /// <summary>Compares with every peer now.</summary>
+    /// <summary>Makes a repair with every peer due now.</summary>
     public void Repair() => _comparisons.CompareAll(node.Clock.Now);
 
     private void Continue(ShardComparison comparison)

@@ -2,12 +2,12 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Tells when a leaving node has handed over its points and hints, as <c>HandOverWatch</c> does.</summary>
+/// <summary>Detects when a leaving node has handed over its points and hints, like <c>HandOverWatch</c>.</summary>
 internal sealed class PointHandOver(SimulatedNode node)
 {
     private int _emptyChecks;
 
-    /// <summary>Two checks in a row found nothing: a write may have been under way at the first.</summary>
+    /// <summary>Requires two empty checks in a row: a write may have been in flight during the first.</summary>
     public bool IsDone => _emptyChecks >= 2;
 
     public void Check()

@@ -9,7 +9,7 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Keeps points for nodes that have not got them, and brings them when they are back: drives production's <see cref="HintDelivery"/>.</summary>
+/// <summary>Hinted handoff for points. Drives the production <see cref="HintDelivery"/>.</summary>
 internal sealed class PointHints(SimulatedNode node, Simulation world, Prng random)
 {
     private const string Directory = "wal/hints-ts";
@@ -20,7 +20,6 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
 
     public bool IsEmpty => _keeper!.IsEmpty;
 
-    /// <summary>A process starts.</summary>
     public void Start(IDisk disk)
     {
         _away.Clear();
@@ -32,10 +31,10 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
             commit => node.Points.After(node.SyncTime(), commit));
     }
 
-    /// <summary>Keeps points for a node; tells whether there was room, once they are durable.</summary>
+    /// <summary>Stores a hint for a node. Once it is durable, reports whether there was space.</summary>
     public void Keep(NodeId target, PointWrite write, Action<bool> kept) => _keeper!.Add(target, [write.ToByteArray()], kept);
 
-    /// <summary>A node has answered, or has not: one that is back gets its hints at once.</summary>
+    /// <summary>Records whether a peer replied. A peer that is back gets its hints immediately.</summary>
     public void Heard(NodeId peer, bool isThere)
     {
         if (isThere)
@@ -48,7 +47,6 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
         }
     }
 
-    /// <summary>Brings what is due.</summary>
     public void Turn()
     {
         _keeper!.Due().ForEach(Deliver);

@@ -4,7 +4,7 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Who keeps which points, as each node sees it. The seed draws the placement and the mode.</summary>
+/// <summary>Each node's view of shard ownership. The seed determines the placement and the mode.</summary>
 internal abstract class PointMap
 {
     private const int Shards = 4;
@@ -29,21 +29,17 @@ internal abstract class PointMap
 
     protected Simulation World { get; }
 
-    /// <summary>The map as a node has it. It is the same object until it changes.</summary>
+    /// <summary>A node's current map. Returns the same object until the map changes.</summary>
     public abstract ShardRouter Of(SimulatedNode node);
 
-    /// <summary>What the map calls a machine.</summary>
     public abstract NodeId IdOf(SimulatedNode node);
 
     /// <summary>The machine that gets the calls for a peer; null if none does.</summary>
     public abstract SimulatedNode? At(ShardNode peer);
 
-    /// <summary>Whether a node answers the calls of others.</summary>
     public virtual bool AnswersPeers(SimulatedNode node) => true;
 
-    /// <summary>Whether a node takes writes from clients.</summary>
     public virtual bool TakesWrites(SimulatedNode node) => true;
 
-    /// <summary>The index of the machine with this id.</summary>
     public int NodeOf(NodeId id) => World.Nodes.First(node => IdOf(node) == id).Index;
 }

@@ -6,7 +6,7 @@ using Trefoil.KeyValue.Transport;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>The server's end of a client's connection: what <see cref="EpollConnection"/> is, with the world in place of a socket.</summary>
+/// <summary>A connection's server side: <see cref="EpollConnection"/> with the world in place of a socket.</summary>
 internal sealed class ServerConnection : IDisposable
 {
     private readonly NodeConnections _all;
@@ -29,16 +29,15 @@ internal sealed class ServerConnection : IDisposable
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>On the list of those that have replies to send.</summary>
+    /// <summary>True while on the list of connections with replies to send.</summary>
     public bool IsDirty { get; set; }
 
-    /// <summary>A command of it waits for something.</summary>
     public bool IsDeferred => _state == LoopState.Deferred && !IsClosed;
 
-    /// <summary>Replies of it may not leave yet.</summary>
+    /// <summary>True if it has replies that may not be sent yet.</summary>
     public bool IsHeld => !IsClosed && Client.Output.Length > 0;
 
-    /// <summary>Bytes from the client: they wait in order while commands may not run.</summary>
+    /// <summary>Receives client bytes. They are buffered in order while commands may not run.</summary>
     public void Arrive(byte[] bytes)
     {
         if (IsClosed)
@@ -51,14 +50,14 @@ internal sealed class ServerConnection : IDisposable
         _query.Report(Client);
     }
 
-    /// <summary>The client sends no more. As with a socket that is not read, it shows only once commands may run, except to one that blocks.</summary>
+    /// <summary>Marks the end of the client's input. As with an unread socket, this is noticed only once commands may
+    /// run again, except by a blocking command.</summary>
     public void End()
     {
         _ended = true;
         Settle();
     }
 
-    /// <summary>Runs what has arrived, if commands may run.</summary>
     public void Run()
     {
         if (!IsClosed && _state == LoopState.Hungry && _query.Length > 0)
@@ -69,7 +68,7 @@ internal sealed class ServerConnection : IDisposable
         Settle();
     }
 
-    /// <summary>Goes on if the work that a command waits for is done.</summary>
+    /// <summary>Resumes a deferred command if its work is done.</summary>
     public void Look()
     {
         if (!IsDeferred || !_commands.IsWorkDone)
@@ -79,7 +78,7 @@ internal sealed class ServerConnection : IDisposable
 
         if (_commands.HasWorkFailed)
         {
-            // Its reply is unknown, and later ones would be taken for it.
+            // // The command's reply is unknown, and the client would mistake a later reply for it.
             Close();
             return;
         }
@@ -100,7 +99,6 @@ internal sealed class ServerConnection : IDisposable
         }
     }
 
-    /// <summary>Sends what may leave.</summary>
     public void Flush()
     {
         if (IsClosed || !Send())
@@ -135,7 +133,7 @@ internal sealed class ServerConnection : IDisposable
         }
     }
 
-    /// <summary>Gives the buffers back; the replies' only once no deferred work can write to them.</summary>
+    /// <summary>Returns the buffers; the reply buffer only once no deferred work can write to it.</summary>
     public void Dispose()
     {
         _query.Dispose();
@@ -178,7 +176,7 @@ internal sealed class ServerConnection : IDisposable
 
         if (sendable == Connection.Deposed)
         {
-            // What these replies tell of may be lost: as after a crash, the client must find out by itself.
+            // // The writes behind these replies may be lost. As after a crash, the client must check for itself.
             Close();
             return false;
         }

@@ -9,15 +9,16 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A machine's assertions: a disk that outlives its processes, and the store and hints of the present one, which takes writes and is compared with others.</summary>
-/// <remarks>What is staged is committed after as long as the disk takes for a sync, and answered only then.</remarks>
+/// <summary>A machine's assertions: a disk that outlives its processes, and the current process's store, hints, writes
+/// and anti-entropy repair.</summary>
+/// <remarks>Staged records are committed after the disk's sync time and acknowledged only then.</remarks>
 #pragma warning disable CA1001 // A process that ends gives nothing back: its memory is gone, and its files are dead.
 internal sealed class SimulatedClaims
 #pragma warning restore CA1001
 {
     private const string Directory = "wal/assertions";
 
-    /// <summary>After so long without an answer a peer is taken to be away.</summary>
+    /// <summary>A peer that does not reply within this timeout counts as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private readonly SimulatedNode _node;
@@ -29,30 +30,28 @@ internal sealed class SimulatedClaims
 
     public SimulatedClaims(SimulatedNode node, Simulation world)
     {
-        // Streams of its own: a run without ranges draws what it always drew.
+        // // Separate random streams, so that ranges do not affect the rest of a run's draws.
         (_node, _world, _random) = (node, world, new Prng((world.Options.Seed * 64) + (ulong)node.Index + (1UL << 40)));
         Comparisons = new ClaimComparisons(node, world, _random.Fork());
         Hints = new SimulatedHints(node, world, _random.Fork());
     }
 
-    /// <summary>What outlives every process; the ordered store, which has checks of its own, is beside it.</summary>
+    /// <summary>Outlives every process. The ordered store is not on it and has its own checks.</summary>
     public MemoryDisk Disk { get; } = new();
 
-    /// <summary>The present life's store.</summary>
     public AssertionStore Store => _store ?? throw new InvalidOperationException("The node was never started.");
 
-    /// <summary>Keeps it equal to the other owners' stores.</summary>
+    /// <summary>Anti-entropy repair with the other owners.</summary>
     public ClaimComparisons Comparisons { get; }
 
-    /// <summary>What it keeps for members that are away.</summary>
     public SimulatedHints Hints { get; }
 
-    /// <summary>Who keeps what, and who seems to be there, as this node sees it.</summary>
+    /// <summary>This node's view of range ownership and peer liveness.</summary>
     public ClusterMap Map =>
         new(_node.Identity.Node, _node.Control.Topology, id => _node.Swim.Members.Any(member => member.Id == id && member.IsLive), answersAlone: true);
 
-    /// <summary>A process starts on what the disk holds.</summary>
-    /// <exception cref="OracleViolation">Something is not there that was said to be durable.</exception>
+    /// <summary>Recovers from the disk at process start.</summary>
+    /// <exception cref="OracleViolation">A record that was acknowledged as durable is missing.</exception>
     public void Start()
     {
         var options = new AssertionStoreOptions { SegmentBytes = 4000, TrimBytes = 2000, MaxUnflushedBytes = 12_000, Salt = (uint)_random.Next() };
@@ -75,7 +74,7 @@ internal sealed class SimulatedClaims
         Comparisons.Start();
     }
 
-    /// <summary>The process ended; <paramref name="mode"/> says what the disk keeps of what was not synced.</summary>
+    /// <summary>Ends the process. <paramref name="mode"/> decides which unsynced data survives.</summary>
     public void Crash(CrashMode mode)
     {
         Disk.Crash(_random, mode);
@@ -85,7 +84,7 @@ internal sealed class SimulatedClaims
     /// <summary>True if a store has a record, or a newer state of it.</summary>
     public static bool Has(AssertionReader reader, Record record) => reader.Find(record.Key) is { } found && RecordMerge.Merge(found, record).Equals(found);
 
-    /// <summary>A client's write, of which this node should be an owner.</summary>
+    /// <summary>Handles a client write for a subject that this node should own.</summary>
     public void Write(AckLevel level, Record record, byte[] subject)
     {
         if (record is Record.Claim || Knows(record))
@@ -94,10 +93,10 @@ internal sealed class SimulatedClaims
         }
     }
 
-    /// <summary>True if others were told that a record is durable here.</summary>
+    /// <summary>True if this node acknowledged the record as durable.</summary>
     public bool HasSaid(Record record) => _held.Contains(record);
 
-    /// <summary>Answers for this store; what is to be stored, or kept for another member, once it is durable.</summary>
+    /// <summary>Handles a request to this store. Records and hints are acknowledged once they are durable.</summary>
     public void Answer(SyncRequest request, NodeId keptFor, Action<SyncAnswer> answered)
     {
         if (request is SyncRequest.StoreRecords sent)
@@ -117,11 +116,8 @@ internal sealed class SimulatedClaims
         answered(Store.Answers.Answer(request));
     }
 
-    /// <summary>Asks a peer's store over the network. One answer comes, which is a refusal if there was none in time.</summary>
-    /// <param name="peer">Whom.</param>
-    /// <param name="request">What.</param>
-    /// <param name="answered">Takes the answer.</param>
-    /// <param name="keptFor">The records are not for the peer but for this member, which is away.</param>
+    /// <summary>Sends a request to a peer's store. Exactly one reply arrives; a timeout is a refusal. With
+    /// <paramref name="keptFor"/>, the records are hints for that unreachable member.</summary>
     public void Ask(SimulatedNode peer, SyncRequest request, Action<SyncAnswer> answered, NodeId keptFor = default)
     {
         var (life, isOpen) = (_node.Life, true);
@@ -139,18 +135,17 @@ internal sealed class SimulatedClaims
         }
     }
 
-    /// <summary>In this life of the process, and not while it is stopped.</summary>
-    /// <remarks>A disk that fails ends the process.</remarks>
+    /// <summary>Runs an action later in this process, but not while it is paused. A disk failure ends it.</summary>
     public void After(TimeSpan delay, Action action) => SimulatedKeys.InLife(_node, _world, delay, () => _node.Keys.Guarded(action));
 
-    /// <summary>The disk may not be used: found damage, or an objection.</summary>
+    /// <summary>The exception for an unusable disk: detected damage, or an oracle violation.</summary>
     public Exception Refused(string refusal)
     {
         _world.Counts.Add(SimulationCounts.Progress.ClaimDisksRefused, _node.IsDamaged ? 1 : 0);
         return _node.Refused(refusal);
     }
 
-    /// <summary>Takes records; they are told to be held once they are durable.</summary>
+    /// <summary>Stages records and reports their outcomes once they are durable.</summary>
     public void Hold(IReadOnlyList<Record> records, Action<IReadOnlyList<RecordOutcome>> held)
     {
         RecordOutcome[] outcomes = [.. records.Select(Store.Stage)];

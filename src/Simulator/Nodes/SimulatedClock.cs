@@ -2,25 +2,24 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>What one machine believes of time. Nothing that a node decides may see the world's own.</summary>
+/// <summary>One machine's clocks. A node's decisions must never use world time.</summary>
 /// <remarks>
-/// <para>Two clocks, as in production: CLOCK_BOOTTIME, which began at some boot long before the run, runs a little fast or slow, and neither stops
-/// nor goes back, whatever ends a process; and the wall clock, which besides is set, forwards and backwards, by people and by NTP.</para>
-/// <para>Leases allow 10 % between two clocks (correctness.md, 3): with rates within ±<see cref="MaxDriftPpm"/> two differ by 8.4 % at most.</para>
-/// </remarks>
+/// <para>There are two clocks, as in production. CLOCK_BOOTTIME starts at a boot long before the run, drifts slightly,
+/// and never stops or goes back, even across crashes. The wall clock is also stepped forwards and backwards, as by
+/// operators and NTP.</para>
+/// <para>Leases tolerate a 10 % difference between two clocks (correctness.md, 3). With rates within
+/// ±<see cref="MaxDriftPpm"/>, two clocks differ by at most 8.4 %.</para></remarks>
 internal sealed class SimulatedClock
 {
-    /// <summary>The most that a clock gains or loses, in millionths.</summary>
+    /// <summary>The maximum drift in either direction, in parts per million.</summary>
     public const int MaxDriftPpm = 40_000;
 
     private readonly Func<TimeSpan> _world;
     private readonly long _offset;
     private TimeSpan _wall;
 
-    /// <summary>Draws a clock: since when it runs, by how much it is wrong, and how fast it becomes more so.</summary>
-    /// <param name="world">The world's time, which only this class may ask for on a node's behalf.</param>
-    /// <param name="plan">How wrong clocks are in this run.</param>
-    /// <param name="random">Decides.</param>
+    /// <summary>Draws a clock's boot time, offset and drift within the limits of <paramref name="plan"/>. Only this
+    /// class may read <paramref name="world"/> time on a node's behalf.</summary>
     public SimulatedClock(Func<TimeSpan> world, FaultPlan plan, Prng random)
     {
         _world = world;
@@ -30,23 +29,23 @@ internal sealed class SimulatedClock
         DriftPpm = most == 0 ? 0 : random.Below((2 * most) + 1) - most;
     }
 
-    /// <summary>By how much it is fast (or slow, below 0), in millionths.</summary>
+    /// <summary>Drift in parts per million: positive is fast, negative is slow.</summary>
     public int DriftPpm { get; }
 
     /// <summary>CLOCK_BOOTTIME of this machine.</summary>
     public TimeSpan Now => TimeSpan.FromTicks(LocalAt(_world().Ticks));
 
-    /// <summary>Milliseconds since 1970, as this machine believes.</summary>
+    /// <summary>This machine's wall clock, in milliseconds since 1970.</summary>
     public long WallMs => ((Simulation.WallClockStart * TimeSpan.TicksPerMillisecond) + Run(_world().Ticks) + _wall.Ticks) / TimeSpan.TicksPerMillisecond;
 
-    /// <summary>The latest that <see cref="WallMs"/> has shown so far.</summary>
     public long HighestWallMs
     {
         get => Math.Max(field, WallMs);
         private set => field = Math.Max(field, value);
     }
 
-    /// <summary>When this clock is there: the first tick of the world at which <see cref="Now"/> is not before it. What was before the run: zero.</summary>
+    /// <summary>Converts local time to world time: the first tick at which <see cref="Now"/> has reached it. Zero for a
+    /// time before the run.</summary>
     public TimeSpan WorldAt(TimeSpan local)
     {
         if (local == TimeSpan.MaxValue)
@@ -74,7 +73,7 @@ internal sealed class SimulatedClock
         return TimeSpan.FromTicks(ticks);
     }
 
-    /// <summary>Somebody sets the wall clock, by this much; CLOCK_BOOTTIME does not notice.</summary>
+    /// <summary>Steps the wall clock. CLOCK_BOOTTIME is unaffected.</summary>
     public void Jump(TimeSpan by)
     {
         HighestWallMs = WallMs;
@@ -85,7 +84,7 @@ internal sealed class SimulatedClock
 
     private long Run(long world) => DriftPpm == 0 ? world : world + MulDiv(world, DriftPpm, 1_000_000);
 
-    /// <summary>In 64 bits while that is enough, which it is for ten days: this is asked several times an event.</summary>
+    /// <summary>Uses 64 bits while they suffice (ten days), because this runs several times per event.</summary>
     private static long MulDiv(long ticks, long factor, long divisor) =>
         Math.Abs(ticks) < long.MaxValue / 1_000_000 ? ticks * factor / divisor : (long)((Int128)ticks * factor / divisor);
 }

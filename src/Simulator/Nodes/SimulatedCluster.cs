@@ -6,11 +6,10 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>The cluster as a simulated machine's SWIM and control core have it: what the engine asks, and the way its CLUSTER commands take.</summary>
-/// <remarks>
-/// Answers complete in the event in which the core gives them, and whoever awaits one goes on in that event: no source here has its continuations
-/// run elsewhere, so that a run stays on one thread.
-/// </remarks>
+/// <summary>The engine's view of the cluster and the path of its CLUSTER commands, backed by the machine's SWIM and
+/// control core.</summary>
+/// <remarks>Tasks complete in the event in which the core replies, and their continuations run inline, so that a run
+/// stays on one thread.</remarks>
 internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : IClusterSource
 {
     private readonly Dictionary<ulong, TaskCompletionSource<CommandResult>> _asked = [];
@@ -19,32 +18,25 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
     private bool _offered;
 
     /// <inheritdoc/>
-    /// <remarks>A list of its own: an event that the compiler makes is changed atomically, and nothing here may know of other threads.</remarks>
+    /// <remarks>Uses its own list: compiler-generated events use atomics, and no threading is allowed here.</remarks>
     public event Action? TopologyChanged
     {
         add => _changed += value;
         remove => _changed -= value;
     }
 
-    /// <inheritdoc/>
     public NodeId Self => node.Control.Identity.Node;
 
-    /// <inheritdoc/>
     public Topology Topology { get; private set; } = first;
 
-    /// <inheritdoc/>
     public bool AcceptsWrites => !_offered;
 
-    /// <inheritdoc/>
     public string? RefusalReason => _offered ? "TRYAGAIN This node is joining another cluster" : null;
 
-    /// <inheritdoc/>
     public ClusterStatistics Statistics => ClusterStatistics.None;
 
-    /// <inheritdoc/>
     public IReadOnlyList<KeyValuePair<string, string>> Consensus => [];
 
-    /// <inheritdoc/>
     public bool HasMajority
     {
         get
@@ -54,10 +46,9 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
         }
     }
 
-    /// <summary>A hand-over that CLUSTER FAILOVER asks for; the core answers it by its token.</summary>
+    /// <summary>Starts the handover for CLUSTER FAILOVER. The core replies by token.</summary>
     public Action<ulong>? HandOver { get; set; }
 
-    /// <inheritdoc/>
     public NodeHealth HealthOf(NodeId id)
     {
         if (id == Self)
@@ -76,7 +67,6 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
         return new NodeHealth(node.Swim.Expected.HasFailed(id) ? NodeLiveness.Dead : NodeLiveness.Unknown);
     }
 
-    /// <summary>The control core published this.</summary>
     public void Publish(Topology topology)
     {
         Topology = topology = node.World.Sabotage.Routes(node, topology);
@@ -88,17 +78,16 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
         }
     }
 
-    /// <summary>Refuse or accept writes.</summary>
+    /// <summary>Refuses writes while <paramref name="on"/> is true.</summary>
     public void Fence(bool on)
     {
         _offered = on;
         _changed?.Invoke();
     }
 
-    /// <summary>SWIM has changed its mind about somebody.</summary>
     public void HealthChanged() => _changed?.Invoke();
 
-    /// <summary>What became of a request; false if it is not of this engine.</summary>
+    /// <summary>Completes a request; false if the token is not this engine's.</summary>
     public bool Answered(ulong token, CommandResult result)
     {
         if (!_asked.Remove(token, out var asked))
@@ -110,16 +99,14 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
         return true;
     }
 
-    /// <inheritdoc/>
     public ValueTask<CommandResult> ProposeAsync(Func<RequestId, TopologyCommand> build, CancellationToken cancellation) =>
         Ask(token => node.Post(new ControlInput.Propose(token, build)));
 
     /// <inheritdoc/>
-    /// <remarks>Asks another node over RESP in production; here only owners give their slots.</remarks>
+    /// <remarks>Production asks another node over RESP. Here only owners give their slots away.</remarks>
     public ValueTask<CommandResult> TakeSlotAsync(NodeId owner, int slot, NodeId to, CancellationToken cancellation) =>
         new(new CommandResult.Refused("ERR ask the slot's owner"));
 
-    /// <inheritdoc/>
     public ValueTask<bool> ShowsAsync(ulong version, CancellationToken cancellation)
     {
         if (Topology.Version >= version)
@@ -137,24 +124,20 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
     public ValueTask<CommandResult> MeetAsync(string host, int port, CancellationToken cancellation) =>
         new(new CommandResult.Refused("ERR not by this way"));
 
-    /// <inheritdoc/>
     public ValueTask<CommandResult> ForgetAsync(NodeId id, CancellationToken cancellation)
     {
         var now = node.Keys.NowMs;
         return ProposeAsync(request => new TopologyCommand.RemoveNode(request, id, now), cancellation);
     }
 
-    /// <inheritdoc/>
     public ValueTask<CommandResult> ResetAsync(bool hard, CancellationToken cancellation)
     {
         var now = node.Keys.NowMs;
         return Ask(token => node.Post(new ControlInput.Reset(token, hard, now)));
     }
 
-    /// <inheritdoc/>
     public ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation) => Ask(token => HandOver?.Invoke(token));
 
-    /// <inheritdoc/>
     public PeerDescription Describe() => new([new("id", Self.ToString())]);
 
     private ValueTask<CommandResult> Ask(Action<ulong> post)

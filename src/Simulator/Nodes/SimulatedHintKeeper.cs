@@ -3,11 +3,9 @@ using Trefoil.Replication.Hints;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Drives <see cref="HintDelivery"/> on virtual time, for one data model during one life of a process.</summary>
-/// <param name="store">The opened hints.</param>
-/// <param name="routes">Where hints go.</param>
-/// <param name="nowMs">The wall clock.</param>
-/// <param name="afterSync">Schedules an action for when a disk sync would end.</param>
+/// <summary>Drives <see cref="HintDelivery"/> on virtual time for one data model in one process.
+/// <paramref name="nowMs"/> is the wall clock; <paramref name="afterSync"/> schedules an action for when a disk sync
+/// would end.</summary>
 internal sealed class SimulatedHintKeeper(HintStore store, IHintRoutes routes, Func<long> nowMs, Action<Action> afterSync)
 {
     private readonly HintDelivery _delivery = new(store, routes);

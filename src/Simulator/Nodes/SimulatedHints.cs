@@ -8,14 +8,14 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Writes that a machine keeps for members that are away: drives production's <see cref="HintDelivery"/>.</summary>
-/// <remarks>Oracles: what it said to keep is there after a crash, leaves in order, and is given up only once its member has it.</remarks>
+/// <summary>Hinted handoff for assertions. Drives the production <see cref="HintDelivery"/>.</summary>
+/// <remarks>Checks that acknowledged hints survive a crash, leave in order, and stay until delivered.</remarks>
 internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng random)
 {
     private const string Directory = "wal/hints";
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>So little that a member can be away for too long; clocks that are set by hours age nothing.</summary>
+    /// <summary>Small enough to overflow in a long outage. Clock jumps of hours expire no hint.</summary>
     private static readonly HintLimits Limits = new()
     {
         BytesPerTarget = 3000,
@@ -30,7 +30,6 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
 
     public bool IsEmpty => _keeper!.IsEmpty;
 
-    /// <summary>A process starts on what the disk holds.</summary>
     public void Start(MemoryDisk machine, IDisk disk)
     {
         _keeper = new SimulatedHintKeeper(
@@ -40,10 +39,9 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
         node.Claims.After(Tick * random.Fraction(), Turn);
     }
 
-    /// <summary>True if a record waits here for its member.</summary>
     public bool Keeps(Record record) => _said.Exists(each => record.Equals(RecordCodec.TryRead(each.Hint)));
 
-    /// <summary>Keeps hints for a member; what waits while the disk is busy shares the next sync.</summary>
+    /// <summary>Stores hints for a member. Hints that arrive while the disk is busy share the next sync.</summary>
     public void Keep(NodeId target, IReadOnlyList<byte[]> hints, Action<bool> kept)
     {
         if (node.Control.Topology.IsLeaving(node.Identity.Node))
@@ -98,7 +96,7 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
     {
         foreach (var hint in batch.Hints)
         {
-            // After a restart some come again.
+            // // Some hints are delivered again after a restart.
             var at = _said.FindIndex(each => each.Target == batch.Target && hint.Span.SequenceEqual(each.Hint));
             if (at < 0)
             {
@@ -121,7 +119,7 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
         }
     }
 
-    /// <summary>What others count as a copy is on the disk: read from a copy of it, since reading ends in delivering.</summary>
+    /// <summary>Checks that all acknowledged hints are on disk. Uses a clone, since reading consumes them.</summary>
     private void CheckKept(MemoryDisk machine)
     {
         if (_said.Count == 0)

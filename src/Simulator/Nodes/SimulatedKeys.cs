@@ -12,16 +12,16 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A machine's key-value engine: a disk that outlives its processes, and the store, log, snapshots and server of the present one. Wired as NodeHost wires it.</summary>
-/// <remarks>
-/// Where production has threads, the world has events: the log's thread syncs when its disk lets it, snapshots are written and loaded whole in an
-/// event of their own. What the engine tells others arrives in a later event, as through an inbox. A disk that fails ends the process.
-/// </remarks>
+/// <summary>A machine's key-value engine, wired as in NodeHost: a disk that outlives its processes, and the current
+/// process's store, WAL, snapshots and server.</summary>
+/// <remarks>World events replace threads: the WAL syncs when the disk allows, and a snapshot is written or loaded in a
+/// single event. The engine's notifications arrive in a later event, as through an inbox. A disk failure ends the
+/// process.</remarks>
 #pragma warning disable CA1001 // A process that ends gives nothing back: its memory is gone, and its files are dead.
 internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng random)
 #pragma warning restore CA1001
 {
-    /// <summary>Tokens of what its commands ask the control core: above those of migrations.</summary>
+    /// <summary>First token of the engine's requests to the control core; above the migration tokens.</summary>
     public const ulong FirstToken = 1UL << 62;
 
     private static readonly TimeSpan SyncEvery = TimeSpan.FromSeconds(1);
@@ -39,35 +39,34 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
     private bool _syncWanted;
     private bool _grew;
 
-    /// <summary>What outlives every process.</summary>
+    /// <summary>Outlives every process.</summary>
     public MemoryDisk Disk { get; } = new();
 
-    /// <summary>The present life's server; its connections are the machine's (<see cref="SimulatedNode.Connections"/>).</summary>
+    /// <summary>The current process's server. <see cref="SimulatedNode.Connections"/> has its connections.</summary>
     public KeyValueServer Server => _server ?? throw NeverStarted();
 
-    /// <summary>The keys and their log as the core of replication sees them.</summary>
+    /// <summary>The replication core's view of the keys and their WAL.</summary>
     public KeyReplica Replica => _replica ?? throw NeverStarted();
 
-    /// <summary>The keys and their log as the core of migration sees them.</summary>
+    /// <summary>The migration core's view of the keys and their WAL.</summary>
     public KeyMigration Slots => _slots ?? throw NeverStarted();
 
-    /// <summary>The map that the engine goes by.</summary>
     public SimulatedCluster Cluster => _cluster ?? throw NeverStarted();
 
     public Keyspace Store => Server.Store;
 
     public KeyStorage Storage => _storage ?? throw NeverStarted();
 
-    /// <summary>Milliseconds since 1970 as this machine believes.</summary>
+    /// <summary>This machine's wall clock, in milliseconds since 1970.</summary>
     public long NowMs => node.Clock.WallMs;
 
-    /// <summary>The gate is open and a lease holds, now.</summary>
+    /// <summary>True if the gate is open and the lease is valid now.</summary>
     public bool Answers => node.Up && !node.IsPaused && _server is { Gate.IsServing: true };
 
     public ulong NextToken() => ++_lastToken;
 
-    /// <summary>A process starts on what the disk holds.</summary>
-    /// <exception cref="OracleViolation">It may not be used any more, and nobody has damaged it.</exception>
+    /// <summary>Recovers from the disk at process start.</summary>
+    /// <exception cref="OracleViolation">The disk is unusable although no damage was injected.</exception>
     public void Start(Topology first, bool offered)
     {
         (_saved, _inWork, _syncWanted, _grew) = (0, false, false, false);
@@ -110,7 +109,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         Repeat(world.Plan.SnapshotEvery, Save);
     }
 
-    /// <summary>As save points do: not again what has not changed.</summary>
+    /// <summary>Takes a snapshot only if something changed, as save points do.</summary>
     private void Save()
     {
         var last = Storage.Log.LastLsn;
@@ -120,7 +119,6 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         }
     }
 
-    /// <summary>The process ended: its memory is gone.</summary>
     public void Crash(CrashMode mode)
     {
         if (!world.Options.Shards)
@@ -133,7 +131,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         node.Connections.Crashed();
     }
 
-    /// <summary>Runs something of the engine's; false if its disk failed, and with it the process.</summary>
+    /// <summary>Runs engine code; false if a disk failure ended the process.</summary>
     public bool Guarded(Action action)
     {
         var life = node.Life;
@@ -147,13 +145,13 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         }
         catch (IOException)
         {
-            // Whoever met it first has ended the process.
+            // // The code that first hit the failure has already ended the process.
         }
 
         return node.Life == life;
     }
 
-    /// <summary>FLUSHALL, if this node may.</summary>
+    /// <summary>Runs FLUSHALL if this node is serving.</summary>
     public void Empty()
     {
         if (Answers)
@@ -166,7 +164,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         }
     }
 
-    /// <summary>The same key by key, for whoever reads a failure.</summary>
+    /// <summary>The store's contents key by key, for failure messages.</summary>
     public IReadOnlyList<string> Contents()
     {
         var lines = new List<string>();
@@ -175,7 +173,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         return lines;
     }
 
-    /// <summary>Everything in the store, expired keys too, whatever the order: equal stores have equal digests.</summary>
+    /// <summary>An order-independent digest of the whole store, including expired keys.</summary>
     public string Digest()
     {
         var digest = "";
@@ -183,7 +181,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         return digest;
     }
 
-    /// <summary>Slots that are being moved are shown, too: which are hidden goes by the map that a node has at the moment.</summary>
+    /// <summary>Unhides migrating slots during the action: which are hidden depends on the node's map.</summary>
     private void InFull(Action look)
     {
         var hidden = Store.Hidden;
@@ -194,7 +192,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
 
     private static InvalidOperationException NeverStarted() => new("The node was never started.");
 
-    /// <summary>A thread that would run beside the others: its work happens in one event, or when somebody waits for it.</summary>
+    /// <summary>Simulates a background thread. Its work runs in one event, or when a caller waits for it.</summary>
     private Action Background(string name, Action work)
     {
         var done = false;
@@ -231,7 +229,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         }
     }
 
-    /// <summary>What the log's thread does until nothing is left: roll, sync, delete.</summary>
+    /// <summary>Does the WAL thread's work until none is left: roll, sync, delete.</summary>
     private void Sync(bool isDue)
     {
         if (node.Hang.IsOn && !_inWork)
@@ -247,7 +245,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         }
     }
 
-    /// <summary>Records are with the kernel, or durable: both cores hear of it in an event of their own.</summary>
+    /// <summary>Notifies both cores, in a separate event, that records were written or synced.</summary>
     private void Grew()
     {
         if (!_grew)
@@ -281,7 +279,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
 
     private void After(TimeSpan delay, Action action) => InLife(node, world, delay, action);
 
-    /// <summary>In this life of the process, and not while it is stopped.</summary>
+    /// <summary>Runs an action later in the current process, but not while it is paused.</summary>
     internal static void InLife(SimulatedNode node, Simulation world, TimeSpan delay, Action action)
     {
         var life = node.Life;

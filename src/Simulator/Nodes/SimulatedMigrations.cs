@@ -5,10 +5,10 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A machine's part in migrations: the core, its slots, and the gate that commands on them meet. Wired as its driver wires it.</summary>
+/// <summary>A machine's migration core, slots and command gate, wired as in the production driver.</summary>
 internal sealed class SimulatedMigrations
 {
-    /// <summary>Tokens of its proposals: above those of the workload and of replication.</summary>
+    /// <summary>First proposal token; above the workload and replication tokens.</summary>
     public const ulong FirstToken = 1UL << 61;
 
     private readonly SimulatedNode _node;
@@ -25,7 +25,7 @@ internal sealed class SimulatedMigrations
 
     public SimulatedMigrations(SimulatedNode node, Simulation world, Prng random) => (_node, _world, _random) = (node, world, random);
 
-    /// <summary>A command on this slot would run here, now.</summary>
+    /// <summary>True if a command on this slot would run here now.</summary>
     public bool Executes(int slot) => _node.Keys.Answers && _node.Keys.Server.Member.View.Owns(slot) && !_node.Keys.Store.Table(slot).IsHeld && !_node.Keys.Store.Table(slot).IsFenced;
 
     public void Start()
@@ -36,7 +36,7 @@ internal sealed class SimulatedMigrations
         Create();
     }
 
-    /// <summary>A topology; under another id this node is another one, and its core begins anew.</summary>
+    /// <summary>Applies a topology. If the node's id has changed, the core starts afresh.</summary>
     public void Show(Topology topology)
     {
         if (_self != _node.Identity.Node)
@@ -76,7 +76,7 @@ internal sealed class SimulatedMigrations
         }
     }
 
-    /// <summary>What became of a proposal: only a certain refusal is passed on.</summary>
+    /// <summary>Handles a proposal's result. Only a definite refusal is passed on.</summary>
     public void Answered(ControlEffect.Answer answer)
     {
         if (_proposals.Remove(answer.Token, out var token) && answer.Result is CommandResult.Refused { Error: not Refusals.OutcomeUnknown } refused)
@@ -125,7 +125,7 @@ internal sealed class SimulatedMigrations
         }
     }
 
-    /// <summary>The process may end between any two.</summary>
+    /// <summary>Performs the effects. The process may crash between any two.</summary>
     private void Perform()
     {
         _world.Sabotage.Wanted(_node, _effects);
@@ -165,7 +165,7 @@ internal sealed class SimulatedMigrations
         }
     }
 
-    /// <summary>With other imports beside it, the log's end may be theirs.</summary>
+    /// <summary>Skips concurrent imports, because the log's end may belong to another one.</summary>
     private void JudgeCompletion(MigrationProposal proposal)
     {
         var topology = _node.Replica.Topology;

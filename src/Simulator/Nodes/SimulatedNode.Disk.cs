@@ -5,18 +5,18 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>What a machine's disk does wrong, and what the process makes of it.</summary>
+/// <summary>Disk faults and the process's reaction to them.</summary>
 internal sealed partial class SimulatedNode
 {
     private const int FlipAttempts = 8;
 
-    /// <summary>Its disk is slow: what a sync takes at most; zero: as the others.</summary>
+    /// <summary>The maximum sync time while the disk is slow; zero for normal speed.</summary>
     public TimeSpan SlowSync { get; set; }
 
-    /// <summary>Bits were turned on its disk, and no process has been sound on it since.</summary>
+    /// <summary>True if bits were flipped on the disk and no process has started cleanly on it since.</summary>
     public bool IsDamaged { get; private set; }
 
-    /// <summary>Lets one of the next disk calls fail, which kills the process.</summary>
+    /// <summary>Makes one of the next disk calls fail, which kills the process.</summary>
     public void FailDisk(int call)
     {
         if (_world.Options.Points && _random.Chance(0.3))
@@ -37,7 +37,7 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    /// <summary>No room is left on the machine's disk; false: there is again.</summary>
+    /// <summary>Makes the disk full, or with false frees it again.</summary>
     public void FillDisk(bool isFull)
     {
         _disk.IsFull = isFull;
@@ -46,18 +46,16 @@ internal sealed partial class SimulatedNode
         Claims.Disk.IsFull = isFull;
     }
 
-    /// <summary>What one sync takes, now.</summary>
     public TimeSpan SyncTime()
     {
         var most = _world.Faults.Current.MaxSync;
         return Hang.Left + _random.Between(TimeSpan.Zero, SlowSync > most ? SlowSync : most);
     }
 
-    /// <summary>Turns a bit in a file, while nothing runs. False: there is none that could be turned.</summary>
-    /// <remarks>
-    /// Bits of a log's tail are left alone where the turned one would pass for a crash's torn tail: no header behind them says that they were durable, so
-    /// no process can tell, and what only this node held may then be lost (correctness.md, 4). Everything else must be noticed, or not matter.
-    /// </remarks>
+    /// <summary>Flips a bit in a file while the process is down; false if no bit is eligible.</summary>
+    /// <remarks>Skips bits in a log's tail where the flip would look like a torn write. No later header marks them as
+    /// durable, so no process can detect the damage, and data that only this node held may be lost (correctness.md, 4).
+    /// Every other flip must be detected or harmless.</remarks>
     public bool FlipBit()
     {
         var isClaims = _world.Options.Ranges && _random.Chance(0.8);
@@ -82,11 +80,11 @@ internal sealed partial class SimulatedNode
         return false;
     }
 
-    /// <summary>The disk may not be used: found damage, or an objection, since nothing explains it.</summary>
+    /// <summary>The exception for an unusable disk: an oracle violation unless damage was injected.</summary>
     public Exception Refused(string refusal) =>
         IsDamaged ? new DamageFound(refusal) : new OracleViolation($"n{Index} cannot be started: {refusal}");
 
-    /// <summary>Nobody goes on with a file once a sync of it has failed.</summary>
+    /// <summary>Checks that no file is used after a failed sync.</summary>
     public void CheckSyncs()
     {
         if (_disk.UsesAfterFailedSync + Keys.Disk.UsesAfterFailedSync + Claims.Disk.UsesAfterFailedSync + Points.Disk.UsesAfterFailedSync > 0)
@@ -95,7 +93,7 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    /// <summary>Bytes that a start would take for torn; 0 where it would refuse.</summary>
+    /// <summary>Bytes that recovery would treat as a torn tail; 0 if it would refuse to start.</summary>
     private static long TornControl(MemoryDisk disk) =>
         ControlStore.Open(disk, Simulation.ClusterName, new Prng(1)) is ControlOpenResult.Opened(var store, var restore) ? Closed(store, restore.Log?.TornBytes ?? 0) : 0;
 

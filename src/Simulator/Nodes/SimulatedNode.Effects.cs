@@ -6,10 +6,10 @@ using Trefoil.Wire.Peer;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>What the drivers do with effects, in list order; the process may end between any two.</summary>
+/// <summary>Performs effects in list order, as the drivers do. The process may crash between any two.</summary>
 internal sealed partial class SimulatedNode
 {
-    /// <summary>False when the process ended on the way.</summary>
+    /// <summary>Returns false if the process ended meanwhile.</summary>
     private bool Perform(ControlEffect[] effects)
     {
         var departure = _world.Now;
@@ -97,7 +97,7 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    /// <summary>A fenced member says where its log ends: the core does, or in a run that is not about shards at once.</summary>
+    /// <summary>A fenced member reports its log position via the core, or directly in a run without shards.</summary>
     private void FollowShard(Topology topology)
     {
         if (_world.Options.Shards)
@@ -129,7 +129,7 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    /// <summary>Refuse writes, and say how many keys there are once that has taken effect.</summary>
+    /// <summary>Refuses writes, then reports the key count once the fence has taken effect.</summary>
     private void FenceKeys(bool on)
     {
         if (_world.Options.Shards)
@@ -143,7 +143,7 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    /// <summary>Durable when it returns; whatever the list holds after it leaves that much later.</summary>
+    /// <summary>Durable on return. Later effects in the list are delayed by the time this takes.</summary>
     private void Store(ControlEffect effect, ref TimeSpan departure)
     {
         if (!_store!.Perform(effect))
@@ -266,7 +266,7 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    /// <summary>What <c>MemberHealth</c> makes of SWIM's news.</summary>
+    /// <summary>Translates a SWIM event as <c>MemberHealth</c> does.</summary>
     private void Tell(SwimEvent news)
     {
         switch (news)
@@ -293,7 +293,7 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    /// <summary>Through the control driver's inbox: not within this round.</summary>
+    /// <summary>Posts an input after this round, as through the control driver's inbox.</summary>
     private void Later(ControlInput input)
     {
         var life = Life;

@@ -8,8 +8,9 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>One machine: a disk that outlives its processes, and the process that runs the production cores on it.</summary>
-/// <remarks>Wired as <c>ControlDriver</c>, <c>SwimDriver</c> and <c>NodeHost</c> wire it, with the world in place of threads and sockets.</remarks>
+/// <summary>One machine: a disk that outlives its processes, and a process running the production cores.</summary>
+/// <remarks>Wired as in <c>ControlDriver</c>, <c>SwimDriver</c> and <c>NodeHost</c>, with the world in place of threads
+/// and sockets.</remarks>
 internal sealed partial class SimulatedNode
 {
     private const int RespPort = 7000;
@@ -55,7 +56,7 @@ internal sealed partial class SimulatedNode
 
     public string Host { get; private set; }
 
-    /// <summary>The host of its next process; null for the same.</summary>
+    /// <summary>The host of the next process; null keeps the current one.</summary>
     public string? NextHost { get; set; }
 
     public HostPort ControlAddress => new(Host, ControlPort);
@@ -65,51 +66,47 @@ internal sealed partial class SimulatedNode
     /// <summary>Its seed discovery; null unless the run has a lifecycle.</summary>
     public SimulatedSeeds? Discovery { get; private set; }
 
-    /// <summary>What time it is here.</summary>
     public SimulatedClock Clock { get; }
 
-    /// <summary>Where it stands.</summary>
     public Simulation World => _world;
 
-    /// <summary>Number of the process: what was meant for an earlier one never reaches a later one.</summary>
+    /// <summary>The process number. Events meant for an earlier process never reach a later one.</summary>
     public uint Life { get; private set; }
 
     public bool Up { get; private set; }
 
-    /// <summary>Lost for ever.</summary>
+    /// <summary>True if the machine is permanently lost.</summary>
     public bool Gone { get; set; }
 
-    /// <summary>Its key-value engine; started only if the run is about shards.</summary>
+    /// <summary>The key-value engine; started only in runs with shards.</summary>
     public SimulatedKeys Keys { get; }
 
-    /// <summary>Its part in its shard; of no concern unless the run is about shards.</summary>
+    /// <summary>Shard replication; used only in runs with shards.</summary>
     public SimulatedReplica Replica { get; }
 
-    /// <summary>Its part in migrations; as with its shard.</summary>
+    /// <summary>Slot migration; used only in runs with shards.</summary>
     public SimulatedMigrations Migrations { get; }
 
-    /// <summary>Its assertions; started only if the run has ranges of them.</summary>
+    /// <summary>The assertion store; started only in runs with ranges.</summary>
     public SimulatedClaims Claims { get; }
 
-    /// <summary>Its points of time series; started only if the run has them.</summary>
+    /// <summary>The time-series store; started only in runs with points.</summary>
     public SimulatedPoints Points { get; }
 
     public DiskHang Hang { get; }
 
-    /// <summary>Its clients.</summary>
     public NodeConnections Connections { get; }
 
-    /// <summary>It runs nothing now.</summary>
     public bool IsPaused => _world.Now < _pausedUntil;
 
     public ControlNode Control => _control ?? throw new InvalidOperationException("The node was never started.");
 
     public Swim Swim => _swim ?? throw new InvalidOperationException("The node was never started.");
 
-    /// <summary>The identity on disk, as far as the effects performed tell: what a restart would find.</summary>
+    /// <summary>The identity that a restart would find on disk, given the effects performed so far.</summary>
     public Identity Identity { get; private set; } = new(NodeId.None, 0, "", ClusterId.None, 0, null);
 
-    /// <summary>Starts a process on whatever the disk holds; if that fails because of the disk, it is tried again a while later.</summary>
+    /// <summary>Starts a process on the disk's contents. Retries later if the disk makes the start fail.</summary>
     public void Start()
     {
         Life++;
@@ -192,7 +189,7 @@ internal sealed partial class SimulatedNode
         Wake(_world.Now);
     }
 
-    /// <summary>Ends the process; <paramref name="mode"/> decides what the disk keeps of what was not synced.</summary>
+    /// <summary>Ends the process. <paramref name="mode"/> decides which unsynced data survives.</summary>
     public void Crash(CrashMode mode)
     {
         _world.Note("crash", Index, -1, (ulong)mode, mode.ToString());
@@ -209,13 +206,13 @@ internal sealed partial class SimulatedNode
         _world.Oracles.Crashed(this);
     }
 
-    /// <summary>Crashes before the effect that is this many effects away, whatever it is.</summary>
+    /// <summary>Crashes after this many more effects, of any kind.</summary>
     public void CrashAfter(int effects) => _crashIn = effects;
 
-    /// <summary>Runs nothing until then; what arrives waits.</summary>
+    /// <summary>Pauses the process until the given time. Inputs queue up meanwhile.</summary>
     public void Pause(TimeSpan until) => _pausedUntil = until;
 
-    /// <summary>Hands an input to the control core; it acts on it at its next round.</summary>
+    /// <summary>Queues an input for the control core's next round.</summary>
     public void Post(ControlInput input)
     {
         if (!Up || PostponedWhilePaused(() => Post(input)) || Hang.Holds(input))
@@ -235,7 +232,6 @@ internal sealed partial class SimulatedNode
         Wake(_world.Now + _random.Between(TimeSpan.Zero, TimeSpan.FromMicroseconds(300)));
     }
 
-    /// <summary>Hands an input to SWIM.</summary>
     public void Post(SwimInput input)
     {
         if (!Up || PostponedWhilePaused(() => Post(input)))
@@ -251,7 +247,7 @@ internal sealed partial class SimulatedNode
         Wake(_world.Now);
     }
 
-    /// <summary>True if it is paused; then this is done when it runs again, unless it ends before.</summary>
+    /// <summary>True if the process is paused. The action then runs when it resumes, unless it ends first.</summary>
     public bool PostponedWhilePaused(Action retry)
     {
         if (_world.Now >= _pausedUntil)
@@ -290,7 +286,7 @@ internal sealed partial class SimulatedNode
         });
     }
 
-    /// <summary>One turn of both drivers' loops.</summary>
+    /// <summary>One iteration of both drivers' loops.</summary>
     private void Round()
     {
         if (_world.Now < _pausedUntil)
@@ -316,7 +312,7 @@ internal sealed partial class SimulatedNode
         Wake(Clock.WorldAt(_swim.Deadline) is var swim && swim < control ? swim : control);
     }
 
-    /// <summary>False when the process ended on the way.</summary>
+    /// <summary>Returns false if the process ended meanwhile.</summary>
     private bool RunControl()
     {
         (ControlEffect[] Effects, ControlInput[] Inputs) due;

@@ -10,8 +10,9 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A machine's points: a disk that outlives its processes, and the store of the present one with what drives it.</summary>
-/// <remarks>As with <c>TimeSeriesPump</c>, what comes while the disk is busy shares the next sync, and is answered after it.</remarks>
+/// <summary>A machine's points: a disk that outlives its processes, and the current store and drivers.</summary>
+/// <remarks>As in <c>TimeSeriesPump</c>, writes that arrive while the disk is busy share the next sync and are
+/// acknowledged after it.</remarks>
 #pragma warning disable CA1001 // A process that ends gives nothing back: its memory is gone, and its files are dead.
 internal sealed class SimulatedPoints
 #pragma warning restore CA1001
@@ -20,12 +21,12 @@ internal sealed class SimulatedPoints
 
     private const string Log = "wal/ts";
 
-    /// <summary>After so long without an answer a node is taken to be away.</summary>
+    /// <summary>A node that does not reply within this timeout counts as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan TurnEvery = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>The database is the same on all nodes from the beginning: how they agree on what there is is not simulated.</summary>
+    /// <summary>All nodes have the same database from the start. Schema agreement is not simulated.</summary>
     private static readonly HybridTime Always = new(1, 0, NodeId.None);
 
     private readonly SimulatedNode _node;
@@ -40,7 +41,7 @@ internal sealed class SimulatedPoints
 
     public SimulatedPoints(SimulatedNode node, Simulation world)
     {
-        // Streams of its own: a run without points draws what it always drew.
+        // // Separate random streams, so that points do not affect the rest of a run's draws.
         (_node, _world, _random) = (node, world, new Prng((world.Options.Seed * 64) + (ulong)node.Index + (1UL << 43)));
         Clock = new PointClock(node, world, Disk);
         Hints = new PointHints(node, world, _random.Fork());
@@ -48,35 +49,31 @@ internal sealed class SimulatedPoints
         HandOver = new PointHandOver(node);
     }
 
-    /// <summary>What outlives every process; the ordered store, which has checks of its own, is beside it.</summary>
+    /// <summary>Outlives every process. The ordered store is not on it and has its own checks.</summary>
     public MemoryDisk Disk { get; } = new();
 
-    /// <summary>The present life's store.</summary>
     public TimeSeriesStore Store => _store ?? throw new InvalidOperationException("The node was never started.");
 
-    /// <summary>What it is stamped with.</summary>
     public PointClock Clock { get; }
 
-    /// <summary>Points for other nodes.</summary>
     public PointHints Hints { get; }
 
-    /// <summary>Keeps it equal to the other owners' stores.</summary>
+    /// <summary>Anti-entropy repair with the other owners.</summary>
     public PointComparisons Comparisons { get; }
 
-    /// <summary>How far the present process is with leaving the cluster.</summary>
+    /// <summary>The current process's progress in leaving the cluster.</summary>
     public PointHandOver HandOver { get; private set; }
 
-    /// <summary>Who keeps what.</summary>
     public ShardRouter Map => _world.Points.Map.Of(_node);
 
-    /// <summary>A process starts on what the disk holds.</summary>
-    /// <exception cref="OracleViolation">Something is not there that was said to be durable.</exception>
+    /// <summary>Recovers from the disk at process start.</summary>
+    /// <exception cref="OracleViolation">A point that was acknowledged as durable is missing.</exception>
     public void Start()
     {
         var disk = _world.Sabotage.PointDisk(_node, Disk);
         var salt = (uint)_random.Next();
 
-        // Frequent flushes meet crashes, and rare ones leave more points in the WAL alone.
+        // // Frequent flushes overlap with crashes; rare ones leave more points only in the WAL.
         var options = new TimeSeriesOptions
         {
             Placement = Map.Placement,
@@ -104,14 +101,14 @@ internal sealed class SimulatedPoints
         After(TurnEvery * _random.Fraction(), Turn);
     }
 
-    /// <summary>The process ended; <paramref name="mode"/> says what the disk keeps of what was not synced.</summary>
+    /// <summary>Ends the process. <paramref name="mode"/> decides which unsynced data survives.</summary>
     public void Crash(CrashMode mode)
     {
         Disk.Crash(_random, mode);
         _ordered.Crash();
     }
 
-    /// <summary>Takes points that other nodes accepted, or had; answers once they are durable.</summary>
+    /// <summary>Stores points from another node and replies once they are durable.</summary>
     public void Take(StorePointsRequest request, Action<StorePointsResponse> taken)
     {
         var (outcomes, waiting) = (new PointOutcome[request.Writes.Count], request.Writes.Count);
@@ -138,7 +135,7 @@ internal sealed class SimulatedPoints
         }
     }
 
-    /// <summary>Puts points into the store; tells what became of them once they are durable.</summary>
+    /// <summary>Merges points into the store and reports the outcome once they are durable.</summary>
     public void Merge(PointWrite write, PointBatch batch, Action<PointOutcome> merged)
     {
         _unsynced.AddRange(PointValues.Of(batch, write.Version, Map.Placement));
@@ -150,7 +147,7 @@ internal sealed class SimulatedPoints
         }
     }
 
-    /// <summary>Drops a shard that its owners have, unless it has changed since they were compared.</summary>
+    /// <summary>Drops a shard that its owners hold, unless it has changed since the repair.</summary>
     public void LetGo(Shard shard, ulong digest)
     {
         Sync();
@@ -169,7 +166,7 @@ internal sealed class SimulatedPoints
         }
     }
 
-    /// <summary>Asks another node over the network. One answer comes, which is null if there was none in time, or nobody there.</summary>
+    /// <summary>Calls another node. Exactly one reply arrives: null on a timeout or if no node is there.</summary>
     public void Ask<T>(ShardNode? peer, Action<SimulatedPoints, Action<T?>> question, Action<T?> answered)
         where T : class
     {
@@ -205,7 +202,7 @@ internal sealed class SimulatedPoints
         }
     }
 
-    /// <summary>In this life of the process, and not while it is stopped. A disk that fails ends it.</summary>
+    /// <summary>Runs an action later in this process, but not while it is paused. A disk failure ends it.</summary>
     public void After(TimeSpan delay, Action action) => SimulatedKeys.InLife(_node, _world, delay, () => _node.Keys.Guarded(action));
 
     private void Sync()

@@ -7,10 +7,10 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A machine's part in its shard: the core over the engine's log and gate. Wired as ReplicaDriver and ShardReplication wire it.</summary>
+/// <summary>The replica core over the engine's WAL and gate, wired as in ReplicaDriver and ShardReplication.</summary>
 internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prng random)
 {
-    /// <summary>Tokens of its proposals: above those of the workload.</summary>
+    /// <summary>First proposal token; above the workload tokens.</summary>
     public const ulong FirstToken = 1UL << 60;
 
     private static readonly TimeSpan TellAgain = TimeSpan.FromMilliseconds(500);
@@ -29,15 +29,15 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
 
     public ReplicaNode Core => _core ?? throw new InvalidOperationException("The node was never started.");
 
-    /// <summary>The gate is open and a lease holds, now.</summary>
+    /// <summary>True if the gate is open and the lease is valid now.</summary>
     public bool Answers => node.Keys.Answers;
 
-    /// <summary>The shard as this node shows it; null before it is in one.</summary>
+    /// <summary>The node's shard according to its own topology; null until it is in one.</summary>
     public ShardRecord? Shard => Topology.ShardOf(node.Identity.Node);
 
     public ClusterId Cluster => Topology.ClusterId;
 
-    /// <summary>What decides here who owns a slot.</summary>
+    /// <summary>The topology that decides slot ownership on this node.</summary>
     public Topology Topology { get; private set; } = Topology.Empty;
 
     private ServingGate Gate => node.Keys.Server.Gate;
@@ -52,7 +52,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         Show(first);
     }
 
-    /// <summary>A topology; and if it elects, what the control plane is told of the log, after the gate is shut.</summary>
+    /// <summary>Applies a topology. In an election, the gate closes before the log position is reported.</summary>
     public void Show(Topology topology)
     {
         Topology = topology;
@@ -63,7 +63,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
             (_core, _view) = (_core.As(self), null);
         }
 
-        // As ShardReplication: the setting may come with no change of the shard at all.
+        // // As in ShardReplication: the settings may change without any change to the shard.
         if (ReplicaInput.Settings.Of(topology) is var settings && (_view is null || settings != _settings))
         {
             node.Keys.Replica.SyncsAtOnce = settings.Ack == AckKind.Durable;
@@ -118,7 +118,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         }
     }
 
-    /// <summary>What became of a proposal: only a certain refusal is passed on.</summary>
+    /// <summary>Handles a proposal's result. Only a definite refusal is passed on.</summary>
     public void Answered(ControlEffect.Answer answer)
     {
         if (_proposals.Remove(answer.Token, out var token) && answer.Result is CommandResult.Refused { Error: not Refusals.OutcomeUnknown } refused)
@@ -218,7 +218,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         _effects.Clear();
     }
 
-    /// <summary>As the driver does: a hand-over under way suspends migrations, since what is recorded during it may be lost.</summary>
+    /// <summary>As in the driver, a handover suspends migrations: records logged during it may be lost.</summary>
     private void TellMigrations(ReplicaStatus status)
     {
         var serving = status is { Serving: true, Paused: false } ? status.Epoch : 0;
@@ -236,7 +236,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         }
     }
 
-    /// <summary>What another core hears, it hears in an event of its own, as through its inbox.</summary>
+    /// <summary>Notifies another core in a separate event, as through its inbox.</summary>
     private void Later(Action action)
     {
         var life = node.Life;

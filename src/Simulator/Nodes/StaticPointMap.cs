@@ -4,7 +4,7 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A map that is drawn once and never changed, as a cluster file has it.</summary>
+/// <summary>A map that is drawn once and never changes, like one from a cluster file.</summary>
 internal sealed class StaticPointMap : PointMap
 {
     private const int MostOwners = 5;
@@ -28,7 +28,7 @@ internal sealed class StaticPointMap : PointMap
 
     public override ShardRouter Of(SimulatedNode node) => _routers[node.Index];
 
-    /// <summary>A machine keeps this id, whatever becomes of it in the control plane.</summary>
+    /// <summary>A machine keeps this id regardless of its control plane identity.</summary>
     public override NodeId IdOf(SimulatedNode node) => new(0, (ulong)node.Index + 1);
 
     public override SimulatedNode At(ShardNode peer) => World.Nodes[NodeOf(peer.Id)];

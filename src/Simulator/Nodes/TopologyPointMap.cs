@@ -9,12 +9,12 @@ namespace Trefoil.Simulator.Nodes;
 /// <summary>The map that each node derives from its topology, as <c>AgreedShards</c> does in a real node.</summary>
 internal sealed class TopologyPointMap(Simulation world, Prng random) : PointMap(world, random)
 {
-    // A quorum of two copies outlives no outage.
+    // // A quorum of two copies survives no outage.
     private readonly int _replicas =
         random.Chance(0.6) || world.Options.Scenario?.Lifecycle == ClusterLifecycle.Outages ? 3 : 2;
     private readonly View?[] _views = new View?[world.Nodes.Count];
 
-    /// <summary>The settings with which the cluster defines the drawn map.</summary>
+    /// <summary>The cluster settings that define the drawn map.</summary>
     public IReadOnlyList<Setting> Settings =>
     [
         new(PointSettings.StrategyKey, Placement.Strategy.ToText()),
@@ -33,7 +33,7 @@ internal sealed class TopologyPointMap(Simulation world, Prng random) : PointMap
 
     public override bool AnswersPeers(SimulatedNode node) => ViewOf(node).WasPlaced;
 
-    /// <summary>The refusals of <c>NodeStatus</c>. A removed node has no open shard.</summary>
+    /// <summary>Mirrors the refusals of <c>NodeStatus</c>. A removed node has no open shard.</summary>
     public override bool TakesWrites(SimulatedNode node)
     {
         var (topology, self) = (node.Control.Topology, IdOf(node));

@@ -1,15 +1,15 @@
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Has what engine code awaits go on as an event of the world, so that no other thread ever runs any of it.</summary>
-/// <param name="schedule">Runs something as an event of its own, at this moment of virtual time.</param>
+/// <summary>Runs the engine's continuations as world events, so that no other thread ever runs them.</summary>
+/// <param name="schedule">Runs an action as a separate event at the current virtual time.</param>
 internal sealed class VirtualContinuations(Action<Action> schedule) : SynchronizationContext
 {
     private bool _ended;
 
-    /// <summary>The process has ended: nothing that waits goes on.</summary>
+    /// <summary>Drops all pending continuations when the process ends.</summary>
     public void End() => _ended = true;
 
-    /// <summary>Runs this, and whatever it awaits later, here.</summary>
+    /// <summary>Runs an action, and later its continuations, in this context.</summary>
     public void Run(Action action)
     {
         var before = Current;
@@ -24,7 +24,6 @@ internal sealed class VirtualContinuations(Action<Action> schedule) : Synchroniz
         }
     }
 
-    /// <inheritdoc/>
     public override void Post(SendOrPostCallback d, object? state)
     {
         if (!_ended)
@@ -39,6 +38,5 @@ internal sealed class VirtualContinuations(Action<Action> schedule) : Synchroniz
         }
     }
 
-    /// <inheritdoc/>
     public override void Send(SendOrPostCallback d, object? state) => Run(() => d(state));
 }

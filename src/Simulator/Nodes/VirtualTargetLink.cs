@@ -6,7 +6,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>MIGRATE's way to another node, over the world's network.</summary>
+/// <summary>MIGRATE's connection to another node, over the world's network.</summary>
 internal sealed class VirtualTargetLink(Simulation world, SimulatedNode from, string host, string port) : TargetLink(host, port)
 {
     private readonly Queue<RespReply> _replies = new();
@@ -15,7 +15,6 @@ internal sealed class VirtualTargetLink(Simulation world, SimulatedNode from, st
     private TaskCompletionSource<bool>? _awaited;
     private int _step;
 
-    /// <inheritdoc/>
     public override async Task<bool> ConnectAsync(TimeSpan timeout, CancellationToken stopping)
     {
         if (world.NodeAt(Host) is not { } to)
@@ -39,7 +38,6 @@ internal sealed class VirtualTargetLink(Simulation world, SimulatedNode from, st
         return connected;
     }
 
-    /// <inheritdoc/>
     public override Task<bool> SendAsync(ReadOnlyMemory<byte> bytes, TimeSpan timeout, CancellationToken stopping)
     {
         (TimedOut, Refused) = (false, false);
@@ -52,7 +50,6 @@ internal sealed class VirtualTargetLink(Simulation world, SimulatedNode from, st
         return Task.FromResult(true);
     }
 
-    /// <inheritdoc/>
     public override async Task<RespReply?> ReceiveAsync(TimeSpan timeout, CancellationToken stopping)
     {
         RespReply? reply;
@@ -67,13 +64,11 @@ internal sealed class VirtualTargetLink(Simulation world, SimulatedNode from, st
         return reply;
     }
 
-    /// <inheritdoc/>
     public override bool TryReceive(out RespReply? reply) => _replies.TryDequeue(out reply);
 
-    /// <inheritdoc/>
     public override void Dispose() => _connection?.Close();
 
-    /// <summary>True when something comes, false when the other end closes or the time is over.</summary>
+    /// <summary>True when data arrives; false when the peer closes or the timeout expires.</summary>
     private Task<bool> HearAsync(TimeSpan timeout)
     {
         TimedOut = false;

@@ -3,7 +3,7 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>A copy's log that takes records wrongly.</summary>
+/// <summary>A replica log that appends records incorrectly.</summary>
 internal sealed class CarelessLog(IReplicatedLog log, Action<byte[]> taken, Func<byte[], byte[]> taking) : PassingLog(log)
 {
     public override bool Append(ulong lsn, ReadOnlySpan<byte> record)

@@ -4,10 +4,10 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes in Raft, as its peers and its disk see them.</summary>
+/// <summary>Raft bugs, as seen by a node's peers and disk.</summary>
 internal static class ConsensusBugs
 {
-    /// <summary>A vote leaves, and is not on the disk.</summary>
+    /// <summary>A vote is sent without being persisted.</summary>
     internal sealed class BallotNotSaved : Sabotage
     {
         public override void Wanted(SimulatedNode node, List<ControlEffect> effects) => Replace(effects, effect =>
@@ -16,14 +16,14 @@ internal static class ConsensusBugs
                 : effect);
     }
 
-    /// <summary>The vote is on the disk, and is not looked at after a restart.</summary>
+    /// <summary>A persisted vote is ignored after a restart.</summary>
     internal sealed class VotesAgain : Sabotage
     {
         public override ControlRestore Restored(SimulatedNode node, ControlRestore restore) =>
             restore with { Log = restore.Log is { } log ? log with { Vote = 0 } : null };
     }
 
-    /// <summary>An election is won by answers, whatever they say.</summary>
+    /// <summary>Refused votes count as granted.</summary>
     internal sealed class RefusedVotesCount : Sabotage
     {
         public override ControlMessage? Sent(SimulatedNode node, ControlMessage message) => message switch
@@ -43,7 +43,7 @@ internal static class ConsensusBugs
             effect is ControlEffect.Persist { Write: { Entries.Count: > 0, Ballot: null, Snapshot: null } } ? null : effect);
     }
 
-    /// <summary>What is acknowledged leaves before what it acknowledges is written: a crash in between takes it back.</summary>
+    /// <summary>Acknowledgements are sent before the write, so a crash in between loses acknowledged data.</summary>
     internal sealed class AnswersBeforeWriting : Sabotage
     {
         public override void Wanted(SimulatedNode node, List<ControlEffect> effects)
@@ -54,7 +54,7 @@ internal static class ConsensusBugs
         }
     }
 
-    /// <summary>A leader commits whatever a majority holds, entries of earlier terms too (thesis, 3.6.2 and its figure 3.7).</summary>
+    /// <summary>A leader commits entries of earlier terms by counting replicas (thesis, 3.6.2, figure 3.7).</summary>
     internal sealed class EarlierTermsByCounting(Simulation world) : Sabotage
     {
         public override void Wanted(SimulatedNode node, List<ControlEffect> effects)
@@ -86,7 +86,7 @@ internal static class ConsensusBugs
                 && world.Oracles.LogOf(node)?.TermAt(index) == log.TermAt(index))) > voters.Count / 2;
     }
 
-    /// <summary>The last chunk of a snapshot is cut short, and said to be whole.</summary>
+    /// <summary>The last chunk of a snapshot is truncated but reported as complete.</summary>
     internal sealed class SnapshotCutShort : Sabotage
     {
         public override ControlMessage? Sent(SimulatedNode node, ControlMessage message) =>

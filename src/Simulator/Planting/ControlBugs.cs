@@ -3,17 +3,17 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes in what the control plane makes of its log: joining, deltas, leases, elections.</summary>
+/// <summary>Bugs in how the control plane uses its log: joins, deltas, leases and elections.</summary>
 internal static class ControlBugs
 {
-    /// <summary>A node that offers itself does not write it down first.</summary>
+    /// <summary>A node sends a join offer without persisting it first.</summary>
     internal sealed class OfferNotSaved : Sabotage
     {
         public override void Wanted(SimulatedNode node, List<ControlEffect> effects) =>
             Replace(effects, effect => effect is ControlEffect.SaveIdentity { Identity.Offer: not null } ? null : effect);
     }
 
-    /// <summary>A join mints the member id that the last one had.</summary>
+    /// <summary>A join reuses the previous join's member id.</summary>
     internal sealed class MemberIdAgain : Sabotage
     {
         public override ControlMessage? Sent(SimulatedNode node, ControlMessage message) =>
@@ -31,21 +31,21 @@ internal static class ControlBugs
                 : input;
     }
 
-    /// <summary>A holder counts its lease from the answer.</summary>
+    /// <summary>A holder counts its lease from the reply instead of the request.</summary>
     internal sealed class LeaseFromTheAnswer(Simulation world) : Sabotage
     {
         public override void Wanted(SimulatedNode node, List<ControlEffect> effects) => Replace(effects, effect =>
             effect is ControlEffect.Lease lease ? lease with { Until = node.Clock.Now + world.Plan.Control.Lease } : effect);
     }
 
-    /// <summary>A holder believes in its lease for longer than it was given.</summary>
+    /// <summary>A holder uses its lease for longer than granted.</summary>
     internal sealed class LeaseTooLong : Sabotage
     {
         public override void Wanted(SimulatedNode node, List<ControlEffect> effects) => Replace(effects, effect =>
             effect is ControlEffect.Lease lease ? lease with { Until = lease.Until + TimeSpan.FromSeconds(3) } : effect);
     }
 
-    /// <summary>A leader vouches for a primary without asking a majority whether it still leads.</summary>
+    /// <summary>A leader grants a lease without confirming its leadership with a majority.</summary>
     internal sealed class LeaseUnconfirmed : Sabotage
     {
         private readonly Dictionary<int, List<ControlEffect>> _grants = [];
@@ -72,7 +72,7 @@ internal static class ControlBugs
         }
     }
 
-    /// <summary>A member that may have lost what it acknowledged counts in an election like any other.</summary>
+    /// <summary>A member that may have lost acknowledged records counts as a witness in elections.</summary>
     internal sealed class EveryoneIsAWitness : Sabotage
     {
         public override ControlInput? Told(SimulatedNode node, ControlInput input) => input is ControlInput.LogFenced fenced
@@ -87,7 +87,7 @@ internal static class ControlBugs
             input is ControlInput.DiskStalled ? null : input;
     }
 
-    /// <summary>An election takes the shortest log for the longest.</summary>
+    /// <summary>An election picks the shortest log instead of the longest.</summary>
     internal sealed class ShortestLogWins : Sabotage
     {
         public override ControlInput? Told(SimulatedNode node, ControlInput input) => input is ControlInput.LogFenced fenced

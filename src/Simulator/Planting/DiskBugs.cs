@@ -3,16 +3,16 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes between a process and its disk.</summary>
+/// <summary>Bugs in a process's use of its disk.</summary>
 internal static class DiskBugs
 {
-    /// <summary>Says that contents are durable, and has not asked the disk.</summary>
+    /// <summary>Reports file contents as durable without syncing them.</summary>
     internal sealed class NoSync : Sabotage
     {
         public override IDisk Disk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { SyncsFiles = false };
     }
 
-    /// <summary>Renames, and leaves the directory to itself.</summary>
+    /// <summary>Renames a file without syncing the directory.</summary>
     internal sealed class NoDirectorySync : Sabotage
     {
         public override IDisk Disk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { SyncsDirectories = false };

@@ -8,22 +8,22 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes in the key-value engine, as its disk, its clients and its copies see them.</summary>
+/// <summary>Key-value engine bugs, as seen by its disk, clients and replicas.</summary>
 internal static class KeyBugs
 {
-    /// <summary>Says that the keys' log is durable, and has not asked the disk.</summary>
+    /// <summary>Reports the key-value WAL as durable without syncing it.</summary>
     internal sealed class NoSync : Sabotage
     {
         public override IDisk KeyDisk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { SyncsFiles = false };
     }
 
-    /// <summary>Records are acknowledged while they are in a buffer of the process.</summary>
+    /// <summary>Records are acknowledged while still in a process buffer.</summary>
     internal sealed class WritesBehind : Sabotage
     {
         public override IDisk KeyDisk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { WritesAtOnce = false };
     }
 
-    /// <summary>A recovery takes the last group of the log for a torn one.</summary>
+    /// <summary>Recovery discards the WAL's last group as torn.</summary>
     internal sealed class LastGroupDropped : Sabotage
     {
         public override IDisk KeyDisk(SimulatedNode node, IDisk disk)
@@ -47,19 +47,19 @@ internal static class KeyBugs
         public override void Opened(KeyValue.Log.KeyLog log) => log.SplitBytes = 1;
     }
 
-    /// <summary>A lease is never looked at again once it was given.</summary>
+    /// <summary>A lease is never checked again after it is granted.</summary>
     internal sealed class LeaseNotAsked : Sabotage
     {
         public override TimeSpan LeaseClock(SimulatedNode node, TimeSpan now) => TimeSpan.Zero;
     }
 
-    /// <summary>Replies of a term that is over leave all the same.</summary>
+    /// <summary>A deposed primary still sends its pending replies.</summary>
     internal sealed class AnswersWhenDeposed : Sabotage
     {
         public override int Sendable(SimulatedNode node, Connection client, int bytes) => bytes == Connection.Deposed ? client.Output.Length : bytes;
     }
 
-    /// <summary>Who loses slots goes by the old map for two seconds.</summary>
+    /// <summary>A node that loses slots routes by the old map for two seconds.</summary>
     internal sealed class StaleRoute(Simulation world) : Sabotage
     {
         private readonly Dictionary<int, (Topology Known, TimeSpan Until)> _stale = [];
@@ -90,20 +90,19 @@ internal static class KeyBugs
         }
     }
 
-    /// <summary>A mistake in how a copy takes records.</summary>
+    /// <summary>A bug in how a replica applies records.</summary>
     internal abstract class CopyBug : Sabotage
     {
         public override IReplicatedLog Log(SimulatedNode node, IReplicatedLog log) => new CarelessLog(log, record => Taken(node, record), record => Taking(node, record));
 
-        /// <summary>What a copy makes of a record.</summary>
+        /// <summary>Transforms a record before the replica applies it.</summary>
         protected virtual byte[] Taking(SimulatedNode node, byte[] record) => record;
 
-        /// <summary>It was taken.</summary>
         protected virtual void Taken(SimulatedNode node, byte[] record)
         {
         }
 
-        /// <summary>Changes a copy's keys, and not its log.</summary>
+        /// <summary>Changes a replica's keys but not its WAL.</summary>
         protected static void Apply(SimulatedNode node, ReadOnlySpan<byte> record)
         {
             var effect = new EffectReader(record);
@@ -136,7 +135,7 @@ internal static class KeyBugs
         }
     }
 
-    /// <summary>Of a record that sets two keys a copy takes the first.</summary>
+    /// <summary>A replica applies only the first key of a record that sets two.</summary>
     internal sealed class HalfATransaction : CopyBug
     {
         protected override byte[] Taking(SimulatedNode node, byte[] record)
@@ -163,7 +162,7 @@ internal static class KeyBugs
         }
     }
 
-    /// <summary>A copy removes keys when its own clock says so.</summary>
+    /// <summary>A replica expires keys by its own clock.</summary>
     internal sealed class ExpiresOnCopies : CopyBug
     {
         private readonly Dictionary<int, List<(long AtMs, int Slot, byte[] Key)>> _due = [];

@@ -5,10 +5,10 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes in SWIM.</summary>
+/// <summary>SWIM bugs.</summary>
 internal static class MembershipBugs
 {
-    /// <summary>News of a member counts whatever incarnation it names: nobody can refute.</summary>
+    /// <summary>Updates about a member apply regardless of incarnation, so they cannot be refuted.</summary>
     internal sealed class NoIncarnation : Sabotage
     {
         public override SwimInput? Told(SimulatedNode node, SwimInput input) => input switch
@@ -50,7 +50,7 @@ internal static class MembershipBugs
         private static Member Flat(Member member) => member with { Incarnation = default };
     }
 
-    /// <summary>Whom the topology has removed SWIM goes on to believe in.</summary>
+    /// <summary>SWIM keeps members that the topology has removed.</summary>
     internal sealed class ForgottenForget : Sabotage
     {
         public override void Wanted(SimulatedNode node, List<ControlEffect> effects) =>

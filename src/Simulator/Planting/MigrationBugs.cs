@@ -3,10 +3,10 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes in migrations.</summary>
+/// <summary>Slot migration bugs.</summary>
 internal static class MigrationBugs
 {
-    /// <summary>The source lets its clients in again when it has waited long enough.</summary>
+    /// <summary>The source unfreezes its slots after a timeout.</summary>
     internal sealed class ThawByClock(Simulation world) : Sabotage
     {
         public override IMigratingSlots Slots(SimulatedNode node, IMigratingSlots slots) => new PassingSlots(slots)
@@ -15,7 +15,7 @@ internal static class MigrationBugs
         };
     }
 
-    /// <summary>What one attempt copied is taken for the next one's, though another primary served meanwhile.</summary>
+    /// <summary>An attempt reuses the previous attempt's copy, although another primary served in between.</summary>
     internal sealed class CompletionInAnotherEpoch : Sabotage
     {
         public override IMigratingSlots Slots(SimulatedNode node, IMigratingSlots slots) => new PassingSlots(slots) { KeepsEarlierAttempts = true };
@@ -26,14 +26,14 @@ internal static class MigrationBugs
                 : effect);
     }
 
-    /// <summary>The target completes with what it alone holds.</summary>
+    /// <summary>The target completes before the imported keys are replicated.</summary>
     internal sealed class CompletionTooEarly : Sabotage
     {
         public override MigrationInput? Told(SimulatedNode node, MigrationInput input) =>
             input is MigrationInput.Held held ? held with { Lsn = ulong.MaxValue } : input;
     }
 
-    /// <summary>Nobody empties what it does not own.</summary>
+    /// <summary>Nodes never clear slots that they do not own.</summary>
     internal sealed class NoCleanUp : Sabotage
     {
         public override IMigratingSlots Slots(SimulatedNode node, IMigratingSlots slots) => new PassingSlots(slots) { ClearsNothing = true };
@@ -45,13 +45,13 @@ internal static class MigrationBugs
         public override IMigratingSlots Slots(SimulatedNode node, IMigratingSlots slots) => new PassingSlots(slots) { FreezesNothing = true };
     }
 
-    /// <summary>A slot is copied while commands run: two of its records are taken to be in the copy and are not.</summary>
+    /// <summary>A slot is copied while commands run: two records are wrongly assumed to be in the copy.</summary>
     internal sealed class CopiedUnlocked : Sabotage
     {
         public override IMigratingSlots Slots(SimulatedNode node, IMigratingSlots slots) => new PassingSlots(slots) { Unlocked = 2 };
     }
 
-    /// <summary>What is written after a slot was copied is forgotten.</summary>
+    /// <summary>Writes made after a slot was copied are lost.</summary>
     internal sealed class NoChanges : Sabotage
     {
         public override IMigratingSlots Slots(SimulatedNode node, IMigratingSlots slots) => new PassingSlots(slots) { ReadsNothing = true };

@@ -6,28 +6,28 @@ using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes with points of time series.</summary>
+/// <summary>Time-series replication bugs.</summary>
 internal static class PointBugs
 {
-    /// <summary>An owner says that it has points, and has not asked its disk.</summary>
+    /// <summary>An owner acknowledges points without syncing them.</summary>
     internal sealed class PointsNotSynced : Sabotage
     {
         public override IDisk PointDisk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { SyncsFiles = false };
     }
 
-    /// <summary>What is kept for an owner that is away counts as that owner's copy, where copies of owners are asked for.</summary>
+    /// <summary>A hint counts as an unreachable owner's copy at levels that require owners' copies.</summary>
     internal sealed class HintsAreCopies : Sabotage
     {
         public override bool CountsPointHints => true;
     }
 
-    /// <summary>What was kept for a node is dropped once it was sent, whatever came back.</summary>
+    /// <summary>Hints are deleted once sent, regardless of the reply.</summary>
     internal sealed class HintsDropped : Sabotage
     {
         public override bool HasPoints(SimulatedNode node, bool isDelivered) => true;
     }
 
-    /// <summary>Points count from when they came to a node, not from when the cluster took them.</summary>
+    /// <summary>Points get their version from the receiving node, not from when the cluster accepted them.</summary>
     internal sealed class VersionOfTheReceiver : Sabotage
     {
         public override ulong PointVersion(SimulatedNode node, ulong version) => node.Points.Clock.Read().Packed;

@@ -5,28 +5,28 @@ using Trefoil.Storage;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes with assertions and their ranges.</summary>
+/// <summary>Bugs in assertions and their ranges.</summary>
 internal static class RangeBugs
 {
-    /// <summary>An owner says that it keeps a claim, and has not asked its disk.</summary>
+    /// <summary>An owner acknowledges a claim without syncing it.</summary>
     internal sealed class ClaimsNotSynced : Sabotage
     {
         public override IDisk ClaimDisk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { SyncsFiles = false };
     }
 
-    /// <summary>A member says that it keeps a write for another one, and has not asked its disk.</summary>
+    /// <summary>A member acknowledges a hint without syncing it.</summary>
     internal sealed class HintsNotSynced : Sabotage
     {
         public override IDisk HintDisk(SimulatedNode node, IDisk disk) => new CarelessDisk(disk) { SyncsFiles = false };
     }
 
-    /// <summary>What was kept for a member is thrown away once it was sent, whatever came back.</summary>
+    /// <summary>Hints are deleted once sent, regardless of the reply.</summary>
     internal sealed class HintsThrownAway : Sabotage
     {
         public override bool Delivered(SimulatedNode node, bool isDelivered) => true;
     }
 
-    /// <summary>Who hears of a split puts the border one key too far.</summary>
+    /// <summary>A node that receives a split puts the boundary one key too far.</summary>
     internal sealed class SplitOffByOne : Sabotage
     {
         public override ControlInput? Told(SimulatedNode node, ControlInput input) =>

@@ -6,7 +6,7 @@ using Trefoil.Simulator.Nodes;
 
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>Mistakes in replication.</summary>
+/// <summary>Replication bugs.</summary>
 internal static class ReplicationBugs
 {
     /// <summary>A primary counts the copies of a record wrongly.</summary>
@@ -70,7 +70,6 @@ internal static class ReplicationBugs
             }
         }
 
-        /// <summary>How many copies are taken to be enough.</summary>
         protected abstract int Needed(SimulatedNode node, ShardView shard);
 
         private sealed class Books(IReplicatedLog log)
@@ -99,7 +98,7 @@ internal static class ReplicationBugs
         protected override int Needed(SimulatedNode node, ShardView shard) => RequiredAcks.Of(shard.Mode, shard.ReplicaSet.Count) - 1;
     }
 
-    /// <summary>A quorum of those that were heard of lately is enough.</summary>
+    /// <summary>A quorum of the recently responsive members is enough.</summary>
     internal sealed class CountsTheLiving(Simulation world) : Miscount(world)
     {
         private static readonly TimeSpan Lately = TimeSpan.FromMilliseconds(400);
@@ -120,7 +119,7 @@ internal static class ReplicationBugs
             shard.ReplicaSet.Count(id => id == node.Identity.Node || World.Now - _heard.GetValueOrDefault((node.Index, id), -Lately) < Lately));
     }
 
-    /// <summary>A member of an electing shard tells where its log ends, and goes on to take what the old primary sends.</summary>
+    /// <summary>A member reports its log position in an election but still accepts the old primary's records.</summary>
     internal sealed class NotFenced : Sabotage
     {
         private readonly Dictionary<int, IReplicatedLog> _logs = [];
@@ -141,7 +140,7 @@ internal static class ReplicationBugs
         }
     }
 
-    /// <summary>The last part of a snapshot is sent cut short, and said to be whole.</summary>
+    /// <summary>The last part of a snapshot is truncated but reported as complete.</summary>
     internal sealed class SnapshotCutShort : Sabotage
     {
         private const int Cut = 8;

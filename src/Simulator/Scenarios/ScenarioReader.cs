@@ -10,14 +10,14 @@ public abstract record ScenarioResult
     {
     }
 
-    /// <summary>It is good.</summary>
+    /// <summary>A valid scenario.</summary>
     public sealed record Read(Scenario Scenario) : ScenarioResult;
 
-    /// <summary>It is not; each error names the file, the line, and what is allowed there.</summary>
+    /// <summary>An invalid file. Each error names the file, the line and what is allowed there.</summary>
     public sealed record Refused(IReadOnlyList<string> Errors) : ScenarioResult;
 }
 
-/// <summary>Reads one scenario file. Strict: a key that nobody knows would be a fault that never happens.</summary>
+/// <summary>Parses a scenario file. Strict, because an unknown key would be a fault that never happens.</summary>
 public sealed class ScenarioReader
 {
     private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "lifecycle", "unnamed_faults", "faults", "regression"];
@@ -39,9 +39,8 @@ public sealed class ScenarioReader
     {
     }
 
-    /// <summary>Reads a file's text.</summary>
-    /// <param name="text">TOML; src/Simulator/README.md has the format.</param>
-    /// <param name="name">What the scenario is called, in errors too.</param>
+    /// <summary>Parses a scenario from TOML in the format of src/Simulator/README.md. <paramref name="name"/> names the
+    /// scenario, also in errors.</summary>
     public static ScenarioResult Read(string text, string name)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -141,7 +140,7 @@ public sealed class ScenarioReader
         return word;
     }
 
-    /// <summary>A scenario is read when something went wrong at night: the message holds all that one could have meant.</summary>
+    /// <summary>The error lists every valid key, so that the file can be fixed without the documentation.</summary>
     private void RefuseUnknown(TomlTable table, IReadOnlyCollection<string> known, string where)
     {
         foreach (var entry in table.Entries.Where(entry => !known.Contains(entry.Key)))

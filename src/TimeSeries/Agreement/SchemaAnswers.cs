@@ -6,21 +6,22 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Agreement;
 
-/// <summary>What came of records that another node handed over.</summary>
-/// <param name="Changed">How many were news.</param>
-/// <param name="Newer">What is known here and counts instead of others.</param>
-/// <param name="Errors">One for each that was not taken.</param>
+/// <summary>The result of merging schema records from another node.</summary>
+/// <param name="Changed">How many records were new.</param>
+/// <param name="Newer">Local records that supersede received ones.</param>
+/// <param name="Errors">One for each rejected record.</param>
 internal sealed record TakenSchema(int Changed, IReadOnlyList<SchemaRecord> Newer, IReadOnlyList<string> Errors);
 
-/// <summary>Answers for this node what a <see cref="SyncSession"/> over <see cref="SchemaRegisters"/> asks, its own and those of others. Any thread.</summary>
-/// <param name="service">Where all of it is kept and followed.</param>
-/// <param name="observe">Takes in when others said something, so that what is said and written here later stands above it.</param>
-/// <param name="replaced">Told where values of this node are no longer shown.</param>
+/// <summary>Serves local and remote <see cref="SyncSession"/> requests on this node's <see cref="SchemaRegisters"/>.
+/// Any thread.</summary>
+/// <param name="service">Stores and applies the schema.</param>
+/// <param name="observe">Receives remote timestamps, so that later local changes and writes supersede them.</param>
+/// <param name="replaced">Called for each field type change that hides this node's values.</param>
 public sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> observe, Action<ReplacedType> replaced)
 {
     private static readonly SyncAnswer.Refused Busy = new("the write queue is full, or the server is shutting down: try again");
 
-    /// <summary>Answers once what it says is durable.</summary>
+    /// <summary>Replies once the reported state is durable.</summary>
     public async Task<SyncAnswer> AnswerAsync(SyncRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -34,7 +35,7 @@ public sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> 
         };
     }
 
-    /// <summary>Takes in what others say; null if that cannot be now.</summary>
+    /// <summary>Merges records from other nodes; null if that is not possible now.</summary>
     internal async Task<TakenSchema?> TakeAsync(IReadOnlyList<ReadOnlyMemory<byte>> records)
     {
         var (good, errors, latestMs) = (new List<SchemaRecord>(), new List<string>(), (service.NowNs / 1_000_000) + PointCalls.MaxAheadMs);
@@ -60,7 +61,7 @@ public sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> 
         return new TakenSchema(answer.Changed, answer.Newer, [.. errors, .. Enumerable.Repeat("this version knows no such condition on series", answer.Refused)]);
     }
 
-    /// <summary>What registers say that nobody else has.</summary>
+    /// <summary>Serves a request from registers that the caller owns exclusively.</summary>
     internal static SyncAnswer Answer(SchemaRegisters registers, SyncRequest request) => request switch
     {
         SyncRequest.GetSubtree subtree => Look(registers, subtree),

@@ -9,17 +9,17 @@ using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Cluster;
 
-/// <summary>Takes points that other nodes accepted.</summary>
+/// <summary>Stores points that other nodes accepted.</summary>
 internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? placement, Action<HybridTime> observe)
 {
-    /// <summary>What was accepted further ahead of our clock, in ms, is refused: nothing written later could replace it.</summary>
+    /// <summary>Refuses versions further ahead of our clock (ms), since no later write could replace them.</summary>
     public const long MaxAheadMs = 10 * 60 * 1000;
 
     private const int MostKept = 64;
     private readonly string _placement = PlacementCodec.Describe(placement);
     private readonly ConcurrentBag<PointBatch> _idle = []; // MostKept, about
 
-    /// <summary>Stores each write for itself; all that come together share a commit.</summary>
+    /// <summary>Stores each write independently. Writes that arrive together share a commit.</summary>
     public async Task<RpcAnswer<StorePointsResponse>> StoreAsync(StorePointsRequest request, CancellationToken ended)
     {
         if (request.Placement != _placement)
@@ -32,10 +32,8 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         return answer;
     }
 
-    /// <summary>Reads what another node sent; why it cannot be taken, if it cannot.</summary>
-    /// <param name="write">As it came.</param>
-    /// <param name="nowMs">The wall clock.</param>
-    /// <param name="batch">Gets the points.</param>
+    /// <summary>Decodes a peer's write into <paramref name="batch"/>, or returns why it is refused.
+    /// <paramref name="nowMs"/> is the wall clock.</summary>
     public static PointStatus Load(PointWrite write, long nowMs, PointBatch batch) =>
         HybridTime.Unpack(write.Version, NodeId.None).PhysicalMs > nowMs + MaxAheadMs ? PointStatus.ClockAhead
         : batch.TryLoad(write.Points.Span) ? PointStatus.Stored

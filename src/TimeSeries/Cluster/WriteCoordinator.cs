@@ -7,7 +7,8 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Cluster;
 
-/// <summary>Takes writes of clients for the whole cluster: each point goes to all owners of its shard at the same time, this node or not. Any thread.</summary>
+/// <summary>Coordinates client writes: sends each point to all owners of its shard in parallel, whether or not this
+/// node is one. Any thread.</summary>
 public sealed class WriteCoordinator
 {
     private readonly TimeSeriesService _service;
@@ -17,11 +18,11 @@ public sealed class WriteCoordinator
     private volatile OwnerGroups? _groups; // of the router that was seen last
     private long _tooFew;
 
-    /// <param name="service">This node's, for the shards that it keeps, and to agree with the others on the types of fields.</param>
-    /// <param name="router">Who keeps which shards as of now.</param>
-    /// <param name="clock">A reading later than all before, here and of what came from others.</param>
-    /// <param name="peers">The others.</param>
-    /// <param name="keep">Keeps points for a node that is away; true once they are durable.</param>
+    /// <param name="service">Stores the local shards and agrees on field types with the other nodes.</param>
+    /// <param name="router">Returns the current shard map.</param>
+    /// <param name="clock">Returns a reading later than all earlier local and observed ones.</param>
+    /// <param name="peers">The other nodes.</param>
+    /// <param name="keep">Stores a hint for an unreachable node; true once it is durable.</param>
     /// <param name="time">For deadlines.</param>
     public WriteCoordinator(
         TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, PointPeers peers, Func<NodeId, ReadOnlyMemory<byte>, Task<bool>> keep, TimeProvider time)
@@ -31,24 +32,22 @@ public sealed class WriteCoordinator
         _paths = new WritePaths(StoreAsync, peers.SendAsync, keep, time);
     }
 
-    /// <summary>Bytes that are kept here for nodes that are away.</summary>
+    /// <summary>Bytes of hints stored here for unreachable nodes.</summary>
     public required Func<long> HintBytes { get; init; }
 
-    /// <summary>What the failure detector says of a node.</summary>
+    /// <summary>The failure detector's verdict on a node.</summary>
     internal Func<NodeId, bool> IsUp { get; set; } = static _ => true;
 
-    /// <summary>Keeps a hint that may be the only copy of a write; null: like any other hint.</summary>
+    /// <summary>Stores a hint that may be the only copy of a write; null treats it like any other hint.</summary>
     internal Func<NodeId, ReadOnlyMemory<byte>, Task<bool>>? KeepOnlyCopy { get; init; }
 
-    /// <summary>Writes that fewer nodes had than were asked for.</summary>
+    /// <summary>The number of writes that reached fewer nodes than requested.</summary>
     public long TooFew => Interlocked.Read(ref _tooFew);
 
-    /// <summary>Sends points to who keeps them.</summary>
-    /// <param name="database">Its name.</param>
-    /// <param name="policy">The name of one of its retention policies; empty for the default one.</param>
-    /// <param name="batch">Not to be touched before <see cref="PendingWrite.Released"/>.</param>
-    /// <param name="level">Copies that are asked for; null for what the cluster's mode says.</param>
-    /// <param name="within">Time until the client is told what there is.</param>
+    /// <summary>Sends points to their owners. An empty <paramref name="policy"/> means the default retention policy,
+    /// and a null <paramref name="level"/> the consistency of the cluster's mode. After <paramref name="within"/> the
+    /// client gets the result so far. Do not touch <paramref name="batch"/> before
+    /// <see cref="PendingWrite.Released"/>.</summary>
     public PendingWrite Write(string database, string policy, PointBatch batch, Consistency? level, TimeSpan within)
     {
         ArgumentNullException.ThrowIfNull(batch);
@@ -108,10 +107,8 @@ public sealed class WriteCoordinator
         return new PendingWrite(DecideAsync(writes, splitter.Refusals, within), Task.WhenAll(writes.Select(write => write.Settled)));
     }
 
-    /// <summary>
-    /// The influx shell asks for <c>all</c> by default. So that it outlives a node, a managed cluster in quorum mode
-    /// reads that as every live owner, and at least a quorum.
-    /// </summary>
+    /// <summary>The influx shell requests <c>all</c> by default. So that such writes survive a node failure, a managed
+    /// cluster in quorum mode treats it as every live owner, and at least a quorum.</summary>
     internal static QuorumWrite QuorumOf(
         ShardRouter router, OwnerGroup group, Consistency? asked, Func<NodeId, bool> isUp, TimeSpan within)
     {
@@ -170,12 +167,13 @@ public sealed class WriteCoordinator
         };
 }
 
-/// <summary>A write under way.</summary>
-/// <param name="Done">What came of it.</param>
-/// <param name="Released">Completes when its batch may be used again: perhaps later, while nodes that are slow get it. It may fail with the disk.</param>
+/// <summary>A write in flight.</summary>
+/// <param name="Done">The result.</param>
+/// <param name="Released">Completes when the batch may be reused, which slow nodes can delay beyond the result. Can
+/// fault on a disk failure.</param>
 public readonly record struct PendingWrite(Task<WriteResult> Done, Task Released)
 {
-    /// <summary>One that begins when something else is done, whatever came of that.</summary>
+    /// <summary>Starts a write after <paramref name="first"/> completes, whatever its result.</summary>
     internal static PendingWrite After(Task<ChangeResult> first, Func<PendingWrite> begin)
     {
         var begun = BeginAsync();

@@ -6,21 +6,16 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>The points of a cluster. Databases and policies are what this node knows; measurements, series and points are asked of those who keep them.</summary>
-/// <remarks>
-/// Each group is put together from what the nodes have of it, series by series where points are needed, so that the engine sees what it would see in one store: the same
-/// rows in the same order.
-/// </remarks>
-/// <param name="reader">This node's store, for databases and policies.</param>
-/// <param name="budget">Of the statement.</param>
-/// <param name="placement">Which shard a point is in.</param>
-/// <param name="owners">Whom to ask.</param>
-/// <param name="ask">Begins to ask some shards; with true, it leaves out those that cannot be read.</param>
+/// <summary>A query's view of the cluster's points. Databases and policies come from the local
+/// <paramref name="reader"/>; measurements, series and points come from their owners.</summary>
+/// <remarks>Each group is merged from the nodes' parts, series by series where points are needed, so the engine sees
+/// the same rows in the same order as in a single store. <paramref name="budget"/> is the statement's.
+/// <paramref name="ask"/> starts a query on some shards; with true, it skips those that cannot be read.</remarks>
 internal sealed class GatheredPoints(
     StoreReader reader, Budget budget, ShardPlacement placement, OwnerChoice owners,
     Func<Messages.Question, IEnumerable<int>, bool, Gathering> ask) : IPoints
 {
-    /// <summary>Bytes of measurements' names in one question: far below the longest message.</summary>
+    /// <summary>Bytes of measurement names per query, far below the message size limit.</summary>
     private const int NameBytes = 1 << 20;
 
     private readonly Dictionary<Measurement, IReadOnlyList<string>> _tagKeys = [];
@@ -117,7 +112,7 @@ internal sealed class GatheredPoints(
         return measurement => [.. found[measurement].Where((series, i) => i == 0 || Store.Series.Compare(found[measurement][i - 1], series) != 0)];
     }
 
-    /// <summary>Without reads the groups themselves are wanted, and they include series without points in the range.</summary>
+    /// <summary>A request without reads lists the groups, including series with no points in the range.</summary>
     private SortedSet<int> ShardsOf(GroupRequest request) => ShardsOf(
         request.Measurements, request.Condition, request.Reads.Count == 0 ? default : new TimeRange(
             request.Reads.Min(read => read.Windows.From), request.Reads.Max(read => read.Windows.To)));
@@ -125,7 +120,8 @@ internal sealed class GatheredPoints(
     private SortedSet<int> ShardsOf(IEnumerable<Measurement> measurements, Expression? condition, TimeRange range) =>
         ShardPruning.Of(placement, measurements.Select(each => (each.Name, TagKeys(each))), condition, range);
 
-    /// <summary>What the nodes know of a measurement, as one. Where they disagree about a field, which they do not for long, the type counts that is preferred elsewhere too.</summary>
+    /// <summary>Merges the nodes' schemas of a measurement. While they briefly disagree on a field's type, the usual
+    /// type precedence decides.</summary>
     private Measurement Unite(Policy policy, string name, List<Part.Schema> parts)
     {
         var measurement = new Measurement(policy, name);
@@ -138,9 +134,8 @@ internal sealed class GatheredPoints(
         return measurement;
     }
 
-    /// <summary>The groups of all nodes in their order. Each node is read on only when its group was taken.</summary>
-    /// <param name="request">Without SLIMIT.</param>
-    /// <param name="isNew">Its series were not counted yet.</param>
+    /// <summary>Merges all nodes' groups in order, reading further from a node only once its group is consumed. The
+    /// request has no SLIMIT. <paramref name="isNew"/> means that its series are not counted yet.</summary>
     private IEnumerable<Group> Merged(GroupRequest request, bool isNew)
     {
         var byName = request.Descending
@@ -160,7 +155,7 @@ internal sealed class GatheredPoints(
         }
     }
 
-    /// <summary>A group whose points come by time is given several times, each with what all nodes have sent.</summary>
+    /// <summary>A group streamed by time is yielded repeatedly, each time with the span all nodes have sent.</summary>
     private static IEnumerable<Group> Merged(Gathering gathering, bool descending)
     {
         var (group, given) = (default(Group), long.MinValue);
@@ -170,7 +165,7 @@ internal sealed class GatheredPoints(
             while (gathering.Next(lane => !lane.IsWhole && lane.Through <= (IsAtGroup(lane) ? given : long.MinValue))
                 is { } part)
             {
-                // A node that replaces a lost one begins the group again: what was given already is dropped.
+                // // A node that replaces a failed one restarts the group, so drop what was already yielded.
                 foreach (var lane in part is Part.Progress ? gathering.Lanes.Where(IsAtGroup) : [])
                 {
                     lane.TakeGroup(given, given);
@@ -199,7 +194,7 @@ internal sealed class GatheredPoints(
         }
     }
 
-    /// <summary>SLIMIT: which groups there are is asked first, then those are read which are wanted.</summary>
+    /// <summary>SLIMIT: lists the groups first, then reads only the selected ones.</summary>
     private IEnumerable<Group> Cut(GroupRequest request)
     {
         var groups = new GroupSet(budget);
@@ -217,7 +212,8 @@ internal sealed class GatheredPoints(
         return request.Descending ? groups.InOrder.Reverse() : groups.InOrder;
     }
 
-    /// <summary>As many as one question has room for. Neighbours of one name stay together, for their groups may be the same.</summary>
+    /// <summary>Splits measurements into batches that fit one query. Adjacent ones with the same name stay together,
+    /// because they may share groups.</summary>
     private static IEnumerable<List<Measurement>> Slices(IEnumerable<Measurement> measurements)
     {
         var (slice, bytes) = (new List<Measurement>(), 0);

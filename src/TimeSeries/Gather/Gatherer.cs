@@ -7,7 +7,7 @@ using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>Answers queries from the points of a whole cluster, and other nodes' questions from those of this one. Any thread.</summary>
+/// <summary>Runs queries over the whole cluster and serves peers' queries from local points. Any thread.</summary>
 public sealed class Gatherer : IDisposable
 {
     internal const string NeedsLevel =
@@ -20,12 +20,9 @@ public sealed class Gatherer : IDisposable
     private readonly UnreachableNodes _unreachable;
     private readonly QuestionService? _service;
 
-    /// <param name="store">This node's points.</param>
-    /// <param name="limits">What one statement may cost, here and on each node that is asked.</param>
-    /// <param name="router">Who keeps what now.</param>
-    /// <param name="hasCaughtUp">This node has what was written while it was away. Until then others are asked, where there are some.</param>
-    /// <param name="calls">Calls other nodes.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary><paramref name="limits"/> apply to each statement, here and on every queried node.
+    /// <paramref name="router"/> returns the current shard map. Until <paramref name="hasCaughtUp"/> reports that this
+    /// node has the writes it missed, other owners are preferred.</summary>
     public Gatherer(TimeSeriesStore store, QueryLimits limits, Func<ShardRouter> router, Func<bool> hasCaughtUp, RpcClient calls, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(limits);
@@ -43,9 +40,9 @@ public sealed class Gatherer : IDisposable
             : new GrpcStatus(GrpcCode.Unavailable, "it has left the cluster");
     }
 
-    /// <param name="router">Who keeps what now.</param>
-    /// <param name="hasCaughtUp">This node has what was written while it was away.</param>
-    /// <param name="open">Asks a node; it is given what to call when there is something new, and when to stop.</param>
+    /// <param name="router">Returns the current shard map.</param>
+    /// <param name="hasCaughtUp">True once this node has the writes it missed.</param>
+    /// <param name="open">Queries a node, given a callback for new data and a cancellation token.</param>
     /// <param name="time">The clock.</param>
     internal Gatherer(Func<ShardRouter> router, Func<bool> hasCaughtUp, Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> open, TimeProvider time)
     {
@@ -53,13 +50,13 @@ public sealed class Gatherer : IDisposable
         (_time, Running) = (time, new RunningQueries(time) { Node = NodeAmongOthers });
     }
 
-    /// <summary>What this node answers to others.</summary>
+    /// <summary>The RPC handlers that serve other nodes.</summary>
     public IReadOnlyList<RpcHandler> Handlers { get; }
 
-    /// <summary>Whether the feature level allows asking for points by time. Else a group is held whole.</summary>
+    /// <summary>Whether the feature level allows streaming points by time. If not, groups are held whole.</summary>
     internal Func<bool> StreamsPoints { get; init; } = static () => false;
 
-    /// <summary>Whether other nodes may be sent time in a condition, and be asked about their queries.</summary>
+    /// <summary>Whether peers support time in a condition and requests about their running queries.</summary>
     internal Func<bool> HasQueryControl { get; init; } = static () => false;
 
     /// <inheritdoc cref="UnreachableNodes.IsCutOff"/>
@@ -74,7 +71,8 @@ public sealed class Gatherer : IDisposable
     internal ClusterQueries Queries(CancellationToken stop) =>
         new(_router(), Running, HasQueryControl() ? _open : null, _time, stop);
 
-    /// <summary>The points as a statement sees them; null if this node is the first to ask about all of them, and its store has the whole answer.</summary>
+    /// <summary>A statement's view of the points; null if this node is the first choice for every shard, so that its
+    /// store has the whole result.</summary>
     internal IPoints? PointsOf(StoreReader reader, Budget budget, bool needsCaughtUp = false)
     {
         var map = _router();

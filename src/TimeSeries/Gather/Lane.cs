@@ -4,11 +4,7 @@ using Trefoil.TimeSeries.Query;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>The answer of one node as it comes, group by group: it knows what is to be asked of others if the rest is lost.</summary>
-/// <param name="node">Who is asked.</param>
-/// <param name="question">What.</param>
-/// <param name="stream">The answer.</param>
-/// <param name="budget">Of the query.</param>
+/// <summary>One node's reply, streamed by group. Tracks what to request from others if the rest is lost.</summary>
 internal sealed class Lane(NodeId node, Messages.Question question, PartStream stream, Budget budget) : IDisposable
 {
     private readonly List<GatheredSource> _sources = [];
@@ -23,19 +19,18 @@ internal sealed class Lane(NodeId node, Messages.Question question, PartStream s
 
     public PartStream Stream => stream;
 
-    /// <summary>Something has come.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <summary>The group that is coming, or has come and waits to be taken; null before the first and after the last.</summary>
+    /// <summary>The group that is arriving or waiting to be taken; null before the first and after the last.</summary>
     public Group? Group { get; private set; }
 
-    /// <summary>All of the group is here; or there is none any more.</summary>
+    /// <summary>True if the group has arrived completely, or no group is left.</summary>
     public bool IsWhole => _hasEnded || _next is not null;
 
     /// <summary>The <see cref="RowTable.Order"/> up to which all points of the group are here.</summary>
     public long Through => IsWhole ? long.MaxValue : _progress;
 
-    /// <summary>What was not taken, as a question; its shards are the same.</summary>
+    /// <summary>The query for everything not yet taken, on the same shards.</summary>
     public Messages.Question Rest()
     {
         var rest = question.Clone();
@@ -77,7 +72,7 @@ internal sealed class Lane(NodeId node, Messages.Question question, PartStream s
         }
     }
 
-    /// <summary>Gives away a span of time of the group. After the last it goes on to the next group.</summary>
+    /// <summary>Takes a time span of the group. After the last span, advances to the next group.</summary>
     public List<GatheredSource> TakeGroup(long after, long through)
     {
         var taken = _sources.Select(source => source.Take(after, through, question.Groups.Descending))
@@ -90,7 +85,7 @@ internal sealed class Lane(NodeId node, Messages.Question question, PartStream s
         return taken;
     }
 
-    /// <summary>What was taken is not needed any more.</summary>
+    /// <summary>Frees the data that was taken.</summary>
     public void Release()
     {
         _memory.Take(-_sources.Where(source => source.IsUsedUp).Sum(source => source.Bytes));

@@ -4,9 +4,10 @@ using Trefoil.TimeSeries.Query;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>Chooses for each shard whom to ask: its primary, and when that fails its replicas in turn. Remembers for one query who did.</summary>
-/// <param name="router">Who keeps what. Asked anew each time: an owner may have been replaced since.</param>
-/// <param name="unreachable">Nodes that lately did not answer other queries: they are asked last.</param>
+/// <summary>Chooses the node to query for each shard: the primary, then the replicas in turn. Remembers failures for
+/// one query.</summary>
+/// <param name="router">Returns the shard map. Called for each choice, since an owner may have been replaced.</param>
+/// <param name="unreachable">Nodes that recently failed other queries. They are tried last.</param>
 internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unreachable)
 {
     private readonly SortedDictionary<NodeId, string> _failures = [];
@@ -16,8 +17,8 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unr
     public bool IsLikelyReadable(int id) => router().Shards[id] is { TakesReads: true } shard
         && shard.Owners.Any(owner => !_failures.ContainsKey(owner) && !unreachable.Has(owner));
 
-    /// <summary>The nodes to ask, each with its shards.</summary>
-    /// <exception cref="QueryFailure">A shard has nobody left.</exception>
+    /// <summary>The nodes to query, each with its shards.</summary>
+    /// <exception cref="QueryFailure">A shard has no owner left to try.</exception>
     public SortedDictionary<NodeId, List<int>> Choose(IEnumerable<int> shards)
     {
         var (map, chosen) = (router(), new SortedDictionary<NodeId, List<int>>());
@@ -46,17 +47,17 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unr
         return chosen;
     }
 
-    /// <summary>Whether a node has said that others know more: it is asked again only where there are none.</summary>
+    /// <summary>Whether a node reported that it is behind. It is retried only if no better owner is left.</summary>
     public bool IsBehind(NodeId node) => _behind.Contains(node);
 
-    /// <summary>The query fails rather than read a node that has just returned.</summary>
+    /// <summary>If true, the query fails rather than read from a node that has not caught up.</summary>
     public bool NeedsCaughtUp { get; init; }
 
-    /// <summary>A node has just returned.</summary>
+    /// <summary>Records that a node has not caught up yet.</summary>
     public void Defer(NodeId node) =>
         _ = NeedsCaughtUp ? _failures.TryAdd(node, "it has not caught up yet") : _behind.Add(node);
 
-    /// <summary>A node did not answer, or not to the end: it is not asked again.</summary>
+    /// <summary>Records that a node's reply was missing or incomplete. This query does not retry it.</summary>
     public void Fail(NodeId node, string reason)
     {
         _failures.TryAdd(node, reason);

@@ -4,12 +4,11 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>Questions to other nodes as messages. Databases, policies and measurements go by their names.</summary>
+/// <summary>Encodes queries to other nodes. Databases, policies and measurements are sent by name.</summary>
 internal static class QueryMessages
 {
-    /// <summary>Which measurements there are.</summary>
-    /// <param name="policies">Of one database, at least one.</param>
-    /// <param name="named">What FROM names; empty means all.</param>
+    /// <summary>A query for the measurements in one or more policies of one database. <paramref name="named"/> is the
+    /// FROM list; empty means all.</summary>
     public static Messages.Question Of(IReadOnlyList<Policy> policies, IReadOnlyList<Source> named)
     {
         var question = new Messages.SchemaQuestion { Database = policies[0].Database.Name, Policies = { policies.Select(policy => policy.Settings.Name) } };
@@ -21,7 +20,6 @@ internal static class QueryMessages
         return new Messages.Question { Schema = question };
     }
 
-    /// <summary>What groups come to.</summary>
     public static Messages.Question Of(GroupRequest request)
     {
         var question = new Messages.GroupQuestion
@@ -37,7 +35,7 @@ internal static class QueryMessages
         return new Messages.Question { Groups = question };
     }
 
-    /// <summary>Which series there are of some measurements.</summary>
+    /// <summary>A query for the series of some measurements.</summary>
     public static Messages.Question Of(IEnumerable<Measurement> measurements, Expression? condition, Messages.SeriesQuestion.Types.Kind kind, IEnumerable<string> keys)
     {
         var question = new Messages.SeriesQuestion { Sources = { measurements.Select(Of) }, Kind = kind, Keys = { keys } };

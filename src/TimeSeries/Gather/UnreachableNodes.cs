@@ -3,8 +3,8 @@ using Trefoil.Primitives;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>Nodes that did not answer a moment ago. While there are others they are not asked: each query would wait for them anew. Any thread.</summary>
-/// <param name="time">How long a moment is.</param>
+/// <summary>Nodes that recently failed to reply. They are skipped while other owners exist, so that not every query
+/// waits for them. Any thread.</summary>
 internal sealed class UnreachableNodes(TimeProvider time)
 {
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(30);

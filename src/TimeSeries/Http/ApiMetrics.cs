@@ -5,7 +5,7 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;
 
-/// <summary>The metrics of the time-series port. Those of the store are absent until it is open.</summary>
+/// <summary>The metrics of the time-series port. Store metrics are absent until the store is open.</summary>
 internal sealed class ApiMetrics
 {
     private const string Prefix = "trefoil_timeseries_";
@@ -20,7 +20,6 @@ internal sealed class ApiMetrics
 
     public ContinuousRunner? Continuous { get; set; }
 
-    /// <summary>Counts what came of the points of a write.</summary>
     public void Count(WriteResult result, int dropped)
     {
         Interlocked.Add(ref _written, result is WriteResult.Stored stored ? stored.Written : 0);

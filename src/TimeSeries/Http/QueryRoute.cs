@@ -9,10 +9,8 @@ using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.TimeSeries.Http;
 
-/// <summary>Questions: <c>/query</c> with InfluxQL in <c>q</c>, by GET or POST, or with a question in JSON (<see cref="JsonQuery"/>).</summary>
-/// <param name="service">Answers them.</param>
-/// <param name="maxAtOnce">Queries that run at once.</param>
-/// <param name="stopping">The port is closing.</param>
+/// <summary>Serves <c>/query</c>: InfluxQL in <c>q</c> by GET or POST, or a <see cref="JsonQuery"/>. At most
+/// <paramref name="maxAtOnce"/> queries run at once. <paramref name="stopping"/> fires when the port closes.</summary>
 internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, CancellationToken stopping) : IDisposable
 {
     private const int ChunkRows = 10_000; // InfluxDB's default
@@ -29,14 +27,13 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     private readonly QueryThreads _threads = new();
     private readonly BodyBudget _texts = new();
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _places.Dispose();
         _controlPlaces.Dispose();
     }
 
-    /// <summary>Answers; or gives the refusal, if the question cannot be read.</summary>
+    /// <summary>Runs the query, or returns a refusal if it cannot be parsed.</summary>
     public async Task<Refusal?> AnswerAsync(HttpContext context, RequestIdentity identity)
     {
         var held = 0L;
@@ -65,7 +62,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         }
     }
 
-    /// <summary>Answers Prometheus' remote read, which takes a place as a query does.</summary>
+    /// <summary>Serves a Prometheus remote read, which counts towards the limit on concurrent queries.</summary>
     public async Task<Refusal?> ReadSamplesAsync(HttpContext context)
     {
         using var body = new WriteBody(_texts, SeriesSelection.MaxRequestBytes);
@@ -93,8 +90,8 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         }
     }
 
-    /// <summary>SHOW QUERIES and KILL QUERY must not wait behind the queries that they are needed for.</summary>
-    /// <remarks>This runs on the pool, so it parses only short texts without patterns.</remarks>
+    /// <summary>SHOW QUERIES and KILL QUERY must not queue behind the queries that they manage.</summary>
+    /// <remarks>This runs on the thread pool, so it parses only short texts without patterns.</remarks>
     private static bool IsControl(QueryParameters parameters) =>
         parameters.Json is null && parameters["q"] is { Length: <= MaxControlLength } text
         && text.Contains("QUER", StringComparison.OrdinalIgnoreCase) && !text.Contains('/', StringComparison.Ordinal)
@@ -109,7 +106,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         await places.WaitAsync(ended.Token);
         try
         {
-            // A thread of its own: a few long queries would take all of the pool, and writes would wait for them.
+            // // Use a dedicated thread: a few long queries would exhaust the thread pool and stall writes.
             Refusal? refusal = null;
             await _threads.RunAsync(async () => refusal = await run(ended.Token));
             return refusal;
@@ -206,7 +203,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
 
     private static async Task<QueryParameters> ParametersAsync(HttpRequest request, CancellationToken cancellation)
     {
-        // Python's client says that it sends JSON, sends nothing, and has its query in the address.
+        // // The Python client declares JSON, sends no body, and puts the query in the URL.
         if (request.HasJsonContentType() && !request.Query.ContainsKey("q"))
         {
             var body = new MemoryStream();

@@ -39,7 +39,7 @@ internal static class StatementRights
         return null;
     }
 
-    /// <summary>The text of a query for SHOW QUERIES: only its statements' names if it has a password.</summary>
+    /// <summary>The query text for SHOW QUERIES; only the statement names if it contains a password.</summary>
     public static string Shown(IReadOnlyList<Statement> statements, string text) =>
         statements.Any(statement => statement is Statement.Foreign { Command.Password: not null })
             ? string.Join("; ", statements.Select(NameOf))

@@ -7,13 +7,13 @@ using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.TimeSeries.Http;
 
-/// <summary>What clients of InfluxDB 1.x find on their port. Until <see cref="Open"/> it answers that it is starting.</summary>
+/// <summary>The InfluxDB 1.x HTTP API. Until <see cref="Open"/> it replies that the node is starting.</summary>
 public sealed class TimeSeriesApi : IDisposable, IHttpApi
 {
-    /// <summary>What clients are told: the version whose protocol this is.</summary>
+    /// <summary>The version reported to clients: that of the InfluxDB protocol implemented here.</summary>
     public const string Version = "1.8.10-trefoil";
 
-    /// <summary>The methods and the right of each path. <c>/query</c> checks rights for each statement.</summary>
+    /// <summary>Each path's methods and required right. <c>/query</c> checks rights per statement.</summary>
     internal static readonly OrderedDictionary<string, (string[] Methods, Need Need, Endpoint Endpoint)> Routes = new(
     [
         Route("/ping", Need.Open, "GET", "HEAD"), Route("/health", Need.Open, "GET", "HEAD"),
@@ -32,8 +32,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     private volatile string? _closed; // why
     private volatile TaskCompletionSource? _held;
 
-    /// <summary>Makes the API of a node.</summary>
-    /// <param name="failed">Told of an exception that a request ended in.</param>
+    /// <summary>Creates the API. <paramref name="failed"/> receives any exception that ends a request.</summary>
     public TimeSeriesApi(Action<Exception> failed)
         : this((_, fault) => failed(fault))
     {
@@ -44,12 +43,11 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     internal MetricRegistry Metrics { get; } = new();
 
-    /// <summary>Times the queries of clients.</summary>
     internal Timings Queries { get; init; } = new();
 
     internal Timings Writes { get; init; } = new();
 
-    /// <summary>Why this node serves no points, as before joining a cluster or after leaving it; null if it does.</summary>
+    /// <summary>Why this node serves no points, such as not having joined or having left; null if it does.</summary>
     internal Func<string?> NotJoined { get; set; } = static () => null;
 
     internal DiskGate Disk { get; init; } = new();
@@ -64,29 +62,30 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <summary>How long queries may still run after <see cref="Stop"/>.</summary>
     internal TimeSpan Grace { get; init; }
 
-    /// <summary>Null while the node is by itself.</summary>
+    /// <summary>Null on a standalone node.</summary>
     internal WriteCoordinator? Coordinator => _metrics.Coordinator;
 
-    /// <summary>For its metrics.</summary>
+    /// <summary>Used only for metrics.</summary>
     internal ContinuousRunner? Continuous
     {
         get => _metrics.Continuous;
         set => _metrics.Continuous = value;
     }
 
-    /// <summary>From now on everything is refused for this reason.</summary>
+    /// <summary>Refuses all further requests with this reason.</summary>
     public void Close(string reason)
     {
         _closed = reason;
         _held?.TrySetResult();
     }
 
-    /// <summary>Requests wait until <see cref="Open"/>, and are refused after a few seconds: who keeps which points is being agreed on.</summary>
+    /// <summary>Holds requests until <see cref="Open"/> while the cluster agrees on shard ownership. They are refused
+    /// after a few seconds.</summary>
     public void Hold() => _held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Recovery is over: serve. Again when a node by itself is one of several from now on.</summary>
-    /// <param name="service">This node's store, always the same.</param>
-    /// <param name="coordinator">Sends points to who keeps them; null: that is this node alone.</param>
+    /// <summary>Starts serving after recovery. Call it again, with the same <paramref name="service"/>, when a
+    /// standalone node joins a cluster. A null <paramref name="coordinator"/> means that all points are stored
+    /// locally.</summary>
     public void Open(TimeSeriesService service, WriteCoordinator? coordinator = null)
     {
         (_metrics.Service, _metrics.Coordinator) = (service, coordinator);
@@ -103,7 +102,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         _held?.TrySetResult();
     }
 
-    /// <summary>Ends queries. Writes are answered until the port is closed.</summary>
+    /// <summary>Ends queries. Writes are served until the port is closed.</summary>
     public void Stop()
     {
         if (Grace > TimeSpan.Zero)
@@ -190,7 +189,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     private static KeyValuePair<string, (string[], Need, Endpoint)> Route(string path, Need need, params string[] methods) =>
         new(path, (methods, need, new(null, null, path)));
 
-    /// <summary>Where a write goes; null for other routes.</summary>
+    /// <summary>Resolves a write's target; null for other routes.</summary>
     private static Refusal? TargetOf(HttpContext context, string path, out WriteTarget? target)
     {
         target = null;
@@ -257,14 +256,14 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         return refusal;
     }
 
-    /// <summary>Why nothing is served now; null if it is.</summary>
+    /// <summary>Why requests are refused now; null if they are served.</summary>
     internal string? Obstacle =>
         (_closed ?? NotJoined()) is { } reason ? reason
         : _held is { Task.IsCompleted: false } ? "time-series shards are not assigned yet: try again"
         : _opened is null ? "starting: loading points from disk"
         : null;
 
-    /// <summary>As version 2 has it, for load balancers.</summary>
+    /// <summary>The InfluxDB 2 health check, for load balancers.</summary>
     private Task HealthAsync(HttpContext context)
     {
         var obstacle = Obstacle ?? (Unready() is [_, ..] reasons ? string.Join("; ", reasons) : null);
@@ -287,10 +286,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         });
     }
 
-    /// <summary>Answers that a request is refused, in the form that clients of InfluxDB know.</summary>
-    /// <param name="context">Of the request; its answer has not begun.</param>
-    /// <param name="status">Of HTTP. Agents drop a batch for a 4xx and send it again for a 5xx.</param>
-    /// <param name="error">Why.</param>
+    /// <summary>Sends an error in InfluxDB's format. The response must not have started. Agents drop a batch on a 4xx
+    /// <paramref name="status"/> and resend it on a 5xx.</summary>
     public static Task RefuseAsync(HttpContext context, int status, string error)
     {
         ArgumentNullException.ThrowIfNull(context);
@@ -307,7 +304,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
             context.Response.Headers.RetryAfter = "1";
         }
 
-        // A header has printable ASCII; clients that read it get the rest from the body.
+        // // A header allows only printable ASCII. Clients get the full text from the body.
         var header = refusal.Error.Length <= MaxHeader ? refusal.Error : refusal.Error[..MaxHeader];
         context.Response.Headers["X-Influxdb-Error"] = string.Concat(header.Select(character => character is >= ' ' and <= '~' ? character : ' '));
         context.Response.Headers.Remove("Content-Encoding");

@@ -7,7 +7,7 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Service;
 
-/// <summary>Makes the runs that <see cref="ContinuousScheduler"/> decides on, one at a time.</summary>
+/// <summary>Executes the runs that <see cref="ContinuousScheduler"/> schedules, one at a time.</summary>
 internal sealed class ContinuousRunner : IAsyncDisposable
 {
     private const long SecondNs = 1_000_000_000;
@@ -23,9 +23,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
     private long _runs;
     private long _failures;
 
-    /// <param name="service">This node's store and queries.</param>
-    /// <param name="queryTimeout">The longest that a run takes. Another node takes over only after it.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary><paramref name="queryTimeout"/> limits a run. Another node takes over only after it.</summary>
     public ContinuousRunner(TimeSeriesService service, TimeSpan queryTimeout, TimeProvider time)
     {
         (_service, _time) = (service, time);
@@ -34,16 +32,16 @@ internal sealed class ContinuousRunner : IAsyncDisposable
 
     public required Func<RunnerView> View { get; init; }
 
-    /// <summary>The map and the other nodes; null while this node is by itself.</summary>
+    /// <summary>The shard map and the peers; null on a standalone node.</summary>
     public Func<(ShardRouter Map, SchemaPeers Peers)?> Cluster { get; init; } = static () => null;
 
-    /// <summary>What this node is called in the status of a query.</summary>
+    /// <summary>This node's name in a query's status.</summary>
     public required Func<string> Name { get; init; }
 
-    /// <summary>Told of each run: the record after it, how long it took, and its lag in seconds.</summary>
+    /// <summary>Called after each run with the updated record, the duration and the lag in seconds.</summary>
     public Action<SchemaRecord.KeepQuery, TimeSpan, long> Ran { get; init; } = static (_, _, _) => { };
 
-    /// <summary>Told of an unexpected exception. The run is retried.</summary>
+    /// <summary>Called on an unexpected exception. The run is retried.</summary>
     public required Action<Exception> Faulted { get; init; }
 
     public long Runs => Interlocked.Read(ref _runs);
@@ -54,7 +52,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
 
     public void Start() => _running = Task.Run(LoopAsync);
 
-    /// <summary>Makes the next run; false if none is due here.</summary>
+    /// <summary>Executes the next run; false if none is due on this node.</summary>
     public async Task<bool> StepAsync()
     {
         if (_scheduler.Next(_service.Store.ContinuousQueries, View(), _service.NowNs) is not { } run)
@@ -62,7 +60,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
             return false;
         }
 
-        // Another node may have made this run or dropped the query, and a node that is cut off may lack points.
+        // // Another node may have done this run or dropped the query, and a partitioned node may lack points.
         var began = _time.GetTimestamp();
         var (hasMajority, isOutdated) = await TellAsync(run.Record);
         if ((!_scheduler.Admit(hasMajority, _service.NowNs) && hasMajority) || isOutdated)
@@ -85,7 +83,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
         return isStored;
     }
 
-    /// <summary>Interrupts a run. It is made again, since its progress was not recorded.</summary>
+    /// <summary>Interrupts the current run. It is repeated later, since its progress was not recorded.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
@@ -157,7 +155,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
         }
         catch (Exception fault) when (!_stopping.IsCancellationRequested)
         {
-            // As a failure it is retried after a growing pause, and shows in the status.
+            // // Treated as a failure, the run is retried with backoff and appears in the status.
             Faulted(fault);
             return (0, "internal error: see the node's log");
         }

@@ -6,17 +6,18 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Query;
 
-/// <summary>Answers queries from one store. Any number at a time, each on its caller's thread.</summary>
-/// <param name="store">What is read.</param>
-/// <param name="change">Makes a change of the store and completes when it is durable, see <see cref="TimeSeriesPump.ChangeAsync"/>.</param>
-/// <param name="limits">What one statement may cost.</param>
-/// <param name="clock">What now() is.</param>
-/// <param name="cluster">Those who have the rest; null if this store has all.</param>
+/// <summary>Runs queries on one store, any number at a time, each on its caller's thread.</summary>
+/// <param name="store">The store to read.</param>
+/// <param name="change">Applies a change and completes when it is durable; see
+/// <see cref="TimeSeriesPump.ChangeAsync"/>.</param>
+/// <param name="limits">Resource limits per statement.</param>
+/// <param name="clock">The source of now().</param>
+/// <param name="cluster">Reads the other nodes' points; null if this store has them all.</param>
 public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<ChangeResult>> change, QueryLimits limits, TimeProvider clock, Gatherer? cluster = null)
 {
     private const long NsPerTick = 100;
 
-    /// <summary>A streamed answer that stays below this comes whole, so its error comes without any rows.</summary>
+    /// <summary>A smaller streamed reply is sent in one piece, so that an error comes without any rows.</summary>
     private const long PieceBytes = 1 << 20;
 
     private const int BytesPerSeries = 160;
@@ -24,22 +25,20 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>The queries that run now.</summary>
     public RunningQueries Running { get; } = cluster?.Running ?? new(clock);
 
-    /// <summary>Stores what SELECT INTO gives; null where nothing can be written.</summary>
+    /// <summary>Stores the output of SELECT INTO; null if writing is not possible.</summary>
     internal PointSink? Sink { get; set; }
 
     /// <summary>Why the feature level allows no continuous queries; null if it does.</summary>
     internal Func<string?> ContinuousProblem { get; set; } = static () => null;
 
-    /// <summary>
-    /// Fetches the schema of the other nodes, and says whether a majority answered and whether one must.
-    /// </summary>
+    /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
     internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
 
-    /// <summary>Runs statements one after the other. The first that fails ends the query: the others are answered with "not executed".</summary>
-    /// <param name="statements">What <see cref="ParsedQuery.Parse"/> gave.</param>
-    /// <param name="request">What came with them.</param>
-    /// <param name="cancel">The client is gone, or the server stops.</param>
-    /// <returns>With <see cref="QueryRequest.ChunkRows"/> pieces as they are computed, else one result for each statement.</returns>
+    /// <summary>Runs statements from <see cref="ParsedQuery.Parse"/> in order. The first failure ends the query, and
+    /// the rest get "not executed". <paramref name="cancel"/> fires when the client disconnects or the server
+    /// stops.</summary>
+    /// <returns>With <see cref="QueryRequest.ChunkRows"/>, chunks as they are computed; otherwise one result per
+    /// statement.</returns>
     public async IAsyncEnumerable<QueryResult> RunAsync(
         IReadOnlyList<Statement> statements, QueryRequest request, [EnumeratorCancellation] CancellationToken cancel = default)
     {
@@ -67,7 +66,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         }
     }
 
-    /// <summary>Reads points without InfluxQL, listed and limited as a statement is; why it failed, or null.</summary>
+    /// <summary>Reads points without InfluxQL, listed and limited like a statement. Returns an error or null.</summary>
     internal async Task<string?> ReadAsync(
         QueryRequest request, Func<IPoints, Budget, Task> read, CancellationToken cancel)
     {
@@ -134,7 +133,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         {
             for (var i = 0; i < rows.Count; i++, last = group)
             {
-                // Whether more comes is known only when it has come.
+                // // Whether a group continues is known only when its next part arrives.
                 var continues = ReferenceEquals(group, last);
                 if (piece.Count > 0 && (request.ChunkRows > 0
                     ? !continues || piece[0].Count == request.ChunkRows
@@ -194,7 +193,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         }
     }
 
-    /// <summary>What CREATE and ALTER do depends on what exists, and this node may have missed some of that.</summary>
+    /// <summary>CREATE and ALTER depend on the current schema, and this node may have missed changes to it.</summary>
     private async Task<bool> LacksMajorityAsync(Statement statement) =>
         CatchUp is not null
         && statement is Statement.CreateDatabase or Statement.WritePolicy or Statement.CreateContinuous
@@ -206,7 +205,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             var (hasMajority, _) => !hasMajority,
         };
 
-    /// <summary>What a statement shows, or the change that it wants.</summary>
+    /// <summary>Returns a statement's result, or the change that it requests.</summary>
     private (QueryResult Result, StoreChange? Wanted) Other(Statement statement, QueryRequest request, Budget budget)
     {
         using var reader = store.Read();

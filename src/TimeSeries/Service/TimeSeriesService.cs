@@ -9,8 +9,8 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;
 
-/// <summary>The store behind the routes: writes and changes go through its pump, questions read what is committed.</summary>
-/// <remarks>Closes what it is given when it is disposed: first the pump, which commits what waits, then the store.</remarks>
+/// <summary>The store behind the routes. Writes and changes go through the pump; queries read committed data.</summary>
+/// <remarks>Disposing it closes the pump, which commits pending writes, and then the store.</remarks>
 public sealed class TimeSeriesService : IDisposable
 {
     private const long NsPerTick = 100;
@@ -18,13 +18,13 @@ public sealed class TimeSeriesService : IDisposable
     private readonly SchemaPeers? _peers;
 
     /// <summary>Starts the pump.</summary>
-    /// <param name="store">Opened; nobody else writes to it.</param>
-    /// <param name="clock">A reading later than all before, also over restarts.</param>
+    /// <param name="store">An open store with no other writer.</param>
+    /// <param name="clock">Returns strictly increasing readings, also across restarts.</param>
     /// <param name="time">The wall clock.</param>
-    /// <param name="limits">What a statement may cost.</param>
-    /// <param name="diskFailed">Told of a failing disk; must end the process.</param>
-    /// <param name="cluster">Those who have the rest of the points; null if this store has all.</param>
-    /// <param name="peers">Those who must agree on databases, policies, types and deletions; null: nobody else.</param>
+    /// <param name="limits">Resource limits per statement.</param>
+    /// <param name="diskFailed">Called on a disk failure; must end the process.</param>
+    /// <param name="cluster">Reads the other nodes' points; null if this store has them all.</param>
+    /// <param name="peers">The nodes that must agree on databases, policies, types and deletions; null if none.</param>
     public TimeSeriesService(
         TimeSeriesStore store, Func<HybridTime> clock, TimeProvider time, QueryLimits limits, Action<IOException> diskFailed, Gatherer? cluster = null, SchemaPeers? peers = null)
         : this(store, clock, time, limits, diskFailed, cluster, peers, new TimeSeriesPumpOptions())
@@ -40,13 +40,13 @@ public sealed class TimeSeriesService : IDisposable
         Queries = new QueryEngine(store, ChangeAsync, limits, time, cluster) { Sink = WriteAsync };
     }
 
-    /// <summary>To read and to count; written by <see cref="Pump"/> alone.</summary>
+    /// <summary>For reads and metrics. Only <see cref="Pump"/> writes to it.</summary>
     public TimeSeriesStore Store { get; }
 
-    /// <summary>What writes and changes go through.</summary>
+    /// <summary>The group-commit writer for all writes and changes.</summary>
     public TimeSeriesPump Pump { get; }
 
-    /// <summary>Answers InfluxQL.</summary>
+    /// <summary>Runs InfluxQL queries.</summary>
     public QueryEngine Queries { get; }
 
     /// <summary>The current shards, whose states may forbid a deletion; null if they have none.</summary>
@@ -55,10 +55,10 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>The wall clock: nanoseconds since 1970.</summary>
     public long NowNs => (_time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * NsPerTick;
 
-    /// <summary>Stores points; completes when they are durable and visible, and the batch may be used again.</summary>
+    /// <summary>Stores points. Completes when they are durable and visible and the batch may be reused.</summary>
     public Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch) => Pump.WriteAsync(database, policy, batch);
 
-    /// <summary>Makes a change here, then on all nodes that are there. Completes when it is durable with them.</summary>
+    /// <summary>Applies a change here, then on all reachable nodes. Completes when it is durable on them.</summary>
     public async Task<ChangeResult> ChangeAsync(StoreChange change)
     {
         if (Shards is not null && ClosedShards.Refusal(Shards(), change) is { } closed)
@@ -79,7 +79,7 @@ public sealed class TimeSeriesService : IDisposable
             : result;
     }
 
-    /// <summary>Commits what waits and closes the store.</summary>
+    /// <summary>Commits pending writes and closes the store.</summary>
     public void Dispose()
     {
         Pump.Dispose();

@@ -3,22 +3,20 @@ using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Takes in what nodes agree on, and makes databases, policies, fields and points of this store follow.</summary>
-/// <remarks>
-/// What a drop means for points is in one record of the log with the drop itself. Databases, policies and fields are compared with the registers, so what a crash
-/// kept from them <see cref="Begin"/> makes up for.
-/// </remarks>
-/// <param name="catalog">Of the store.</param>
-/// <param name="said">Puts a change into the words that all nodes are told.</param>
-/// <param name="planner">Finds the points of a deletion.</param>
-/// <param name="apply">Logs records, makes them true, and stores points again that went with others.</param>
+/// <summary>Merges the cluster's agreed schema and applies it to this store's databases, policies, fields and
+/// points.</summary>
+/// <remarks>A drop and its effect on points share one WAL record. Databases, policies and fields are reconciled with
+/// the registers, so <see cref="Begin"/> completes any update that a crash interrupted. <paramref name="said"/> turns a
+/// change into schema records for all nodes. <paramref name="planner"/> finds a deletion's points.
+/// <paramref name="apply"/> logs and applies records, and rewrites points that were removed along with deleted
+/// ones.</remarks>
 internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangePlanner planner, Action<List<CatalogRecord>, IReadOnlyList<VersionedPoints>, HybridTime> apply)
 {
     private readonly List<ReplacedType> _replaced = []; // by the records that are taken in now
     private long _rules;
     private long _replacedTypes;
 
-    /// <summary>Grows when points may be taken that were refused before. Any thread.</summary>
+    /// <summary>Increases when previously refused points may have become acceptable. Any thread.</summary>
     public long Rules => Interlocked.Read(ref _rules);
 
     /// <summary>See <see cref="TimeSeriesStore.ReplacedTypes"/>.</summary>
@@ -26,14 +24,13 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
 
     private SchemaRegisters Registers => catalog.Registers;
 
-    /// <summary>The store has been opened. What it had as a node by itself becomes what it says to others.</summary>
-    /// <param name="at">When.</param>
-    /// <param name="others">What these have agreed on already, as far as it is known.</param>
+    /// <summary>Called after the store opens. Turns a formerly standalone node's schema into records for its peers.
+    /// <paramref name="others"/> is what the peers have already agreed on, as far as known.</summary>
     public void Begin(HybridTime at, SchemaRegisters? others)
     {
         if (Registers.Records.All(record => record.IsOfQuery))
         {
-            // Continuous queries get the time of their database, or an older drop of the others would end only them.
+            // // Continuous queries get their database's timestamp; otherwise a peer's older drop would end only them.
             var queries = Registers.Queries.Where(query => catalog.Find(query.Database) is not null)
                 .Select(query => query with { At = at });
             Merge([.. catalog.Databases.SelectMany(each => LoneSchema.Describe(each, others, at)), .. queries], at);
@@ -42,7 +39,7 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         Registers.Records.Select(record => record.Database).Concat(catalog.Databases.Select(database => database.Name)).Distinct().ToList().ForEach(name => Follow(name, at));
     }
 
-    /// <summary>Makes a change here; whoever asked tells the other nodes.</summary>
+    /// <summary>Applies a change locally. The caller sends it to the other nodes.</summary>
     public ChangeResult Stage(StoreChange change, HybridTime at)
     {
         var (result, records) = said.Of(change, at);
@@ -50,7 +47,7 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         return result is ChangeResult.Done done ? done with { Said = records } : result;
     }
 
-    /// <summary>Takes records in, whoever said them.</summary>
+    /// <summary>Merges records issued by any node.</summary>
     public SchemaAnswer Merge(IReadOnlyList<SchemaRecord> records, HybridTime at)
     {
         _replaced.Clear();
@@ -96,7 +93,8 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         return new SchemaAnswer(changed, newer, refused) { Replaced = [.. _replaced] };
     }
 
-    /// <summary>Takes away what was there before a drop. Databases and policies that are no more go when they are followed; those that somebody has made again are still there.</summary>
+    /// <summary>Removes the data that predates a drop. Dropped databases and policies are removed later by
+    /// <c>Follow</c>; those that were recreated remain.</summary>
     private void Drop(SchemaRecord drop, HybridTime at)
     {
         var there = (catalog.Find(drop.Database)?.Policies ?? []).Where(policy => Head(drop.Database).OfType<SchemaRecord.KeepPolicy>().Any(keep => keep.Settings.Name == policy.Settings.Name));
@@ -114,13 +112,11 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         apply([new CatalogRecord.Agree(drop), .. deletion.Records, .. forgotten], deletion.Rest, at);
     }
 
-    /// <summary>What the registers say of a database and its policies.</summary>
+    /// <summary>The registers' records for a database and its policies.</summary>
     private IEnumerable<SchemaRecord> Head(string database) => Registers.Of(database).TakeWhile(record => record is not SchemaRecord.KeepField);
 
-    /// <summary>Makes a database as the registers have it.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="at">When.</param>
-    /// <param name="fields">All that may differ; null if anything may.</param>
+    /// <summary>Updates a database to match the registers. <paramref name="fields"/> lists the only fields that may
+    /// differ; null if anything may.</summary>
     private void Follow(string name, HybridTime at, IEnumerable<SchemaRecord>? fields = null)
     {
         if (fields is null && !FollowPolicies(name, at))

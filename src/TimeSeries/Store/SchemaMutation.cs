@@ -4,26 +4,23 @@ using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>A <see cref="StoreChange"/> as what is said to all nodes.</summary>
-/// <param name="catalog">As it is with everything staged.</param>
-/// <param name="planner">Knows what may be asked.</param>
-/// <param name="maxFields">Of one measurement.</param>
+/// <summary>Turns a <see cref="StoreChange"/> into schema records for all nodes. <paramref name="catalog"/> includes
+/// staged changes, <paramref name="planner"/> validates the change, and <paramref name="maxFields"/> is per
+/// measurement.</summary>
 internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int maxFields)
 {
-    /// <summary>Continuous queries of one database. Concurrent statements on several nodes may exceed it.</summary>
+    /// <summary>Continuous queries per database. Concurrent statements on several nodes may exceed it.</summary>
     public const int MaxQueries = 1000;
 
-    /// <summary>
-    /// Measurements whose types one deletion frees. More would push other drops out of the registers.
-    /// </summary>
+    /// <summary>Measurements whose types one deletion frees. More would evict other drops from the registers.</summary>
     private const int MaxEmptied = SchemaRegisters.MaxDrops / 10;
 
-    /// <summary>The records that say it; or the refusal, and no records.</summary>
+    /// <summary>Returns the change's records, or a refusal and no records.</summary>
     public (ChangeResult Result, IReadOnlyList<SchemaRecord> Records) Of(StoreChange change, HybridTime at)
     {
         var (result, records) = change switch
         {
-            // Others may have what is not known here yet.
+            // // Other nodes may have objects that this node does not know yet.
             StoreChange.DropDatabase { Name: "" } => (new ChangeResult.Done(), []),
             StoreChange.DropDatabase drop => (new ChangeResult.Done(), [new SchemaRecord.DropDatabase(drop.Name, at)]),
             StoreChange.DropMeasurement drop => In(drop.Database, new SchemaRecord.DropMeasurement(drop.Database, drop.Name, at)),
@@ -45,9 +42,7 @@ internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int
     private (ChangeResult Result, SchemaRecord[] Records) In(string database, params SchemaRecord[] records) =>
         catalog.Find(database) is null ? (ChangePlanner.NoDatabase(database), []) : (new ChangeResult.Done(), records);
 
-    /// <summary>
-    /// A deletion without a condition empties its measurements on every node, so their fields lose their types.
-    /// </summary>
+    /// <summary>An unconditional deletion empties measurements on all nodes, so their field types are reset.</summary>
     private (ChangeResult Result, SchemaRecord[] Records) Delete(StoreChange.Delete delete, HybridTime at)
     {
         var (database, series, fromNs, toNs) = delete;
@@ -76,7 +71,7 @@ internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int
         };
     }
 
-    /// <summary>Those that no store would take are left out: who gets the points says why.</summary>
+    /// <summary>Omits fields that no store would accept. The node that gets the points reports the error.</summary>
     private SchemaRecord[] Say(StoreChange.KeepFields keep, HybridTime at) =>
     [
         .. keep.Fields

@@ -8,19 +8,19 @@ using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>All points of this node: logged and synced before they are acknowledged, kept in memory by series, sealed into compressed blocks, recovered.</summary>
-/// <remarks>
-/// A synchronous core with one owner: stage any number of batches and changes, then <see cref="Commit"/>, which makes them durable with one write and one
-/// sync and then visible; only after that may any of them be acknowledged. When <see cref="WantsSeal"/> says so, <see cref="BeginSeal"/>, run the task on another
-/// thread, then <see cref="EndSeal"/>. <see cref="Read(IReadOnlySet{int}?)"/> may be called on any thread. After an exception of the
-/// disk nothing can be staged: the process ends, and recovers what was acknowledged from the log.
-/// </remarks>
+/// <summary>This node's points: logged and synced before they are acknowledged, held in memory by series, sealed into
+/// compressed blocks, and recovered at start.</summary>
+/// <remarks>A synchronous core with a single owner. Stage any number of batches and changes, then call
+/// <see cref="Commit"/>, which makes them durable with one write and one sync, then visible. Acknowledge them only
+/// after that. When <see cref="WantsSeal"/> is true, call <see cref="BeginSeal"/>, run the task on another thread, then
+/// call <see cref="EndSeal"/>. Any thread may call <see cref="Read(IReadOnlySet{int}?)"/>. After a disk exception
+/// nothing can be staged: the process ends and recovers the acknowledged data from the WAL.</remarks>
 public sealed class TimeSeriesStore : IDisposable
 {
-    /// <summary>Of <see cref="DigestWindows"/>: about 73 minutes.</summary>
+    /// <summary>Window size of <see cref="DigestWindows"/>: about 73 minutes.</summary>
     public const int WindowBits = ShardDigests.WindowBits;
 
-    /// <summary>Of <see cref="DigestSlices"/>: about 69 seconds.</summary>
+    /// <summary>Slice size of <see cref="DigestSlices"/>: about 69 seconds.</summary>
     public const int SliceBits = TouchedSlices.SliceBits;
 
     private readonly Wal _wal;
@@ -48,33 +48,34 @@ public sealed class TimeSeriesStore : IDisposable
         _visible = wal.NextLsn - 1;
     }
 
-    /// <summary>So much has come since the last seal that there should be another. Twice as much, and writers should wait for it.</summary>
+    /// <summary>True if enough is unsealed to need a seal. At twice that amount, writers should wait for it.</summary>
     public bool WantsSeal => _visible > _ordered.AppliedLsn
         && (_records.IsSealDue || _isSweepDue || _records.ChangeBytes >= _options.SealBytes / 4);
 
-    /// <summary>While nothing is written there should be a seal for less: blocks are read faster than heads, and there is less to replay.</summary>
+    /// <summary>A lower threshold for an idle store: blocks read faster than heads, and replay gets shorter.</summary>
     public bool WantsSealWhenIdle =>
         _visible > _ordered.AppliedLsn && _records.Heads.UnpackedBytes >= _options.SealBytes / 16;
 
-    /// <summary>No seal is under way, everything staged is committed, and something came since the last seal.</summary>
+    /// <summary>True if no seal is running, all staged data is committed, and some of it is unsealed.</summary>
     public bool CanSeal => _generations.Sealing is null && _visible == _wal.NextLsn - 1 && _visible > _ordered.AppliedLsn;
 
-    /// <summary>What this node knows of all that nodes of a cluster agree on; null on a node by itself. For the owner.</summary>
+    /// <summary>This node's copy of the cluster's agreed schema; null on a standalone node. Owner only.</summary>
     public SchemaRegisters? Agreed => _catalog.Agreed;
 
-    /// <summary>Grows when databases, policies or types changed, so that points may be taken that were refused before. Any thread may ask.</summary>
+    /// <summary>Increases when databases, policies or types change, so that previously refused points may now be
+    /// accepted. Any thread.</summary>
     public long Rules => _agreed.Rules;
 
-    /// <summary>Fields that have another type now than this node had given them, because nodes agree on it. Any thread may ask.</summary>
+    /// <summary>The number of fields whose local type was replaced by the cluster's agreed type. Any thread.</summary>
     public long ReplacedTypes => _agreed.ReplacedTypes;
 
-    /// <summary>Which shard a point is in; null on a node that has always been by itself.</summary>
+    /// <summary>Maps points to shards; null on a node that has always been standalone.</summary>
     public ShardPlacement? Placement => _catalog.Placement;
 
-    /// <summary>Series of all databases; any thread may ask.</summary>
+    /// <summary>The number of series in all databases. Any thread.</summary>
     public int SeriesCount => _catalog.Databases.Sum(database => database.SeriesCount);
 
-    /// <summary>Memory that points take which are not sealed, in bytes, about.</summary>
+    /// <summary>Approximate memory used by unsealed points, in bytes.</summary>
     public long UnsealedBytes => _records.Heads.Bytes + (_generations.Sealing?.Bytes ?? 0);
 
     /// <summary>The continuous queries of the databases that exist. Any thread.</summary>
@@ -84,11 +85,8 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Gets every commit for the archive. Set it before anything is staged.</summary>
     internal ChangeBacklog? Backlog { get => _records.Backlog; set => _records.Backlog = value; }
 
-    /// <summary>Opens what a log and an ordered store hold. On success both are this object's.</summary>
-    /// <param name="disk">Where the log is.</param>
-    /// <param name="directory">Of the log, as in <c>wal/ts</c>.</param>
-    /// <param name="ordered">As it came back from its disk.</param>
-    /// <param name="options">Limits.</param>
+    /// <summary>Recovers a store from the WAL in <paramref name="directory"/> (such as <c>wal/ts</c>) and a freshly
+    /// opened ordered store. On success the store owns both.</summary>
     public static StoreOpenResult Open(IDisk disk, string directory, IOrderedStore ordered, TimeSeriesOptions options)
     {
         ArgumentNullException.ThrowIfNull(ordered);
@@ -96,11 +94,9 @@ public sealed class TimeSeriesStore : IDisposable
         return new StoreOpener(ordered, options).Open(disk, directory);
     }
 
-    /// <summary>Takes the points of a batch in and puts them on their way to the log.</summary>
-    /// <param name="database">Its name.</param>
-    /// <param name="policy">The name of one of its retention policies; empty for the default one.</param>
-    /// <param name="batch">Is marked where a point is refused or superseded, and may be cleared on return.</param>
-    /// <param name="at">When this node took it; see <see cref="Merge"/>.</param>
+    /// <summary>Stages a batch for the WAL. An empty <paramref name="policy"/> means the default retention policy.
+    /// Refused and superseded points are marked in <paramref name="batch"/>, which may be cleared on return.
+    /// <paramref name="at"/> is when this node accepted it; see <see cref="Merge"/>.</summary>
     public WriteResult Stage(string database, string policy, PointBatch batch, HybridTime at)
     {
         ArgumentNullException.ThrowIfNull(batch);
@@ -116,10 +112,8 @@ public sealed class TimeSeriesStore : IDisposable
         return result;
     }
 
-    /// <summary>The policy that a write goes into; null, and the answer to it, if there is none. Any thread.</summary>
-    /// <param name="database">Its name.</param>
-    /// <param name="policy">The name of one of its retention policies; empty for the default one.</param>
-    /// <param name="missing">What is not there.</param>
+    /// <summary>Finds a write's retention policy; an empty <paramref name="policy"/> means the default. If there is
+    /// none, returns null and sets <paramref name="missing"/> to the write's result. Any thread.</summary>
     public Policy? Find(string database, string policy, out WriteResult? missing)
     {
         var found = _catalog.Find(database);
@@ -128,18 +122,17 @@ public sealed class TimeSeriesStore : IDisposable
         return target;
     }
 
-    /// <summary>Takes in the points of a batch that some node of a cluster accepted, this one too.</summary>
-    /// <remarks>
-    /// In any order and any number of times: of two values for one point and field the one with the higher version stays, of equal versions the greater one, and within a batch the last; so
-    /// all nodes that got the same batches end with the same. What was superseded counts as written. Only in a store with a <see cref="TimeSeriesOptions.Placement"/>; else what comes later stays.
-    /// </remarks>
-    /// <param name="database">Its name.</param>
-    /// <param name="policy">The name of one of its retention policies; empty for the default one.</param>
-    /// <param name="batch">Is marked where a point is refused, and may be cleared on return.</param>
-    /// <param name="version"><see cref="HybridTime.Packed"/> of when it was accepted.</param>
+    /// <summary>Stages a batch that any node of the cluster accepted, including this one. <paramref name="version"/> is
+    /// the <see cref="HybridTime.Packed"/> time of acceptance. An empty <paramref name="policy"/> means the default
+    /// retention policy. Refused points are marked in <paramref name="batch"/>, which may be cleared on
+    /// return.</summary>
+    /// <remarks>Commutative and idempotent, so nodes that receive the same batches converge. For each point and field,
+    /// the higher version wins, then the greater value; within a batch the last value wins. Superseded values count as
+    /// written. This requires a <see cref="TimeSeriesOptions.Placement"/>; without one, the last arrival
+    /// wins.</remarks>
     public WriteResult Merge(string database, string policy, PointBatch batch, ulong version) => Stage(database, policy, batch, HybridTime.Unpack(version, NodeId.None));
 
-    /// <summary>Makes a change and puts it on its way to the log.</summary>
+    /// <summary>Applies a change and stages it for the WAL.</summary>
     public ChangeResult Stage(StoreChange change, HybridTime at)
     {
         ArgumentNullException.ThrowIfNull(change);
@@ -168,10 +161,8 @@ public sealed class TimeSeriesStore : IDisposable
         return result;
     }
 
-    /// <summary>Takes all points of a shard away, which other nodes keep; false, and nothing happens, if they do not come to a digest any more.</summary>
-    /// <param name="shard">Which.</param>
-    /// <param name="digest">The sum of <see cref="DigestWindows"/>, of all versions, of what the others have.</param>
-    /// <param name="at">When.</param>
+    /// <summary>Drops all points of a shard that other nodes own. Does nothing and returns false if they no longer
+    /// match <paramref name="digest"/>: the sum of the owners' <see cref="DigestWindows"/> over all versions.</summary>
     public bool LetGo(int shard, ulong digest, HybridTime at)
     {
         Commit(); // what is staged counts
@@ -187,9 +178,8 @@ public sealed class TimeSeriesStore : IDisposable
         return true;
     }
 
-    /// <summary>Takes in what other nodes of a cluster say of databases, policies, fields and deletions, in any order and any number of times.</summary>
-    /// <param name="records">As they were said.</param>
-    /// <param name="at">Now.</param>
+    /// <summary>Merges other nodes' records of databases, policies, fields and deletions, in any order and any number
+    /// of times. <paramref name="at"/> is the current time.</summary>
     public SchemaAnswer Agree(IReadOnlyList<SchemaRecord> records, HybridTime at)
     {
         ArgumentNullException.ThrowIfNull(records);
@@ -197,8 +187,9 @@ public sealed class TimeSeriesStore : IDisposable
         return _agreed.Merge(records, at);
     }
 
-    /// <summary>Other nodes keep points too, from now on: what is here gets shards, what comes gets versions. Returns why that cannot be; null if it is so, for as long as there are series.</summary>
-    /// <remarks>In <paramref name="others"/> is what these have agreed on already; null if that is nothing.</remarks>
+    /// <summary>Switches to clustered operation: existing points get shards and new ones get versions. Returns the
+    /// reason for a refusal, or null on success. The placement then holds for as long as there are series.</summary>
+    /// <remarks><paramref name="others"/> is the schema that the peers have already agreed on; null if none.</remarks>
     public string? Place(ShardPlacement placement, HybridTime at, SchemaRegisters? others = null)
     {
         ThrowIfFailed();
@@ -212,7 +203,8 @@ public sealed class TimeSeriesStore : IDisposable
         return refusal;
     }
 
-    /// <summary>Call it once before anything is staged, and <see cref="Commit"/> after it: in a cluster, what a node by itself had becomes what it says to others.</summary>
+    /// <summary>Call once before staging anything, then <see cref="Commit"/>. In a cluster, turns a formerly standalone
+    /// node's schema into records for its peers.</summary>
     public void Begin(HybridTime at, SchemaRegisters? others = null)
     {
         ThrowIfFailed();
@@ -222,7 +214,7 @@ public sealed class TimeSeriesStore : IDisposable
         }
     }
 
-    /// <summary>Lets go of points that are too old for their retention policies. Call it every minute, and <see cref="Commit"/> after it.</summary>
+    /// <summary>Drops points older than their retention policy. Call every minute, then <see cref="Commit"/>.</summary>
     public void Expire(HybridTime now)
     {
         ThrowIfFailed();
@@ -260,7 +252,7 @@ public sealed class TimeSeriesStore : IDisposable
         return Backlog;
     }
 
-    /// <summary>Takes what came since the last seal aside. Everything staged is committed, and the seal before has ended.</summary>
+    /// <summary>Sets unsealed data aside. All staged data must be committed and the previous seal finished.</summary>
     public SealTask BeginSeal()
     {
         ThrowIfFailed();
@@ -275,9 +267,9 @@ public sealed class TimeSeriesStore : IDisposable
         return task;
     }
 
-    /// <summary>The task has run: readers find it in the ordered store from here on, and the log behind it is deleted.</summary>
-    /// <param name="task">What <see cref="BeginSeal"/> gave.</param>
-    /// <param name="at">When: series may end with it that have no points left, and that is logged.</param>
+    /// <summary>Finishes a task from <see cref="BeginSeal"/> that has run: readers now use the ordered store, and the
+    /// sealed WAL is deleted. Series left without points may end, which is logged with the time
+    /// <paramref name="at"/>.</summary>
     public void EndSeal(SealTask task, HybridTime at)
     {
         ArgumentNullException.ThrowIfNull(task);
@@ -300,11 +292,11 @@ public sealed class TimeSeriesStore : IDisposable
         _failed = false;
     }
 
-    /// <summary>Lets go of memory that is kept for further writes. No seal is under way.</summary>
+    /// <summary>Frees the memory reserved for further writes. No seal may be running.</summary>
     internal void Rest() => _records.Space.Trim();
 
-    /// <summary>The store as of the last commit, for one thread. Dispose it.</summary>
-    /// <param name="shards">Only series of these are seen; null for all.</param>
+    /// <summary>A single-threaded, disposable reader as of the last commit. It sees only the series in
+    /// <paramref name="shards"/>, or all if that is null.</summary>
     public StoreReader Read(IReadOnlySet<int>? shards = null) => Read(null, shards);
 
     /// <summary>Shards that have series here, ascending. Any thread.</summary>
@@ -314,33 +306,31 @@ public sealed class TimeSeriesStore : IDisposable
         return new SortedSet<int>(reader.AllSeries().Select(series => series.Shard));
     }
 
-    /// <summary>One shard as of the last commit, as other nodes compare it. For one thread; dispose it.</summary>
+    /// <summary>A single-threaded, disposable reader of a shard's committed data, for anti-entropy repair.</summary>
     public ShardReader ReadShard(int shard) => new(Read(new HashSet<int> { shard }));
 
-    /// <summary>What the points of a shard come to, by windows of 2^<see cref="WindowBits"/> ns, each under its first nanosecond; those without points are left out.</summary>
-    /// <remarks>Windows that nothing has touched since the last question are remembered: that reads all of the shard the first time. Any thread.</remarks>
-    /// <param name="shard">Which.</param>
-    /// <param name="through">Values with a higher version do not count: they may be on their way to other nodes.</param>
-    /// <param name="cancel">Ends it early with an <see cref="OperationCanceledException"/>.</param>
+    /// <summary>Digests of a shard's points per window of 2^<see cref="WindowBits"/> ns, keyed by the window's first
+    /// nanosecond. Empty windows are omitted. Versions above <paramref name="through"/> are ignored, since they may
+    /// still be in flight to other nodes.</summary>
+    /// <remarks>The first call reads the whole shard; later calls reuse the digests of unchanged windows. Cancellation
+    /// throws <see cref="OperationCanceledException"/>. Any thread.</remarks>
     public SortedDictionary<long, ulong> DigestWindows(int shard, ulong through, CancellationToken cancel = default) =>
         _digests.Windows(shard, () => ReadShard(shard), through, cancel);
 
-    /// <summary>The same of one window by slices of 2^<see cref="SliceBits"/> ns.</summary>
-    /// <param name="shard">Which.</param>
-    /// <param name="window">Its first nanosecond.</param>
-    /// <param name="through">Values with a higher version do not count.</param>
-    /// <param name="cancel">Ends it early with an <see cref="OperationCanceledException"/>.</param>
+    /// <summary>Digests per slice of 2^<see cref="SliceBits"/> ns for the window that starts at nanosecond
+    /// <paramref name="window"/>. Versions above <paramref name="through"/> are ignored. Cancellation throws
+    /// <see cref="OperationCanceledException"/>.</summary>
     public SortedDictionary<long, ulong> DigestSlices(int shard, long window, ulong through, CancellationToken cancel = default) =>
         _digests.Slices(shard, window, () => ReadShard(shard), through, cancel);
 
-    /// <summary>Closes log and ordered store as they are: what was not committed is lost, as by a crash.</summary>
+    /// <summary>Closes the WAL and the ordered store as they are. Uncommitted data is lost, as in a crash.</summary>
     public void Dispose()
     {
         _wal.Dispose();
         _ordered.Dispose();
     }
 
-    /// <summary>A clean end: everything is sealed, and damage to any of the log would be told from a torn tail.</summary>
+    /// <summary>Shuts down cleanly: seals everything, so any WAL damage is distinguishable from a torn tail.</summary>
     public void Close()
     {
         Commit();
@@ -354,7 +344,8 @@ public sealed class TimeSeriesStore : IDisposable
         Dispose();
     }
 
-    /// <summary>Deletes what of the log is sealed. Whole files go, and the last one never does: where all is sealed, the log begins anew.</summary>
+    /// <summary>Deletes the sealed part of the WAL. Only whole files can be dropped, and never the last one, so a fully
+    /// sealed WAL is reset instead.</summary>
     private void Trim()
     {
         var flushed = _ordered.FlushedLsn;
@@ -394,13 +385,12 @@ public sealed class TimeSeriesStore : IDisposable
         }
     }
 
-    /// <param name="lsn">What to see; null for what is committed.</param>
-    /// <param name="shards">The same for shards.</param>
+    /// <summary>Null means the last commit for <paramref name="lsn"/> and all for <paramref name="shards"/>.</summary>
     private StoreReader Read(ulong? lsn, IReadOnlySet<int>? shards)
     {
         while (true)
         {
-            // Heads and snapshot must fit: if a seal began or ended between the two, once more.
+            // // The heads and the snapshot must match: retry if a seal began or ended between reading them.
             var generations = Volatile.Read(ref _generations);
             if (!generations.TryHold())
             {
@@ -428,12 +418,12 @@ public sealed class TimeSeriesStore : IDisposable
     }
 }
 
-/// <summary>What is not in the ordered store, or not known to be.</summary>
-/// <param name="Current">What is written to.</param>
-/// <param name="Sealing">What is on its way into the ordered store, and may be there already: it says the same.</param>
+/// <summary>The points not known to be in the ordered store.</summary>
+/// <param name="Current">Receives writes.</param>
+/// <param name="Sealing">Being written to the ordered store, which may already hold the same data.</param>
 internal sealed record Generations(Heads Current, Heads? Sealing)
 {
-    /// <summary>False if a later seal has ended, and the memory of these heads may be in use again.</summary>
+    /// <summary>False if a later seal has ended, so the memory of these heads may have been reused.</summary>
     public bool TryHold()
     {
         if (!Current.TryHold())

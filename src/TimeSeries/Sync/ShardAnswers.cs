@@ -6,17 +6,16 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Sync;
 
-/// <summary>Answers for this node what a <see cref="ShardSession"/> asks, its own and those of others. Any thread.</summary>
-/// <param name="service">Where points are kept.</param>
-/// <param name="placement">What puts them into shards.</param>
-/// <param name="observe">Takes in when others accepted something, so that what is accepted here later stands above it.</param>
+/// <summary>Serves local and remote <see cref="ShardSession"/> requests on this node. Any thread.
+/// <paramref name="observe"/> receives the versions of remote writes, so that later local writes supersede
+/// them.</summary>
 public sealed class ShardAnswers(TimeSeriesService service, ShardPlacement placement, Action<HybridTime> observe)
 {
     private readonly PointCalls _points = new(service, placement, observe);
     private readonly ShardContents _contents = new(service.Store, placement);
     private readonly string _placement = PlacementCodec.Describe(placement);
 
-    /// <summary>Reads on the thread pool; stores through the pump. What is damaged here is said, and compared by nobody.</summary>
+    /// <summary>Reads on the thread pool and stores through the pump. Damaged data is reported, not compared.</summary>
     public async Task<ShardAnswer> AnswerAsync(ShardRequest request, CancellationToken ended)
     {
         try

@@ -4,15 +4,12 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Moving;
 
-/// <summary>How far one move is.</summary>
-/// <param name="Index">Which of the plan's moves.</param>
-/// <param name="SlotsDone">Slots of it that have changed their owner, or are copied.</param>
-/// <param name="SlotsMoved">Slots of it that have changed their owner.</param>
-/// <param name="Bytes">Bytes sent for it so far.</param>
-/// <param name="Phase">What its source is doing.</param>
+/// <summary>The progress of the plan's move number <paramref name="Index"/>.</summary>
+/// <remarks><c>SlotsMoved</c> counts slots that have changed owner; <c>SlotsDone</c> also counts copied ones.
+/// <c>Bytes</c> is the amount sent so far, and <c>Phase</c> is the source's current step.</remarks>
 internal sealed record MoveProgress(int Index, int SlotsDone, int SlotsMoved, long Bytes, string Phase)
 {
-    /// <summary>Adds a step per move to a running display, and returns what updates them.</summary>
+    /// <summary>Adds one step per move to a running display, and returns a callback that updates them.</summary>
     public static Action<MoveProgress> ShowOn(ProgressDisplay display, ClusterView view, IReadOnlyList<Move> moves)
     {
         var names = moves.Select(move => $"{view.NameOf(move.Source)} to {view.NameOf(move.Target)}").ToList();

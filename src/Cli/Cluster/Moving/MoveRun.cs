@@ -8,15 +8,14 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Moving;
 
-/// <summary>Carries out a plan: begins migrations, a few at once and one per pair of nodes, and watches each to its end.</summary>
-/// <remarks>
-/// The cluster does the work. This only begins it and looks: when this program dies, what runs goes on, and what has not begun does not.
-/// After a failure nothing more is begun, and what runs is awaited. One migration per pair at a time, since both ends of a second one would
-/// only share what the first has: the source's and the target's disk, wire and core.
-/// </remarks>
+/// <summary>Executes a plan: starts migrations, a few at a time and one per node pair, and monitors each until it
+/// ends.</summary>
+/// <remarks>The cluster does the work. If this process dies, running migrations continue and the rest never start.
+/// After a failure, no more are started and the running ones are awaited. A second migration between the same pair
+/// would only compete with the first for both nodes' disk, network and CPU.</remarks>
 internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnlyList<Move> moves, MoveLimits limits, Action<MoveProgress> progressed)
 {
-    // Whoever began a migration shows it at once; this is for one whose OK was lost on the way.
+    // A node lists a migration as soon as it starts it. This timeout is for a start whose OK reply was lost.
     private static readonly TimeSpan ToAppear = TimeSpan.FromSeconds(5);
 
     private static readonly string[] PassingCodes = ["TRYAGAIN", "CLUSTERDOWN", "LOADING", NodeCalls.UnreachableCode];
@@ -35,10 +34,10 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
     /// <summary>Bytes sent, per move of the plan.</summary>
     public IReadOnlyList<long> Bytes => _bytes;
 
-    /// <summary>The longest time for which slots of one migration answered nobody.</summary>
+    /// <summary>The longest time that the slots of any one migration were unavailable.</summary>
     public long LongestPauseMs { get; private set; }
 
-    /// <summary>Returns when all is done, or nothing runs any more after a failure.</summary>
+    /// <summary>Returns when all jobs are done or, after a failure, when none is running.</summary>
     public async Task<CliFailure?> RunAsync(CancellationToken cancellation)
     {
         while (true)
@@ -77,7 +76,7 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
         }
     }
 
-    /// <summary>Begins one migration. What passes by itself is waited out: an election, slots that an earlier migration has not cleaned up yet.</summary>
+    /// <summary>Starts a migration. Waits out transient errors: an election, or slots awaiting cleanup.</summary>
     private async Task<(Job? Begun, CliFailure? Failure)> BeginAsync(Job job, CancellationToken cancellation)
     {
         for (var start = session.Calls.Time.GetTimestamp(); ; await session.PauseAsync(cancellation))
@@ -116,7 +115,7 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
             $"{source} accepted the migration of {Say.Slots(job.Move.Count)} to {view.NameOf(job.Move.Target)} but does not list it. Run `trefoil cluster status`."), false);
     }
 
-    /// <summary>The job between those who lead its two shards now; the text says why there are none any more.</summary>
+    /// <summary>Readdresses a job to its two shards' current primaries, or returns why it cannot.</summary>
     private (Job? Job, string? Problem) Present(Job job, ClusterView? now)
     {
         if (now is null)
@@ -142,7 +141,7 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
                 row = await SearchAsync(job, cancellation);
             }
 
-            // Nobody who can be asked shows it now, as while an election is on: it is committed, so somebody will.
+            // No reachable node lists it now, e.g. during an election. It is committed, so it will reappear.
             if (row is null)
             {
                 continue;
@@ -173,7 +172,7 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
         }
     }
 
-    /// <summary>What the source says, or else the target; null if neither answers.</summary>
+    /// <summary>The migrations reported by the source, or else the target; null if neither replies.</summary>
     private async Task<IReadOnlyList<MigrationRow>?> RowsAsync(Job job, CancellationToken cancellation)
     {
         foreach (var node in new[] { job.Move.Source, job.Move.Target })
@@ -188,7 +187,7 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
         return null;
     }
 
-    /// <summary>After a failover other nodes know about the migration. One that is too old to be shown is judged by who owns its slots.</summary>
+    /// <summary>Searches other nodes after a failover. If it is too old to be listed, slot ownership decides.</summary>
     private async Task<MigrationRow?> SearchAsync(Job job, CancellationToken cancellation)
     {
         if (await AnyLookAsync(cancellation) is not { } now)
@@ -203,7 +202,6 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
             : new MigrationRow(job.Name, true, job.Move.Ranges, job.Move.Source, job.Move.Target, "success", "", 0, 1, job.Move.Count, 0, "", 0, true);
     }
 
-    /// <summary>A picture by whoever answers.</summary>
     private async Task<ClusterView?> AnyLookAsync(CancellationToken cancellation)
     {
         foreach (var seed in view.Members.Select(member => member.Address).Prepend(session.Seed).Distinct())
@@ -217,7 +215,7 @@ internal sealed class MoveRun(ClusterSession session, ClusterView view, IReadOnl
         return null;
     }
 
-    /// <summary>Errors after which asking again is right, for a while.</summary>
+    /// <summary>Whether an error is transient, and so worth retrying for a while.</summary>
     private static bool IsPassing(string error) =>
         PassingCodes.Any(code => error.StartsWith(code, StringComparison.Ordinal));
 

@@ -7,7 +7,7 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Cli.Cluster.Printing;
 
-/// <summary>Pictures, plans and findings for <c>-o json</c>. Fields are only ever added.</summary>
+/// <summary>Cluster views, plans and findings for <c>-o json</c>. Fields are only ever added.</summary>
 internal static class ClusterJson
 {
     public static string Status(ClusterView view, IReadOnlyList<Finding> findings) => JsonText.Object(json =>

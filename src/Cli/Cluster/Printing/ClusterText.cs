@@ -7,7 +7,7 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Printing;
 
-/// <summary>Pictures, plans and findings for people.</summary>
+/// <summary>Cluster views, plans and findings as human-readable text.</summary>
 internal static class ClusterText
 {
     public static string Status(ClusterView view, IReadOnlyList<Finding> findings)

@@ -5,11 +5,10 @@ using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Cli.Cluster.Printing;
 
-/// <summary>Who keeps which points, as text: a table of shards and one of nodes.</summary>
+/// <summary>The placement of points as text: a table of shards and a table of nodes.</summary>
 internal static class ShardMapText
 {
-    /// <param name="map">The map.</param>
-    /// <param name="isRunning">It is what nodes go by now, so active shards show their state too.</param>
+    /// <summary>If <paramref name="isRunning"/>, the map is in use, so active shards show their state too.</summary>
     public static string Of(ShardRouter map, bool isRunning)
     {
         var hasStates = isRunning || map.Shards.Any(shard => shard.State != ShardState.Active);
@@ -42,7 +41,7 @@ internal static class ShardMapText
 
     public static string Of(IReadOnlyList<Setting> tags) => Screen.Safe(Join(tags.Select(tag => $"{tag.Key}={tag.Value}")));
 
-    /// <summary>As a cluster file spells it.</summary>
+    /// <summary>The strategy as written in a cluster file.</summary>
     public static string Of(ShardingStrategy strategy) => strategy switch
     {
         ShardingStrategy.ByTime(var duration) => $"ByTime, {duration} ns",
@@ -53,7 +52,7 @@ internal static class ShardMapText
     private static string AcknowledgedBy(ShardRouter map, Shard shard) =>
         shard.Owners.Count == 0 ? "none: all owners have left" : $"{ShardRecord.Required(map.Mode, shard.Owners.Count)} of {shard.Owners.Count}";
 
-    /// <summary>Neighbours in one state that the same nodes keep.</summary>
+    /// <summary>Groups adjacent shards that have the same state and the same nodes.</summary>
     private static IEnumerable<(Shard First, int Count)> Runs(IReadOnlyList<Shard> shards)
     {
         for (var start = 0; start < shards.Count;)

@@ -3,10 +3,10 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Cluster.Printing;
 
-/// <summary>A run of slots with one owner; null: nobody's.</summary>
+/// <summary>A run of slots with one owner, which is null if they are unassigned.</summary>
 internal sealed record SlotRow(SlotRange Range, MemberView? Owner);
 
-/// <summary>The slot map in the order of slots, holes included.</summary>
+/// <summary>The slot map in slot order, including gaps.</summary>
 internal static class SlotRows
 {
     public static IReadOnlyList<SlotRow> Of(ClusterView view) =>

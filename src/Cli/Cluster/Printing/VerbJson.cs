@@ -3,7 +3,7 @@ using Trefoil.Cli.Cluster.Sessions;
 
 namespace Trefoil.Cli.Cluster.Printing;
 
-/// <summary>What a verb that changes something has done, or would do.</summary>
+/// <summary>JSON output of what a mutating verb did, or would do.</summary>
 internal static class VerbJson
 {
     public static string Of(ClusterSession session, string verb, Action<Utf8JsonWriter> fields) => JsonText.Object(json =>

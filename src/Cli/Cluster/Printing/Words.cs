@@ -2,7 +2,7 @@ using Trefoil.Admin.Checks;
 
 namespace Trefoil.Cli.Cluster.Printing;
 
-/// <summary>Stable words for scripts.</summary>
+/// <summary>Stable identifiers for scripts.</summary>
 internal static class Words
 {
     public static string Of(Severity severity) => severity switch

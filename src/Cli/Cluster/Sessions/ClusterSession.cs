@@ -6,35 +6,31 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster.Sessions;
 
-/// <summary>One run of one verb: who is asked, how the answer is written, and what the person said beforehand.</summary>
-/// <param name="Calls">Connections.</param>
-/// <param name="Seed">Any node of the cluster.</param>
-/// <param name="Output">stdout.</param>
-/// <param name="IsJson">One JSON object instead of text.</param>
-/// <param name="DryRun">Say what would be done and do nothing.</param>
-/// <param name="Yes">Do not ask.</param>
-/// <param name="Terminal">Whether there is somebody to ask.</param>
+/// <summary>The context of one run of a verb: connections, output format and the user's options.</summary>
+/// <remarks><c>Seed</c> is any node of the cluster, and <c>Output</c> is stdout. <c>IsJson</c> prints one JSON object
+/// instead of text, <c>DryRun</c> only prints what would be done, and <c>Yes</c> skips confirmation. <c>Terminal</c>
+/// determines whether the user can be prompted.</remarks>
 internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter Output, bool IsJson, bool DryRun, bool Yes, Terminal Terminal)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
-    // Committed changes reach every node within tens of milliseconds; one that takes longer than this is cut off.
+    // Committed changes reach every node within tens of milliseconds. A node that takes longer than this is cut off.
     private static readonly TimeSpan SettleWithin = TimeSpan.FromSeconds(3);
 
     public Task<(ClusterView? View, CliFailure? Failure)> LookAsync(CancellationToken cancellation) => ClusterLook.AtAsync(Calls, Seed, cancellation);
 
-    /// <summary>A picture in which the nodes agree, or the last one if they do not in time.</summary>
+    /// <summary>Gets a view on which the nodes agree, or the last view on timeout.</summary>
     public Task<(ClusterView? View, CliFailure? Failure)> LookSettledAsync(CancellationToken cancellation) =>
         SettleAsync(() => LookAsync(cancellation), cancellation);
 
-    /// <summary>A settled picture that covers claims and points too.</summary>
+    /// <summary>Gets a settled view that also covers claims and points.</summary>
     public Task<(ClusterView? View, CliFailure? Failure)> LookWholeAsync(CancellationToken cancellation) => SettleAsync(
         async () => await LookAsync(cancellation) is var look && look.View is { } view
             ? await ModelLook.CompleteAsync(Calls, view, cancellation)
             : look,
         cancellation);
 
-    /// <summary>Looks until <paramref name="missing"/> has nothing to name any more.</summary>
+    /// <summary>Polls until <paramref name="missing"/> reports nothing.</summary>
     public async Task<(ClusterView? View, CliFailure? Failure)> UntilAsync(
         string what, TimeSpan patience, Func<ClusterView, string?> missing, CancellationToken cancellation)
     {
@@ -59,7 +55,7 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
 
     public Task PauseAsync(CancellationToken cancellation) => Task.Delay(Poll, Calls.Time, cancellation);
 
-    /// <summary>A line for people; a script gets its one object at the end.</summary>
+    /// <summary>Prints a line in text mode only. JSON mode prints a single object at the end.</summary>
     public Task SayAsync(string line) => IsJson ? Task.CompletedTask : Output.WriteLineAsync(line);
 
     /// <summary>Asks for <paramref name="word"/> to be typed before something that cannot be undone.</summary>
@@ -81,7 +77,7 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
         return (await Terminal.Input.ReadLineAsync())?.Trim() == word ? null : CliFailure.Failed("not confirmed. Nothing was changed.");
     }
 
-    /// <summary>Sends a change that is safe to repeat and says what came of it.</summary>
+    /// <summary>Sends an idempotent change and returns its failure, if any.</summary>
     public async Task<CliFailure?> TellAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
         NodeCalls.FailureOf(await Calls.InsistAsync(node, command, cancellation), node, command.Take(3));
 

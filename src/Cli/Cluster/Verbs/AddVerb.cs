@@ -13,7 +13,7 @@ internal static class AddVerb
 {
     private const string Auto = "auto";
 
-    // A copy of everything the primary has goes over the wire first.
+    // Allows for a full sync of the primary's data.
     private static readonly TimeSpan ToCopy = TimeSpan.FromMinutes(30);
 
     public static async Task<CliFailure?> RunAsync(ClusterSession session, HostPort address, string? replicaOf, CancellationToken cancellation)
@@ -71,7 +71,7 @@ internal static class AddVerb
             : await ReplicateAsync(session, node, address, primary, cancellation) ?? await DoneAsync(session, node, address, primary);
     }
 
-    /// <summary>Tells the seed to meet a node, whatever it has; the cluster itself decides who takes in whom.</summary>
+    /// <summary>Has the seed meet a node, whatever it holds. The cluster decides which side joins the other.</summary>
     public static async Task<CliFailure?> MeetOnlyAsync(ClusterSession session, HostPort address, CancellationToken cancellation)
     {
         var (node, silent) = await ClusterLook.AskAsync(session.Calls, address, cancellation);
@@ -90,7 +90,7 @@ internal static class AddVerb
             ?? await ResultAsync(session, "meet", node.Id, address, $"{address} and {session.Seed} are in one cluster");
     }
 
-    /// <summary>The primary that has most need of a replica, away from the replica's own zone if possible.</summary>
+    /// <summary>The primary most in need of a replica, outside the replica's zone if possible.</summary>
     public static MemberView? NeediestPrimary(ClusterView view, string domain, Func<MemberView, bool> isAllowed)
     {
         var primaries = view.Primaries.Where(primary => primary.SlotCount > 0 && primary.Health == "ok" && isAllowed(primary)).ToList();
@@ -101,7 +101,7 @@ internal static class AddVerb
 
     private static async Task<CliFailure?> MeetAsync(ClusterSession session, ClusterView view, HostPort address, string id, CancellationToken cancellation)
     {
-        // The new node is told, as redis-cli does it: a lone node is taken in by the cluster that it meets.
+        // The command goes to the new node, as in redis-cli: a single node joins the cluster that it meets.
         var contact = (view.Members.FirstOrDefault(member => member.Report?.Asked == session.Seed) ?? view.Members[0]).Address;
         if (await session.TellAsync(address, cancellation, "CLUSTER", "MEET", contact.Host, Say.Number(contact.Port)) is { } refused)
         {

@@ -8,7 +8,7 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary><c>create host:port... [--replicas R]</c>: one cluster of lone, empty nodes.</summary>
+/// <summary><c>create host:port... [--replicas R]</c>: forms a cluster from empty, unjoined nodes.</summary>
 internal static class CreateVerb
 {
     public static async Task<CliFailure?> RunAsync(ClusterSession session, IReadOnlyList<HostPort> addresses, int replicas, CancellationToken cancellation)

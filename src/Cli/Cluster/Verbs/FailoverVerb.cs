@@ -12,10 +12,8 @@ internal static class FailoverVerb
 {
     private static readonly TimeSpan ToTakeOver = TimeSpan.FromSeconds(30);
 
-    /// <param name="session">Who is asked.</param>
-    /// <param name="name">The replica, or the primary that is to give up its place to its best replica.</param>
-    /// <param name="isForced">Without the primary's help: for one that is dead or stuck.</param>
-    /// <param name="cancellation">Ctrl-C.</param>
+    /// <summary><paramref name="name"/> is the replica to promote, or the primary to replace with its best replica.
+    /// <paramref name="isForced"/> proceeds without the primary's help, for one that is dead or stuck.</summary>
     public static async Task<CliFailure?> RunAsync(ClusterSession session, string name, bool isForced, CancellationToken cancellation)
     {
         var (view, failure) = await session.LookSettledAsync(cancellation);
@@ -63,7 +61,7 @@ internal static class FailoverVerb
             $"done: {replica.Address} is the primary of {Say.Slots(view.Find(replica.PrimaryId)?.SlotCount ?? 0)}{(reply.Text is "OK" or null ? "" : $" ({reply.Text})")}");
     }
 
-    /// <summary>Of those that count and are well the one that is furthest.</summary>
+    /// <summary>Picks a replica: in-sync first, then healthy, then the highest offset.</summary>
     private static MemberView? BestReplica(ClusterView view, MemberView primary) =>
         view.ReplicasOf(primary).Where(replica => replica.Report is not null)
             .OrderByDescending(replica => view.Counts(replica)).ThenByDescending(replica => replica.Health == "ok")

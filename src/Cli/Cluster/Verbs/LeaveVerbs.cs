@@ -6,7 +6,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary><c>remove NODE</c>: a node that answers and owns nothing leaves in good order. <c>forget NODE</c>: one that is gone is struck off.</summary>
+/// <summary><c>remove NODE</c> retires a reachable node that owns nothing; <c>forget NODE</c>, a lost one.</summary>
 internal static class LeaveVerbs
 {
     private const string EmptyMessage = "can't be called with master nodes containing keys";
@@ -58,7 +58,7 @@ internal static class LeaveVerbs
             }
         }
 
-        // Asked through another member, should the seed be the one that leaves.
+        // Use another member, in case the seed is the node that leaves.
         var through = session with { Seed = Other(view, node, session.Seed) };
         return (await session.UntilAsync($"{node.Address} to be emptied", ToLeave, seen => StillEmptying(seen, node), cancellation)).Failure
             ?? await RangeVerbs.HandOverAsync(through, view, node, cancellation)
@@ -103,7 +103,7 @@ internal static class LeaveVerbs
             ?? await ResultAsync(session, "forget", node, $"done: {node.Address} is no longer a member", lost);
     }
 
-    /// <summary>Says what the cluster loses without a member. Losing slots needs confirmation.</summary>
+    /// <summary>Prints what the cluster loses without a member. Losing slots needs confirmation.</summary>
     public static async Task<CliFailure?> ConfirmLossAsync(ClusterSession session, ClusterView view, MemberView node)
     {
         if (node.SlotCount > 0 && view.ReplicasOf(node).FirstOrDefault() is { } heir)
@@ -137,7 +137,7 @@ internal static class LeaveVerbs
             ? CliFailure.Unreachable($"{node.Address} does not answer, so it cannot be reset: {node.Failure} If it is permanently lost, run `trefoil cluster forget {node.Address}`. Nothing was changed.")
         : null;
 
-    /// <summary>What has moved away is removed at its source after the move.</summary>
+    /// <summary>Reports pending cleanup: the source deletes migrated data after the migration.</summary>
     private static string? StillEmptying(ClusterView view, MemberView node) =>
         view.Migrations?.FirstOrDefault(row => !row.IsClean && (row.Source == node.Id || row.Target == node.Id)) is { } row
             ? $"{Say.Slots(row.SlotCount)} of a migration are not cleaned up yet"
@@ -150,7 +150,7 @@ internal static class LeaveVerbs
             ?? (await session.UntilAsync($"{orphan.Address} to replicate {primary.Address}", ToCopy, seen => MembershipChecks.MissingReplica(seen, orphan.Id, primary.Id), cancellation)).Failure;
     }
 
-    /// <summary>As redis-cli does it: SOFT keeps the node's id. One that is still emptying slots that moved away is asked again.</summary>
+    /// <summary>Resets SOFT like redis-cli, keeping the node's id. Retries while it deletes migrated slots.</summary>
     private static async Task<CliFailure?> ResetAsync(ClusterSession session, MemberView node, CancellationToken cancellation)
     {
         var start = session.Calls.Time.GetTimestamp();

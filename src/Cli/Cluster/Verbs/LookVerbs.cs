@@ -7,7 +7,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary>status, nodes, slots, check: they change nothing.</summary>
+/// <summary>The read-only verbs: status, nodes, slots and check.</summary>
 internal static class LookVerbs
 {
     public static Task<CliFailure?> StatusAsync(ClusterSession session, CancellationToken cancellation) => ShowAsync(session, view =>

@@ -8,7 +8,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary><c>manage</c>, and <c>drain</c> in a managed cluster: they state a goal and watch the leader reach it.</summary>
+/// <summary><c>manage</c>, and <c>drain</c> in a managed cluster: set a goal and watch the leader reach it.</summary>
 internal static class ManagedVerbs
 {
     /// <summary>Refuses something that the placement controller would undo.</summary>

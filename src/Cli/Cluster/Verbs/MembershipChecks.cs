@@ -2,10 +2,10 @@ using Trefoil.Admin.Snapshots;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary>When a change of membership is done. Pure: each names what is still missing, null if nothing is.</summary>
+/// <summary>Completion checks for membership changes. Pure. Each returns what is missing, or null.</summary>
 internal static class MembershipChecks
 {
-    /// <summary>The node is a member, everybody who answers knows it, and it shows the same map as they.</summary>
+    /// <summary>Checks that the node is a member, known to all reachable nodes, and has the same map.</summary>
     public static string? MissingMember(ClusterView view, string id)
     {
         if (view.Find(id) is not { } member)
@@ -22,11 +22,11 @@ internal static class MembershipChecks
         return unaware is not null ? $"{unaware.Asked} does not know it yet" : Check(view);
     }
 
-    /// <summary>Nobody who answers has the node among its members.</summary>
+    /// <summary>Checks that no reachable node lists the node as a member.</summary>
     public static string? StillMember(ClusterView view, string id) =>
         view.Reports.FirstOrDefault(report => report.Nodes.Any(line => line.Id == id)) is { } aware ? $"{aware.Asked} still shows it" : Check(view);
 
-    /// <summary>The replica follows this primary, has its data, and can take over from it.</summary>
+    /// <summary>Checks that the replica follows this primary, has its data, and can be promoted.</summary>
     public static string? MissingReplica(ClusterView view, string id, string primary)
     {
         if (view.Find(id) is not { } replica || replica.PrimaryId != primary)

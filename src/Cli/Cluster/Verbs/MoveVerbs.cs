@@ -9,14 +9,10 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary>What reshard, rebalance and drain share: look, refuse what cannot work, show or carry out the plan.</summary>
+/// <summary>Shared by reshard, rebalance and drain: inspect, validate, then print or execute the plan.</summary>
 internal static class MoveVerbs
 {
-    /// <param name="session">Who is asked.</param>
-    /// <param name="verb">For the result.</param>
-    /// <param name="limits">How much at once.</param>
-    /// <param name="plan">The moves for this picture, or why there are none.</param>
-    /// <param name="cancellation">Ctrl-C.</param>
+    /// <summary>Runs a verb. <paramref name="plan"/> returns the moves for a view, or why there are none.</summary>
     public static async Task<CliFailure?> RunAsync(
         ClusterSession session, string verb, MoveLimits limits, Func<ClusterView, (IReadOnlyList<Move>? Moves, CliFailure? Failure)> plan, CancellationToken cancellation)
     {
@@ -52,14 +48,14 @@ internal static class MoveVerbs
         return Unfit(view) ?? await CarryOutAsync(session, verb, limits, view, moves, cancellation);
     }
 
-    /// <summary>Primaries that may give and take, in the picture's order. Slots that a migration is moving already are left out.</summary>
+    /// <summary>Primaries that can give or receive slots, in view order. Excludes slots already migrating.</summary>
     public static IReadOnlyList<Holder> Holders(ClusterView view)
     {
         var moving = SlotRanges.Normal(view.RunningMigrations.SelectMany(row => row.Ranges));
         return [.. view.Primaries.Select(primary => new Holder(primary.Id, SlotRanges.Except(primary.Ranges, moving)))];
     }
 
-    /// <summary>Refused while migrations run: their slots would be counted where they are, not where they will be.</summary>
+    /// <summary>Refuses while migrations run: their slots would be counted at the source, not the target.</summary>
     public static CliFailure? Busy(ClusterView view, string verb) =>
         view.RunningMigrations.ToList() is { Count: > 0 } running
             ? CliFailure.Failed($"{Say.Some(running.Count, "migration is running", "migrations are running")}, so {verb} cannot plan its moves. Wait (`trefoil cluster status`) or stop them (`trefoil cluster reshard --cancel`).")

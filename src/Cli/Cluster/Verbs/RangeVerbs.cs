@@ -30,7 +30,7 @@ internal static class RangeVerbs
             return CliFailure.Failed($"only keys can be moved off {node.Address} now: {obstacle}");
         }
 
-        // Below that level nothing moves, but without an obstacle other nodes have copies of everything.
+        // Below that level nothing moves, but with no obstacle, other nodes have copies of everything.
         if (!cancels && (!HoldsRanges(view, node) || view.Level < FeatureLevel.NodeLifecycle))
         {
             return null;
@@ -94,7 +94,7 @@ internal static class RangeVerbs
         return null;
     }
 
-    /// <summary>Says what the cluster would lose with a node; null if nothing.</summary>
+    /// <summary>Describes what the cluster would lose with a node; null if nothing.</summary>
     public static string? OnlyOn(ClusterView view, MemberView node) => CountOnlyOn(view, node) is > 0 and var ranges
         ? $"{node.Address} has the only copy of {Say.Some(ranges, "range", "ranges")} of claims or points."
         : null;
@@ -103,7 +103,7 @@ internal static class RangeVerbs
         ? Enum.GetValues<RangeKind>().Sum(kind => view.Topology!.RangesOnlyOn(record.Id, kind))
         : 0;
 
-    /// <summary>Waits until a node has given up its ranges, refuses requests, and has delivered all that it holds.</summary>
+    /// <summary>Waits until a node has given up its ranges, refuses requests, and has delivered all it holds.</summary>
     public static async Task<CliFailure?> HandOverAsync(
         ClusterSession session, ClusterView view, MemberView node, CancellationToken cancellation) =>
         !HoldsRanges(view, node) || view.Level < FeatureLevel.NodeLifecycle ? null

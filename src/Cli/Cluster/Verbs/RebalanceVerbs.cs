@@ -6,7 +6,7 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary><c>rebalance</c>: all primaries level. <c>drain NODE</c>: one primary empty, the others as level as that makes them.</summary>
+/// <summary><c>rebalance</c> evens out all primaries. <c>drain NODE</c> empties one to even out the rest.</summary>
 internal static class RebalanceVerbs
 {
     public static Task<CliFailure?> RebalanceAsync(

@@ -16,7 +16,7 @@ internal static class ReplaceVerb
             return failure;
         }
 
-        // The address names both nodes if the new one has joined through its seeds.
+        // The address matches both nodes if the new one has joined through its seeds.
         var (old, problem) = view.Members.FirstOrDefault(member => member.Address.ToString() == name && member.Report is null)
             is { } silent ? (silent, null) : view.Resolve(name);
         if (old is null || old.Report is not null)

@@ -8,17 +8,14 @@ using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary>What <c>reshard</c> is to move.</summary>
-/// <param name="To">Who gets the slots.</param>
-/// <param name="From">Who gives them; none: all others, in proportion to what they have.</param>
-/// <param name="Slots">How many.</param>
-/// <param name="Ranges">Or which.</param>
+/// <summary>What <c>reshard</c> should move: either a number of <c>Slots</c> or specific <c>Ranges</c>. If <c>From</c>
+/// is empty, all other primaries give slots in proportion to what they own.</summary>
 internal sealed record ReshardRequest(string To, IReadOnlyList<string> From, int? Slots, IReadOnlyList<SlotRange>? Ranges);
 
-/// <summary><c>reshard</c>: some slots to one node. <c>reshard --cancel</c>: stops every migration that runs.</summary>
+/// <summary><c>reshard</c> moves slots to one node. <c>reshard --cancel</c> stops all running migrations.</summary>
 internal static class ReshardVerb
 {
-    // It ended by itself since we looked.
+    // The error for a migration that has ended since the view was taken.
     private const string NothingToCancel = "No migrations ongoing";
     private static readonly TimeSpan ToStop = TimeSpan.FromSeconds(30);
 
@@ -63,7 +60,7 @@ internal static class ReshardVerb
         {
             foreach (var id in running.Select(row => row.Source).Distinct())
             {
-                // After a failover the source is whoever leads its shard now.
+                // After a failover, the source is the shard's new primary.
                 var source = view.Find(id) is { IsPrimary: false } former ? view.Find(former.PrimaryId) : view.Find(id);
                 if (source is not null && await session.TellAsync(source.Address, cancellation, "CLUSTER", "CANCELSLOTMIGRATIONS") is { } refused
                     && !refused.Message.EndsWith(NothingToCancel, StringComparison.Ordinal))
@@ -113,7 +110,7 @@ internal static class ReshardVerb
             : (MovePlan.Reshard(holders, target.Id, count), null);
     }
 
-    /// <summary>A member that can own slots; the text says why it cannot.</summary>
+    /// <summary>Resolves a member that can own slots, or returns why it cannot.</summary>
     public static (MemberView? Member, string? Problem) Primary(ClusterView view, string name)
     {
         var (member, problem) = view.Resolve(name);

@@ -21,7 +21,7 @@ internal static class ShardingSwitch
         $"a standalone cluster keeps all keys in one shard, so {what} cannot move slots. "
         + "`trefoil cluster manage --sharded` ends that mode. Nothing was changed.");
 
-    /// <summary>What the primary would answer now. Asking first leaves the clients of other databases undisturbed.</summary>
+    /// <summary>Predicts the primary's refusal. Checking first avoids disturbing clients of other databases.</summary>
     public static CliFailure? Obstacle(ClusterView view) =>
         view.Primaries.FirstOrDefault(primary => primary.SlotCount > 0)?.Report?.OtherDatabases is [_, ..] used
             ? CliFailure.Failed($"{StandaloneRules.InUse(used)}. Nothing was changed.")

@@ -4,7 +4,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Cluster.Verbs;
 
-/// <summary>Waits while the cluster works towards a goal. Copying takes as long as there is data.</summary>
+/// <summary>Waits while the cluster works towards a goal. Copying time grows with the amount of data.</summary>
 internal static class Watch
 {
     /// <summary>Longer than the controller's pause after an aborted migration.</summary>

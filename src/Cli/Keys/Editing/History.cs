@@ -4,7 +4,7 @@ using Trefoil.Security;
 
 namespace Trefoil.Cli.Keys.Editing;
 
-/// <summary>Earlier lines, kept in a file that only its owner can read. Lines with secrets are not kept at all.</summary>
+/// <summary>Input history, in a file that only its owner can read. Lines with secrets are never kept.</summary>
 internal sealed class History
 {
     public const string Variable = "TREFOILCLI_HISTFILE";
@@ -19,7 +19,7 @@ internal sealed class History
     private string _path;
 
     /// <param name="path">The file; empty or /dev/null for none.</param>
-    /// <param name="warn">Told once if the file cannot be used.</param>
+    /// <param name="warn">Called once if the file cannot be used.</param>
     public History(string path, Action<string> warn)
     {
         (_path, _warn) = (path.StartsWith("/dev/", StringComparison.Ordinal) ? "" : path, warn);
@@ -70,7 +70,7 @@ internal sealed class History
 
     private static bool MayHoldSecret(string line)
     {
-        // A line with a bad quote still has its password.
+        // A line with unbalanced quotes can still contain a password.
         var words = CommandWords.Split(Encoding.UTF8.GetBytes(line)) is { } command
             ? command.Arguments.Select((_, index) => command.Word(index)).ToArray()
             : line.ToLowerInvariant().Split([' ', '"', '\''], StringSplitOptions.RemoveEmptyEntries);

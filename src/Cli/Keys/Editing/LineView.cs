@@ -20,7 +20,7 @@ internal static class LineView
         after = Fit(after, room - Cells(before));
         hint = Fit(hint, room - Cells(before) - Cells(after));
 
-        // Writing the start again puts the cursor in place, however wide the terminal draws each character.
+        // Rewriting the prefix positions the cursor, however wide the terminal draws each character.
         return $"\r{prompt}{before}{after}{(hint.Length > 0 ? $"\e[2m{hint}\e[0m" : "")}\e[K\r{prompt}{before}";
     }
 

@@ -89,7 +89,7 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
         }
     }
 
-    /// <summary>Valkey refuses a file that has a library twice.</summary>
+    /// <summary>Valkey rejects a file that contains a library twice.</summary>
     private static List<string> OnePerName(List<string> libraries) =>
         libraries.CountBy(Snapshot.NameOfLibrary).FirstOrDefault(name => name.Value > 1).Key is { } twice
             ? throw new ImportStopped($"the shards have different libraries named {Screen.Safe(twice)}. "
@@ -98,7 +98,7 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
 
     private async Task ReceiveAsync(CancellationToken cancellation)
     {
-        // This link explains a refused login in the terms of this verb's options.
+        // This connection reports a rejected login in terms of this verb's options.
         await using (var link = new RoamingConnection(access.Node, access.Options with { ConnectTimeout = Timeouts.Reply }, time))
         {
             if ((await link.ConnectAsync(access.Node, cancellation)
@@ -129,7 +129,7 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
         await CheckSlotsAsync(cancellation);
     }
 
-    /// <summary>The keys of a slot that moved meanwhile could be in none of the snapshots.</summary>
+    /// <summary>The keys of a slot that moved during the export could be missing from every snapshot.</summary>
     private async Task CheckSlotsAsync(CancellationToken cancellation)
     {
         foreach (var shard in _snapshots.Select(snapshot => snapshot.Shard!))

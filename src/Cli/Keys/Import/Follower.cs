@@ -153,7 +153,7 @@ internal sealed class Follower(
         }
     }
 
-    /// <summary>The source says which keys its command has.</summary>
+    /// <summary>Asks the source for the keys of an unknown command.</summary>
     private void TakeUnknown(SourceWrite write, CancellationToken cancellation)
     {
         var question = new SourceWrite(["COMMAND", "GETKEYS", .. write.Words]).ToCommand();
@@ -212,7 +212,7 @@ internal sealed class Follower(
             return;
         }
 
-        // This makes the keys that are due ahead of the stream, so they are copied again in both databases.
+        // This puts the pending keys ahead of the stream, so they are copied again in both databases.
         recopier.Run(shard.Link.Applied, cancellation);
         var unit = new WriteUnit(0, [], write.ToCommand());
         if (plan.SourceDatabase is null && plan.ProblemOf(Math.Max(first, second)) is null)

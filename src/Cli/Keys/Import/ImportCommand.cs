@@ -6,7 +6,7 @@ using Trefoil.Client;
 
 namespace Trefoil.Cli.Keys.Import;
 
-/// <summary><c>trefoil kv import</c>: its options.</summary>
+/// <summary>Defines <c>trefoil kv import</c> and its options.</summary>
 internal sealed class ImportCommand
 {
     public const string PasswordVariable = "TREFOILCLI_SOURCE_AUTH";

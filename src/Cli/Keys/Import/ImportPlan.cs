@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.Cli.Keys.Import;
 
-/// <summary>What the user asked for, and what follows from the target's shape.</summary>
+/// <summary>The user's import options, and the settings derived from the target's topology.</summary>
 internal sealed record ImportPlan
 {
     public bool Follows { get; init; }
@@ -22,11 +22,11 @@ internal sealed record ImportPlan
 
     public bool TargetWasEmpty { get; init; }
 
-    /// <summary>Where the keys of a database go; null if they are not imported.</summary>
+    /// <summary>The target database for a source database; null if it is not imported.</summary>
     public int? TargetOf(ulong database) =>
         SourceDatabase is { } only ? (database == (ulong)only ? 0 : null) : (int)Math.Min(database, int.MaxValue);
 
-    /// <summary>Why the target cannot take this database of its own numbering, or null.</summary>
+    /// <summary>Why the target cannot accept this target database number; null if it can.</summary>
     public string? ProblemOf(int database) => database < (TargetIsSharded ? 1 : Tables.Databases) ? null
         : $"the source has keys in database {database}, but "
             + (TargetIsSharded ? "a sharded cluster has only database 0" : "there are only databases 0 to 15")

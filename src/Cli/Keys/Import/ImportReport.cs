@@ -15,14 +15,14 @@ internal enum Tally
     Existing,
     Libraries,
 
-    /// <summary>Writes of the source that were followed.</summary>
+    /// <summary>Source writes applied while following.</summary>
     Commands,
 
-    /// <summary>Times that a key was read from the source again, in place of a command.</summary>
+    /// <summary>Times a key was re-read from the source instead of applying a command.</summary>
     Recopied,
 }
 
-/// <summary>The counts and messages of an import. Any thread.</summary>
+/// <summary>The counters and messages of an import. Thread-safe.</summary>
 internal sealed class ImportReport(TextWriter error, TimeProvider time)
 {
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(2);
@@ -74,7 +74,7 @@ internal sealed class ImportReport(TextWriter error, TimeProvider time)
         }
     }
 
-    /// <summary>A line of progress, unless something was printed a moment ago.</summary>
+    /// <summary>Prints a progress line, unless something was printed recently.</summary>
     public void Progress(string state)
     {
         if (time.GetElapsedTime(Volatile.Read(ref _shownAt)) >= Quiet)

@@ -13,7 +13,7 @@ namespace Trefoil.Cli.Keys.Import;
 internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportReport report, TimeProvider time)
     : IDisposable
 {
-    /// <summary>Less than the time that the process has after Ctrl-C.</summary>
+    /// <summary>Shorter than the process's grace period after Ctrl-C.</summary>
     private static readonly TimeSpan DrainPatience = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan Level = TimeSpan.FromSeconds(1);
 
@@ -35,7 +35,7 @@ internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportRepo
 
     private CancellationToken Stop => _stop.Token;
 
-    /// <summary>An interrupt ends a load as a failure, and ends following in good order.</summary>
+    /// <summary>An interrupt fails the import while loading, and stops it cleanly while following.</summary>
     public async Task<CliFailure?> RunAsync(
         string path, (HostPort Node, ClusterClientOptions Login)? server, CancellationToken interrupt)
     {
@@ -251,7 +251,7 @@ internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportRepo
         await OnThread(() => new Follower(shard, calls, target, recopier, _plan, report).Run(Stop));
     }
 
-    /// <summary>Measures the lag. At the cut-over it tells the follower where to end.</summary>
+    /// <summary>Measures the lag, and sets the follower's end offset at the cut-over.</summary>
     private async Task WatchAsync(SourceShard shard)
     {
         while (!_cutOver.Task.IsCompleted)
@@ -311,7 +311,7 @@ internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportRepo
         Stop.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Work in the background, which ends with the run.</summary>
+    /// <summary>Starts a background task that ends with the run.</summary>
     private void Start(Func<Task> work)
     {
         var task = GuardAsync(work);

@@ -7,11 +7,9 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys.Import;
 
-/// <summary>The cluster that an import writes to, of any shape. One caller at a time.</summary>
-/// <remarks>
-/// A sharded cluster is reached at the owner of each slot. A standalone cluster and a gateway take everything at one
-/// address. Each database has its own connections, so no command depends on an earlier SELECT.
-/// </remarks>
+/// <summary>The cluster that an import writes to. One caller at a time.</summary>
+/// <remarks>Commands for a sharded cluster go to each slot's owner. A standalone cluster or a gateway has one address.
+/// Each database has its own connections, so no command depends on an earlier SELECT.</remarks>
 internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAsyncDisposable
 {
     private const string Aborted = "EXECABORT Transaction discarded because of: ";
@@ -31,7 +29,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
 
     public bool IsSharded { get; private set; }
 
-    /// <summary>Finds out the shape, and the other nodes.</summary>
+    /// <summary>Detects the kind of target and discovers its other nodes.</summary>
     public async Task ConnectAsync(CancellationToken cancellation)
     {
         var slots = await AskAsync(access.Node, new("CLUSTER", "SLOTS"), cancellation);
@@ -56,7 +54,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
         }
     }
 
-    /// <summary>An empty unit for each primary, or one if a single address stands for all.</summary>
+    /// <summary>An empty unit per primary, or just one if the target has a single address.</summary>
     public List<WriteUnit> Primaries(int database) =>
     [
         .. Enumerable.Range(0, _map is null ? 1 : HashSlot.Count).Where(slot => _map?.IndexOf(slot) != -1)
@@ -74,9 +72,8 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
         return units.ConvertAll(unit => unit.Replies![0]);
     }
 
-    /// <summary>
-    /// If the user may not ask, that is a failure when <paramref name="mustKnow"/>, and false otherwise.
-    /// </summary>
+    /// <summary>If the user lacks permission to check, fails when <paramref name="mustKnow"/> is set and otherwise
+    /// returns false.</summary>
     public async Task<bool> IsEmptyAsync(bool mustKnow, CancellationToken cancellation)
     {
         var replies = await EverywhereAsync(0, IsSharded ? new("DBSIZE") : new("INFO", "keyspace"), cancellation);
@@ -86,12 +83,12 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
                 reply => reply.Integer == 0 && !reply.Text!.Contains("keys=", StringComparison.Ordinal));
     }
 
-    /// <summary>The failure for an error reply that retrying does not cure.</summary>
+    /// <summary>The failure for a non-retryable error reply.</summary>
     public ImportStopped Refusal(RespReply error, string what) => new(
         ServerAccess.Explain(access.Node, error.Text!)
             ?? CliFailure.Failed($"the target refused {what}: {Screen.Safe(error.Text!)}"));
 
-    /// <summary>Runs units in any order until each is done. What surely did not run is sent again.</summary>
+    /// <summary>Runs all units in any order. Resends commands that definitely did not run.</summary>
     public async Task RunAsync(IReadOnlyList<WriteUnit> units, CancellationToken cancellation)
     {
         var (pending, start) = (units.ToList(), time.GetTimestamp());
@@ -149,7 +146,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
             ? RespReply.Parse((await SendAsync(connection, [command], cancellation))[0])
             : RespReply.Error($"{NodeCalls.UnreachableCode} {_problem}");
 
-    /// <summary>Null if the node cannot be reached. The other nodes then come first.</summary>
+    /// <summary>Returns null if the node is unreachable. Other nodes are then preferred.</summary>
     private async Task<RespConnection?> OpenAsync((HostPort Node, int Database) to, CancellationToken cancellation)
     {
         if (_connections.GetValueOrDefault(to) is { IsOpen: true } open)
@@ -180,7 +177,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
     private void Demote(HostPort node, string why) =>
         (_known, _problem) = ([.. _known.OrderBy(other => other == node)], why);
 
-    /// <summary>A node that stays silent loses its connection, which answers all that is open.</summary>
+    /// <summary>Closes the connection to an unresponsive node, which completes all pending commands.</summary>
     private async Task<byte[][]> SendAsync(
         RespConnection connection, List<RespCommand> commands, CancellationToken cancellation)
     {
@@ -217,9 +214,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
         }
     }
 
-    /// <summary>
-    /// False if the node was lost before its replicas had the writes, which asynchronous replication allows.
-    /// </summary>
+    /// <summary>False if the node was lost before its asynchronous replicas received the writes.</summary>
     private async Task<bool> ReplicateAsync(RespConnection connection, CancellationToken cancellation)
     {
         async Task<RespReply> CallAsync(RespCommand command) =>
@@ -255,7 +250,7 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
             return;
         }
 
-        // If MULTI was refused, the commands behind it may have run on their own.
+        // If MULTI was rejected, the commands after it may have run outside a transaction.
         var all = replies.ToArray();
         if (ClientErrors.IsLost(replies[^1]) || (all[0][0] == '-' && Array.Exists(all, reply => reply[0] != '-')))
         {

@@ -7,7 +7,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys.Import;
 
-/// <summary>The body of a value in RDB, where it lies in a file or payload of this version.</summary>
+/// <summary>The location of an RDB value's body in a file or payload, with the RDB version.</summary>
 internal readonly record struct StoredValue(int Version, byte Type, long Offset, long Length, RdbFileRead Read)
 {
     /// <summary>Redis' hashes with field expiry are its types 22 to 25, and Valkey's is 22.</summary>
@@ -39,7 +39,7 @@ internal sealed class KeyLoader(
     private Task _sending = Task.CompletedTask;
     private bool _isRecopying;
 
-    /// <summary>Told of every key that has an expiry, when the source is followed.</summary>
+    /// <summary>Records every key that has an expiry, when the source is followed.</summary>
     public ExpiryFilter? Expiries { get; init; }
 
     /// <summary>The batch in flight.</summary>
@@ -75,9 +75,7 @@ internal sealed class KeyLoader(
         }
     }
 
-    /// <summary>
-    /// Makes a key what DUMP said at the source. Returns the name of a type that cannot be held, or null.
-    /// </summary>
+    /// <summary>Replaces a key with the source's DUMP. Returns its type name if unsupported, else null.</summary>
     public string? Replace(int database, byte[] key, ReadOnlyMemory<byte>? payload, long? expireAtMs)
     {
         _isRecopying = true;
@@ -111,7 +109,7 @@ internal sealed class KeyLoader(
         }
     }
 
-    /// <summary>Returns when the target has answered for all that was added.</summary>
+    /// <summary>Returns once the target has replied for every key added.</summary>
     public void Flush()
     {
         Send();
@@ -129,7 +127,7 @@ internal sealed class KeyLoader(
 
     private void Count(Tally tally) => report.Add(tally, _isRecopying ? 0 : 1);
 
-    /// <summary>The source has no such key, or its time has passed.</summary>
+    /// <summary>Handles a key that is missing or expired at the source.</summary>
     private void Drop(int database, byte[] key)
     {
         Count(Tally.Expired);
@@ -172,7 +170,7 @@ internal sealed class KeyLoader(
         }
         else if (reply.Text!.StartsWith("BUSYKEY", StringComparison.Ordinal))
         {
-            // It may be our own first attempt. That is certain only if the target had no keys.
+            // Our own first attempt may have created the key. That is certain only if the target was empty.
             Count(wasLost && plan.TargetWasEmpty ? Tally.Stored : Tally.Existing);
         }
         else if (reply.Text == "ERR Bad data format" && !plan.Follows)
@@ -185,9 +183,7 @@ internal sealed class KeyLoader(
         }
     }
 
-    /// <summary>
-    /// Builds the value under another name in the same slot, so that the key appears whole or not at all.
-    /// </summary>
+    /// <summary>Builds the value under a temporary name in the same slot, so the key appears atomically.</summary>
     private void AddLarge(int database, byte[] key, StoredValue value, long? expireAtMs)
     {
         Flush();

@@ -6,11 +6,9 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys.Import;
 
-/// <summary>Reads keys from the source again, where a command cannot be applied or may not have been.</summary>
-/// <remarks>
-/// A transaction reads the value together with the source's offset. The key is then ahead of the stream, and commands
-/// up to that offset must not touch it. So nothing is applied twice, and nothing is missed.
-/// </remarks>
+/// <summary>Re-reads keys from the source when a command cannot be applied or may not have been.</summary>
+/// <remarks>A transaction reads the value together with the source's offset. The key is then ahead of the stream, and
+/// commands up to that offset must not touch it. So no write is applied twice or missed.</remarks>
 internal sealed class Recopier(
     SourceCalls source, SourceShard shard, KeyLoader loader, ImportPlan plan, ImportReport report, TimeProvider time)
 {
@@ -22,9 +20,7 @@ internal sealed class Recopier(
     private readonly HashSet<SourceKey> _foreign = [];
     private bool? _hasExpireTime;
 
-    /// <summary>
-    /// Notes that the command ending at <paramref name="offset"/> changed the key, and was not applied.
-    /// </summary>
+    /// <summary>Records that the command ending at this offset changed the key but was not applied.</summary>
     public void Request(SourceKey key, long offset)
     {
         if (_ahead.GetValueOrDefault(key, -1) < offset && shard.Serves(key.Bytes)
@@ -34,18 +30,16 @@ internal sealed class Recopier(
         }
     }
 
-    /// <summary>The target's value is not the one that the command ending at this offset saw.</summary>
+    /// <summary>Whether the target's value differs from the one seen by the command ending at this offset.</summary>
     public bool IsOutOfStep(SourceKey key, long offset) =>
         _due.Contains(key) || _ahead.GetValueOrDefault(key, -1) >= offset || !shard.Serves(key.Bytes);
 
-    /// <summary>
-    /// It was found to be of a type that is left out, and only unknown commands have touched it since.
-    /// </summary>
+    /// <summary>Whether the key had a skipped type and only unknown commands have touched it since.</summary>
     public bool IsForeign(SourceKey key) => _foreign.Contains(key);
 
     public void Touch(SourceKey key) => _foreign.Remove(key);
 
-    /// <summary>After a flush or swap at the target, which also hit the keys that were ahead of it.</summary>
+    /// <summary>Requeues the keys ahead of the stream, since a flush or swap at the target also hit them.</summary>
     public void RequestAllAhead(long offset, Func<int, int> swapped)
     {
         var keys = _ahead.Where(pair => pair.Value >= offset).Select(pair => pair.Key).ToList();
@@ -55,7 +49,7 @@ internal sealed class Recopier(
         keys.ForEach(key => Request(key with { Database = swapped(key.Database) }, offset));
     }
 
-    /// <summary>Copies all that is due, and forgets the keys that the stream has caught up with.</summary>
+    /// <summary>Copies all pending keys, and forgets those that the stream has caught up with.</summary>
     public void Run(long applied, CancellationToken cancellation)
     {
         while (_byOffset.TryPeek(out var oldest) && oldest.Offset <= applied)
@@ -81,7 +75,7 @@ internal sealed class Recopier(
 
     private static RespCommand Of(string name, SourceKey key) => new SourceWrite(name, key.Name).ToCommand();
 
-    /// <summary>False if the source is away or busy.</summary>
+    /// <summary>False if the source is unreachable or busy.</summary>
     private bool TryCopy(SourceKey[] keys, CancellationToken cancellation)
     {
         RespReply? Next() => source.ReceiveAsync(cancellation).GetAwaiter().GetResult();

@@ -11,12 +11,9 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys.Import;
 
-/// <summary>
-/// A replica's connection to one node of the source. Its snapshot and its stream of writes go to disk.
-/// </summary>
-/// <remarks>
-/// Nothing here waits for the target, so a slow load neither times the link out nor fills the source's buffer.
-/// </remarks>
+/// <summary>A replication connection to one source node. Writes its snapshot and stream to disk.</summary>
+/// <remarks>It never waits for the target, so a slow load neither times the link out nor fills the source's
+/// buffer.</remarks>
 internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, TimeProvider time) : IDisposable
 {
     private const int MarkBytes = 40;
@@ -43,10 +40,10 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
     /// <summary>The source's offset up to which its stream is on disk.</summary>
     public long Received => Volatile.Read(ref _received);
 
-    /// <summary>The offset up to which the target has the writes. This is what the source is told.</summary>
+    /// <summary>The offset up to which the target has the writes. It is acknowledged to the source.</summary>
     public long Applied { get => Volatile.Read(ref _applied); set => Volatile.Write(ref _applied, value); }
 
-    /// <summary>The offset in the node's INFO, if that is of the history that this link follows.</summary>
+    /// <summary>The offset in the node's INFO, if it belongs to the replication history of this link.</summary>
     public long OffsetOf(RespReply info) =>
         info.IsError ? throw new ImportStopped(SourceCalls.Explain(node, info.Text!))
         : new[] { info.Field("master_replid"), info.Field("master_replid2") }
@@ -55,7 +52,7 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
             ? offset
             : throw Discontinued();
 
-    /// <summary>Asks for a full copy and writes it to <paramref name="file"/>.</summary>
+    /// <summary>Requests a full sync and writes the snapshot to <paramref name="file"/>.</summary>
     public async Task ReceiveSnapshotAsync(FileStream file, bool follows, CancellationToken cancellation)
     {
         var answer = await OpenAsync(new("PSYNC", "?", "-1"), cancellation);
@@ -87,9 +84,7 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
         }
     }
 
-    /// <summary>
-    /// Writes the stream to <paramref name="spool"/> until it is cancelled, and resumes after a lost link.
-    /// </summary>
+    /// <summary>Spools the replication stream until cancelled, resuming after a lost connection.</summary>
     public async Task TailAsync(Spool spool, ImportReport report, CancellationToken cancellation)
     {
         while (true)
@@ -145,16 +140,14 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
         throw new ImportStopped(SourceCalls.Explain(node, _failure));
     }
 
-    /// <summary>
-    /// Connects as a replica. Returns the first line of the answer to <paramref name="sync"/>, or null.
-    /// </summary>
+    /// <summary>Connects as a replica. Returns the first line of the reply to the sync command, or null.</summary>
     private async Task<string?> OpenAsync(RespCommand sync, CancellationToken cancellation)
     {
         _socket?.Dispose();
         (_start, _end) = (0, 0);
         (_socket, _failure) = await SourceCalls.DialAsync(node, login, time, cancellation);
 
-        // Valkey 9 sends its own RDB version only to a replica that says it is as new. Others refuse that option.
+        // Valkey 9 sends its RDB version only to a replica that announces one as new. Others reject the option.
         RespCommand[] commands =
             [new("REPLCONF", "capa", "eof", "capa", "psync2"), new("REPLCONF", "version", "9.1.0"), sync];
         string? answer = null;
@@ -231,7 +224,7 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
         Interlocked.Add(ref _snapshotBytes, count);
     }
 
-    /// <summary>Reads more behind what is left; false if the connection has ended.</summary>
+    /// <summary>Appends input after the unread bytes; false if the connection has ended.</summary>
     private async Task<bool> FillAsync(CancellationToken cancellation)
     {
         _buffer.AsSpan(_start.._end).CopyTo(_buffer);

@@ -6,12 +6,8 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.Cli.Keys.Import;
 
-/// <summary>
-/// An RDB file of the source. It is read twice, so that every problem is known before the first write.
-/// </summary>
-/// <param name="name">For messages.</param>
-/// <param name="file">Owned from here on.</param>
-/// <param name="shard">The node that sent it, if any.</param>
+/// <summary>An RDB file of the source. It is read twice, so that every problem is found before the first write. Takes
+/// ownership of <paramref name="file"/>. <paramref name="shard"/> is the node that sent it, if any.</summary>
 internal sealed class Snapshot(string name, FileStream file, SourceShard? shard = null) : IDisposable
 {
     private long _position;
@@ -20,22 +16,22 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
 
     public SourceShard? Shard => shard;
 
-    /// <summary>How far the current pass is.</summary>
+    /// <summary>The position of the current pass.</summary>
     public long Position => Volatile.Read(ref _position);
 
-    /// <summary>The code of its libraries of functions, one character for each byte.</summary>
+    /// <summary>The source code of its function libraries, one character per byte.</summary>
     public List<string> Libraries { get; } = [];
 
     /// <summary>The target's databases that it has keys for.</summary>
     public SortedSet<int> Databases { get; } = [];
 
-    /// <summary>For a snapshot of Trefoil: the lowest RDB version that has the types of its keys.</summary>
+    /// <summary>For a Trefoil snapshot: the lowest RDB version that supports all its key types.</summary>
     public int LeastVersion { get; private set; } = RdbVersion.Plain;
 
     public static string NameOfLibrary(string code) => Encoding.Latin1.GetString(
         Catalog.KeyOfLibrary(Encoding.Latin1.GetBytes(code)) ?? Tables.FunctionPrefix)[Tables.FunctionPrefix.Length..];
 
-    /// <summary>Counts the keys, reports those that cannot be held, and verifies the file.</summary>
+    /// <summary>Counts the keys, reports unsupported ones, and verifies the file.</summary>
     public void Check(ImportPlan plan, ImportReport report, CancellationToken cancellation)
     {
         var (source, walker) = (new RdbFile(file.Length, Read), new RdbWalker());
@@ -82,9 +78,7 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
         loader.Flush();
     }
 
-    /// <summary>
-    /// Gives <paramref name="add"/> the database, name, value and expiry of each key that the plan takes.
-    /// </summary>
+    /// <summary>Calls back with the database, name, value and expiry of each key that the plan includes.</summary>
     public void Walk(
         Action<int, byte[], StoredValue, long?> add, ImportPlan plan, ImportReport report,
             CancellationToken cancellation)

@@ -19,11 +19,11 @@ internal sealed class SourceCalls(HostPort node, ClusterClientOptions login, Tim
     /// <summary>Why the last call failed.</summary>
     public string Failure { get; private set; } = "";
 
-    /// <summary>The slots that a reply to CLUSTER NODES gives the node itself, and any that are moving.</summary>
+    /// <summary>The node's own slots in a CLUSTER NODES reply, including any that are migrating.</summary>
     public static string OwnSlots(RespReply nodes) => string.Join(' ', NodeList.Read(nodes.Text ?? "", default)
         .Where(line => line.IsMyself).SelectMany(line => line.Ranges.Select(range => $"{range}").Concat(line.Marks)));
 
-    /// <summary>The failure for an error that a node of the source answered, or for a connection that failed.</summary>
+    /// <summary>The failure for a source node's error reply or a failed connection.</summary>
     public static CliFailure Explain(HostPort node, string error)
     {
         bool Starts(string text) => error.StartsWith(text, StringComparison.Ordinal);
@@ -39,7 +39,7 @@ internal sealed class SourceCalls(HostPort node, ClusterClientOptions login, Tim
             : CliFailure.Unreachable($"{said} Check the address, and whether it needs redis:// or rediss://.");
     }
 
-    /// <summary>A socket that is logged in, or null and the reason.</summary>
+    /// <summary>An authenticated socket, or null and the reason.</summary>
     public static async Task<(RespSocket? Socket, string Failure)> DialAsync(
         HostPort node, ClusterClientOptions login, TimeProvider time, CancellationToken cancellation)
     {
@@ -66,9 +66,7 @@ internal sealed class SourceCalls(HostPort node, ClusterClientOptions login, Tim
         await TryCallAsync(command, cancellation) ?? await TryCallAsync(command, cancellation)
             ?? throw new ImportStopped(Explain(node, Failure));
 
-    /// <summary>
-    /// The primaries of the source, each with the slots that it serves; this node alone if it is no cluster.
-    /// </summary>
+    /// <summary>The source's primaries with their slots; only this node if the source is not a cluster.</summary>
     public async Task<List<(HostPort Node, bool[]? Slots)>> FindPrimariesAsync(CancellationToken cancellation)
     {
         var info = await CallAsync(new("INFO", "cluster"), cancellation);

@@ -4,12 +4,8 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Keys.Import;
 
-/// <summary>One primary of the source: its link, what it has sent, and how far the target lags behind it.</summary>
-/// <param name="node">Its address.</param>
-/// <param name="slots">What it serves; null if it is in no cluster.</param>
-/// <param name="login">How to connect to it.</param>
-/// <param name="plan">What is asked for.</param>
-/// <param name="time">The clock.</param>
+/// <summary>One primary of the source: its link, the data it has sent, and the target's lag behind it.
+/// <paramref name="slots"/> is null if the node is not in a cluster.</summary>
 internal sealed class SourceShard(
     HostPort node, bool[]? slots, ClusterClientOptions login, ImportPlan plan, TimeProvider time) : IDisposable
 {
@@ -18,7 +14,7 @@ internal sealed class SourceShard(
     private readonly SourceCalls _calls = new(node, login, time);
     private readonly Lock _gate = new();
 
-    /// <summary>Offsets that the source had, with the time of asking, and that are not applied yet.</summary>
+    /// <summary>Sampled source offsets that are not applied yet, each with the time of its request.</summary>
     private readonly Queue<(long Offset, long At)> _samples = [];
     private string? _ownSlots;
     private long _sampled;
@@ -35,7 +31,7 @@ internal sealed class SourceShard(
     /// <summary>Null unless the source is followed.</summary>
     public ExpiryFilter? Expiries { get; } = plan is { Follows: true, IsDryRun: false } ? new() : null;
 
-    /// <summary>The stream's database until its first SELECT. A replica repeats no SELECT for a new follower.</summary>
+    /// <summary>The stream's database until its first SELECT. A replica does not resend the last SELECT.</summary>
     public int FirstDatabase { get; set; }
 
     /// <summary>The offset at which following ends.</summary>
@@ -44,12 +40,10 @@ internal sealed class SourceShard(
     /// <summary>The newest offset that the source is known to have.</summary>
     public long Head => Math.Max(Volatile.Read(ref _sampled), Link.Received);
 
-    /// <summary>Since the last write was taken from the stream.</summary>
+    /// <summary>Time since the last write was read from the stream.</summary>
     public TimeSpan Idle => time.GetElapsedTime(Volatile.Read(ref _writtenAt));
 
-    /// <summary>
-    /// The target has all that the source had this long ago. It grows while the source does not answer.
-    /// </summary>
+    /// <summary>The target has all the source had this long ago. Grows while the source is unresponsive.</summary>
     public TimeSpan Lag
     {
         get
@@ -76,9 +70,7 @@ internal sealed class SourceShard(
     public ImportStopped Moving() => new($"the slots of the source {node} are changing, by a migration or a failover. "
         + "Try again when they stay where they are.");
 
-    /// <summary>
-    /// Stops the import if the node's slots are not those of the first call. False if it does not answer.
-    /// </summary>
+    /// <summary>Stops the import if the node's slots changed since the first call. False without a reply.</summary>
     public async Task<bool> CheckSlotsAsync(CancellationToken cancellation)
     {
         if (slots is null)
@@ -123,7 +115,7 @@ internal sealed class SourceShard(
         Stream.Dispose();
     }
 
-    /// <summary>As CLUSTER NODES writes them.</summary>
+    /// <summary>Formats slots as CLUSTER NODES does.</summary>
     private static string RangesOf(bool[] slots)
     {
         var ranges = new List<string>();

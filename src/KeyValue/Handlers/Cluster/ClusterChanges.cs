@@ -7,7 +7,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
-/// <summary>CLUSTER: what it changes. Each is one proposal; OK means that this node shows it (correctness.md, 5).</summary>
+/// <summary>CLUSTER mutations, one proposal each. OK means this node shows the change (correctness.md, 5).</summary>
 internal static class ClusterChanges
 {
     private static readonly TimeSpan MaxEmptying = TimeSpan.FromSeconds(5);
@@ -131,7 +131,7 @@ internal static class ClusterChanges
         }
         else if (topology.SlotCountOf(id) > 0 && topology.Nodes.Any(node => node.PrimaryId == id))
         {
-            // Forgetting is for the whole cluster here: the slots would have no owner, and the copies nobody who knows what they are.
+            // FORGET is cluster-wide here, so it would leave the slots without an owner and the replicas orphaned.
             context.Reply.Error("ERR The node owns slots and has replicas: let one of them take over first, with CLUSTER FAILOVER [FORCE]"u8);
         }
         else
@@ -157,7 +157,7 @@ internal static class ClusterChanges
         }
     }
 
-    /// <summary>As in Redis a replica gives up its copy: a lone node without keys can be taken in by another cluster.</summary>
+    /// <summary>As in Redis, a replica drops its data, so that the empty node can join another cluster.</summary>
     private static async ValueTask<Action<RespWriter>> ResetAsync(ShardMember member, Connection client, bool hard)
     {
         var holdsCopy = member.HoldsCopy;
@@ -179,7 +179,7 @@ internal static class ClusterChanges
         };
     }
 
-    /// <summary>Removes all keys once this node records changes of its own again; false if it does not in time.</summary>
+    /// <summary>Removes all keys once this node logs its own changes again; false on timeout.</summary>
     private static async ValueTask<bool> EmptyAsync(ShardMember member)
     {
         await Task.Yield(); // Others wait for their answers where this one came.
@@ -204,7 +204,7 @@ internal static class ClusterChanges
             }
             catch (Exception stop) when (stop is TimeoutException or OperationCanceledException)
             {
-                // Said above, the next time round.
+                // The next iteration handles this.
             }
         }
     }

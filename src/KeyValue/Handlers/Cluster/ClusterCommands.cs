@@ -9,7 +9,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
-/// <summary>CLUSTER: what it asks. What it changes is in <see cref="ClusterChanges"/>.</summary>
+/// <summary>The CLUSTER subcommands that query. Mutations are in <see cref="ClusterChanges"/>.</summary>
 internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, CommandTraffic traffic)
 {
     public IEnumerable<CommandBinding> Bindings =>
@@ -40,7 +40,7 @@ internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, Com
         new("trefoil.topology", TopologySince),
     ];
 
-    /// <summary>The member whose 40 digits are argument <paramref name="index"/>; otherwise replies that there is none.</summary>
+    /// <summary>The member with the 40-digit id at <paramref name="index"/>; null after an error reply.</summary>
     public static NodeRecord? Member(CommandContext context, int index, string complaint = "Unknown node")
     {
         var id = Encoding.Latin1.GetString(context[index]);
@@ -95,7 +95,7 @@ internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, Com
         }
     }
 
-    /// <summary>As in FLUSHALL, ASYNC and SYNC mean the same. The keys of a hidden slot are another node's.</summary>
+    /// <summary>ASYNC and SYNC are equivalent, as in FLUSHALL. A hidden slot's keys belong to another node.</summary>
     private static void FlushSlot(CommandContext context)
     {
         if (context.Count > 4)
@@ -126,7 +126,7 @@ internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, Com
         }
     }
 
-    /// <summary>SWIM spreads one suspicion and not reports per witness: 1 while a node is suspected or dead.</summary>
+    /// <summary>SWIM spreads one suspicion, not per-witness reports, so this is 1 if suspected or dead.</summary>
     private static void CountFailureReports(CommandContext context)
     {
         if (Member(context, 2) is { } node)
@@ -146,10 +146,10 @@ internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, Com
         }
     }
 
-    /// <summary>The whole topology, for who follows it from outside; nothing if it has not changed since the version that is named.</summary>
+    /// <summary>The whole topology, for external observers; nothing if unchanged since the given version.</summary>
     private static void TopologySince(CommandContext context)
     {
-        // A static topology has neither shards of time series nor tags, so `trefoil` asks for the file in force.
+        // A static topology has no time-series shards or tags, so `trefoil` asks for the current file.
         if (context[1].SequenceEqual("FILE"u8) && context.Cluster is StaticClusterSource { File: { } file })
         {
             context.Reply.Array(3);

@@ -7,10 +7,10 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
-/// <summary>The shapes in which CLUSTER shows the topology: client-contract.md, section 2.</summary>
+/// <summary>The reply formats in which CLUSTER shows the topology (client-contract.md, section 2).</summary>
 internal static class ClusterReplies
 {
-    /// <summary>This node's record; while it is in no topology, what it says of itself.</summary>
+    /// <summary>This node's record, or its own description while it is not in a topology.</summary>
     public static NodeRecord Myself(CommandContext context)
     {
         if (context.Cluster.Topology.Find(context.Cluster.Self) is { } node)
@@ -108,7 +108,8 @@ internal static class ClusterReplies
         }
     }
 
-    /// <summary>One entry per contiguous range. While the map has holes the last full one is shown: a client must never see a hole or an empty host.</summary>
+    /// <summary>One entry per contiguous range. While the map has holes, shows the last complete map, because a client
+    /// must never see a hole or an empty host.</summary>
     public static void Slots(CommandContext context)
     {
         var topology = context.Member.FullMap;
@@ -181,9 +182,7 @@ internal static class ClusterReplies
         }
     }
 
-    /// <summary>
-    /// The preferred endpoint, port and id; then whichever of address and host name is not that endpoint.
-    /// </summary>
+    /// <summary>The preferred endpoint, port and id, then the address or host name that is not preferred.</summary>
     private static void SlotNode(RespWriter reply, ShardMember member, NodeRecord node)
     {
         var (type, hostname) = (member.Settings.EndpointType, member.Published.HostnameOf(node));
@@ -263,10 +262,10 @@ internal static class ClusterReplies
         }
     }
 
-    /// <summary>End of this node's log.</summary>
+    /// <summary>The end offset of this node's WAL.</summary>
     public static long OffsetHere(ShardMember member) => (long)Math.Max(member.Store.LastLsn, member.Replication.Status?.LastLsn ?? 0);
 
-    /// <summary>End of a node's log as far as this one knows: of its own shard by the last word of each, of others nothing.</summary>
+    /// <summary>A node's last reported WAL offset. Known only for nodes of this node's shard.</summary>
     private static long OffsetOf(ShardMember member, NodeRecord node) =>
         node.Id == member.Cluster.Self ? OffsetHere(member)
         : node.Id == member.View.Primary ? (long)(member.Replication.Status?.PrimaryLsn ?? 0)
@@ -276,7 +275,7 @@ internal static class ClusterReplies
     private static ulong EpochOf(Topology topology, NodeRecord node) =>
         node.IsPrimary ? node.ConfigEpoch : topology.Find(node.PrimaryId)?.ConfigEpoch ?? node.ConfigEpoch;
 
-    /// <summary>A replica that has not caught up with its primary since it became one, or came back: everybody knows who has.</summary>
+    /// <summary>True for a new or returning replica that has not caught up yet. Every node knows this state.</summary>
     private static bool IsLoading(Topology topology, NodeRecord node) =>
         topology.ShardOf(node.Id) is { } shard && !shard.ReplicaSet.Contains(node.Id);
 

@@ -8,10 +8,8 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
 /// <summary>CLUSTERSCAN: one cursor for the keys of all nodes.</summary>
-/// <remarks>
-/// A cursor is <c>process-{tag}-hash</c>. The tag routes it like a key. The hash is valid only in the process that gave
-/// it, so after a failover or migration the slot is scanned again from its start.
-/// </remarks>
+/// <remarks>A cursor is <c>process-{tag}-hash</c>. The tag routes it like a key. The hash is valid only in the process
+/// that issued it, so after a failover or migration the slot is rescanned from its start.</remarks>
 internal static class ClusterScan
 {
     private const string Letters = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
@@ -47,7 +45,7 @@ internal static class ClusterScan
             (slot, from) = given.Slot < first ? (first, 0) : Collect(context, options, given, last, keys);
             if (!context.Member.IsCurrent(view))
             {
-                // A slot that seemed empty may have left with its keys.
+                // A slot that seemed empty may have migrated away with its keys.
                 (slot, from) = given;
                 keys.Clear();
             }
@@ -59,7 +57,7 @@ internal static class ClusterScan
         keys.ForEach(key => context.Reply.Bulk(key));
     }
 
-    /// <summary>Goes on through the slots of the same owner. Returns the position of the next call.</summary>
+    /// <summary>Scans consecutive slots of the same owner. Returns the position for the next call.</summary>
     private static (int Slot, ulong From) Collect(
         CommandContext context, ScanOptions options, (int Slot, ulong From) start, int last, List<byte[]> keys)
     {
@@ -69,7 +67,7 @@ internal static class ClusterScan
         context.ReadsAllTables = true;
         for (var left = options.Count; slot <= last; slot++, from = 0)
         {
-            // A slot that moves is left to a call of its own, which is routed and admitted as any other.
+            // A moving slot gets its own call, which is routed and admitted normally.
             var isEmpty = context.Store.CountIn(slot) == 0;
             if (slot != start.Slot && (view.Topology.OwnerOf(slot)?.Id != owner || view.MarkOf(slot) is not null
                 || context.Store.ExistingTable(slot) is { IsBarred: true } || (left <= 0 && !isEmpty)))

@@ -7,21 +7,22 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
-/// <summary>What CLUSTER MIGRATESLOTS was asked for: <c>SLOTSRANGE start end [start end ...] NODE id [SLOTSRANGE ... NODE id ...]</c>.</summary>
-/// <remarks>Checks and texts are Valkey 9's, in its order, as far as they are known; the committed command checks again what may have changed meanwhile.</remarks>
+/// <summary>Parses CLUSTER MIGRATESLOTS: <c>SLOTSRANGE start end [start end ...] NODE id</c>, repeatable.</summary>
+/// <remarks>Checks, their order and error texts follow Valkey 9 as far as known. The committed command rechecks
+/// whatever may have changed meanwhile.</remarks>
 internal static class MigrationArguments
 {
     private const int First = 2;
     private const int RespIdLength = 40;
 
-    /// <summary>The parts, each with a target; null with the error written.</summary>
+    /// <summary>The parts, each with a target; null after an error reply.</summary>
     public static List<MigrationPart>? Parts(CommandContext context)
     {
         var parts = new List<MigrationPart>();
         var taken = new bool[HashSlot.Count];
         for (var at = First; at < context.Count;)
         {
-            // valkey-cli sends the word with the zero byte that ends it in C.
+            // valkey-cli sends this word with its terminating zero byte.
             if (!Ascii.EqualsIgnoreCase(context[at++].TrimEnd((byte)0), "SLOTSRANGE"u8))
             {
                 context.SyntaxError();
@@ -39,7 +40,7 @@ internal static class MigrationArguments
         return parts;
     }
 
-    /// <summary>Pairs up to the first argument that is no number.</summary>
+    /// <summary>Parses pairs up to the first non-numeric argument.</summary>
     private static List<SlotRange>? Ranges(CommandContext context, ref int at)
     {
         var ranges = new List<SlotRange>();
@@ -80,7 +81,7 @@ internal static class MigrationArguments
         return ranges;
     }
 
-    /// <summary>This node owns all of them, nothing moves them already, and none is too large.</summary>
+    /// <summary>True if this node owns all the slots, none is already moving, and none is too large.</summary>
     private static bool AreMine(CommandContext context, List<SlotRange> ranges)
     {
         var topology = context.Cluster.Topology;

@@ -5,7 +5,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
-/// <summary>CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS: Valkey 9's interface to moves of whole slots.</summary>
+/// <summary>Valkey 9's whole-slot moves: CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS.</summary>
 internal static class MigrationCommands
 {
     public static IEnumerable<CommandBinding> Bindings =>
@@ -15,7 +15,7 @@ internal static class MigrationCommands
         new("cluster|getslotmigrations", MigrationReplies.All),
     ];
 
-    /// <summary>OK means that the migrations are agreed on; they run by themselves from there on.</summary>
+    /// <summary>OK means that the migrations are committed. They then run in the background.</summary>
     private static void Begin(CommandContext context)
     {
         if (!IsPrimary(context) || MigrationArguments.Parts(context) is not { } parts)
@@ -27,7 +27,7 @@ internal static class MigrationCommands
         ClusterChanges.Propose(context, request => new TopologyCommand.BeginMigrations(request, self, parts, nowMs));
     }
 
-    /// <summary>Ends every migration out of this node's shard that has not completed; its slots stay here.</summary>
+    /// <summary>Cancels every incomplete migration out of this node's shard. Its slots stay here.</summary>
     private static void Cancel(CommandContext context)
     {
         if (!IsPrimary(context))
@@ -54,7 +54,7 @@ internal static class MigrationCommands
             var result = await member.Cluster.ProposeAsync(
                 request => new TopologyCommand.AbortMigration(request, record.Id, MigrationReplies.Cancelled, member.NowMs), CancellationToken.None);
 
-            // One that completed just now is not to be cancelled any more: the list says so.
+            // A migration that just completed can no longer be cancelled. The list shows it as completed.
             if (result is CommandResult.Refused refused && refused.Error != Refusals.MigrationChanged)
             {
                 return reply => reply.Error(refused.Error);

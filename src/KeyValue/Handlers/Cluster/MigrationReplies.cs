@@ -7,14 +7,12 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
-/// <summary>CLUSTER GETSLOTMIGRATIONS: the migrations that this node's shard is an end of, the newest first.</summary>
-/// <remarks>
-/// Valkey 9's fields in its order and, where it has one, its name of a state; ours come behind. What the topology says every member of the shard shows;
-/// how far it is only the primary that works on it.
-/// </remarks>
+/// <summary>CLUSTER GETSLOTMIGRATIONS: the migrations into or out of this node's shard, newest first.</summary>
+/// <remarks>Valkey 9's fields come first, in its order and with its state names where it has them. Every shard member
+/// shows the data from the topology; only the primary that runs a migration shows its progress.</remarks>
 internal static class MigrationReplies
 {
-    /// <summary>What the message of a migration says that was ended by CANCELSLOTMIGRATIONS: its state is then "cancelled", not "failed".</summary>
+    /// <summary>The message set by CANCELSLOTMIGRATIONS. It makes the state "cancelled" instead of "failed".</summary>
     public const string Cancelled = "cancelled by CLUSTER CANCELSLOTMIGRATIONS";
 
     private const int Fields = 20;

@@ -7,10 +7,8 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
-/// <summary>
-/// CLUSTER REPLICATE, REPLICAS, FAILOVER. Checks and texts are Valkey's, in its order; OK means that this node shows
-/// it.
-/// </summary>
+/// <summary>CLUSTER REPLICATE, REPLICAS and FAILOVER. Checks, their order and error texts follow Valkey. OK means that
+/// this node shows the change.</summary>
 internal static class ReplicaCommands
 {
     private const string NoMajority =
@@ -49,7 +47,7 @@ internal static class ReplicaCommands
         }
         else if (context.Cluster.Topology.SlotCountOf(self) > 0 || (context.Store.TotalCount > 0 && !context.Member.HoldsCopy))
         {
-            // Who follows another primary from now on gives up its copy of the first one's keys.
+            // A replica that switches to another primary discards its copy of the old primary's keys.
             context.Reply.Error(Refusals.ReplicateWithSlots);
         }
         else
@@ -99,11 +97,11 @@ internal static class ReplicaCommands
         }
     }
 
-    /// <summary>Then the former primary may have the longest log that is left.</summary>
+    /// <summary>Electing with a possibly incomplete WAL. The former primary's may still be the longest left.</summary>
     private static bool AwaitsWitnesses(CommandContext context) =>
         context.Member.Replication.Status is { Role: Trefoil.Replication.ReplicaRole.Electing, IsIncomplete: true };
 
-    /// <summary>An election whose only candidate is this node. TAKEOVER is the same while a majority exists, and without one it is refused.</summary>
+    /// <summary>An election with this node as the only candidate. TAKEOVER is the same, but needs a majority.</summary>
     private static void Force(CommandContext context, bool isTakeover)
     {
         var self = context.Cluster.Self;
@@ -135,7 +133,7 @@ internal static class ReplicaCommands
         };
     }
 
-    /// <summary>What the shard may lose by this node's promotion, as far as it can tell; null if nothing.</summary>
+    /// <summary>Describes the known data loss that promoting this node may cause; null if there is none.</summary>
     private static string? Shortfall(CommandContext context, ShardRecord shard)
     {
         var status = context.Member.Replication.Status;

@@ -6,10 +6,8 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
-/// <summary>
-/// CLUSTER SETSLOT: the two marks of a move key by key, and the change of owner that ends it. Checks and texts are
-/// Valkey's, in its order.
-/// </summary>
+/// <summary>CLUSTER SETSLOT: the two marks of a key-by-key migration, and the ownership change that ends it. Checks,
+/// their order and error texts follow Valkey.</summary>
 internal sealed class SetSlotCommand(SlotHandover handover)
 {
     public void Run(CommandContext context)
@@ -41,10 +39,9 @@ internal sealed class SetSlotCommand(SlotHandover handover)
         }
     }
 
-    /// <summary>
-    /// TREFOIL.GIVESLOT slot node version: another node, which shows this version, was told to change the owner of a slot that it thinks is ours.
-    /// The answer is the version at which that node should look again: it shows the new owner, or whoever else it is by now.
-    /// </summary>
+    /// <summary>TREFOIL.GIVESLOT slot node version: sent by a node at that topology version that was asked to reassign
+    /// a slot it believes this node owns. The reply is the version at which the sender should check again, which shows
+    /// the requested owner or a later one.</summary>
     public void LetGo(CommandContext context)
     {
         if (SlotArguments.Slot(context, 1) is not { } slot || ClusterCommands.Member(context, 2) is not { } target)
@@ -75,9 +72,7 @@ internal sealed class SetSlotCommand(SlotHandover handover)
         return reply => reply.Integer(shown);
     }
 
-    /// <summary>
-    /// Reads a final TIMEOUT, 0 for none. <paramref name="count"/> is the number of arguments before it.
-    /// </summary>
+    /// <summary>Parses a trailing TIMEOUT (0 if none); <c>count</c> is the number of arguments before it.</summary>
     private static bool TryTimeout(CommandContext context, out int count, out long timeoutMs)
     {
         (count, timeoutMs) = (4, 0);
@@ -100,7 +95,7 @@ internal sealed class SetSlotCommand(SlotHandover handover)
         return error is null;
     }
 
-    /// <summary>Valkey waits so long for its replicas; here it is the wait for the commit.</summary>
+    /// <summary>In Valkey the timeout bounds the wait for replicas. Here it bounds the wait for the commit.</summary>
     private static async ValueTask<CommandResult> WithinAsync(Task<CommandResult> change, long timeoutMs,
         TimeProvider time)
     {
@@ -115,7 +110,7 @@ internal sealed class SetSlotCommand(SlotHandover handover)
         }
     }
 
-    /// <summary>Null, here and below, if the error is written.</summary>
+    /// <summary>This and the following methods return null after an error reply.</summary>
     private static Task<CommandResult>? Mark(CommandContext context, int slot, SlotMarkKind kind)
     {
         var self = context.Cluster.Self;

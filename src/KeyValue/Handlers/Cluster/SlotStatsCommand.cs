@@ -66,7 +66,7 @@ internal sealed class SlotStatsCommand(Keyspace store, CommandTraffic traffic)
         return OwnSlots(context).Where(slot => slot >= start && slot <= end);
     }
 
-    /// <summary>Null with the error written. Among equals the lower slot comes first.</summary>
+    /// <summary>Null after an error reply. Ties are ordered by ascending slot.</summary>
     private static IEnumerable<int>? Ordered(CommandContext context, Metric[] metrics)
     {
         if (Array.Find(metrics, known => System.Text.Ascii.EqualsIgnoreCase(context[3], known.Name)) is not { } metric)

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>OBJECT FREQ and IDLETIME: what stands beside a key about its use.</summary>
+/// <summary>OBJECT FREQ and IDLETIME: a key's access statistics.</summary>
 internal static class AccessCommands
 {
     public static IEnumerable<CommandBinding> Bindings => [new("object|freq", Frequency), new("object|idletime", IdleTime)];

@@ -20,7 +20,7 @@ internal static class BitCommands
         new("bitfield_ro", BitfieldCommands.BitfieldReadOnly),
     ];
 
-    /// <summary>Reads a position of a bit, or replies that it is none. With <paramref name="unit"/> bits, <c>#n</c> means the n-th such unit.</summary>
+    /// <summary>Parses a bit offset or replies with an error. If <c>unit</c> is set, #n means n × unit bits.</summary>
     public static bool TryOffset(CommandContext context, int index, int unit, out long offset)
     {
         var text = context[index];
@@ -133,7 +133,7 @@ internal static class BitCommands
         var entry = context.Read();
         if (!entry.Exists)
         {
-            // Endless zeros.
+            // An absent key is an infinite run of zeros.
             context.Reply.Integer(bit == 1 ? -1 : 0);
             return;
         }
@@ -151,7 +151,7 @@ internal static class BitCommands
         context.Reply.Integer(found < 0 && endless ? text.Length * 8L : found);
     }
 
-    /// <summary>Reads <c>[start [end [BYTE|BIT]]]</c> from an argument on, or replies what is wrong.</summary>
+    /// <summary>Parses <c>[start [end [BYTE|BIT]]]</c>, or replies with an error.</summary>
     private static bool TryRange(CommandContext context, int index, out long first, out long last, out bool inBits)
     {
         (first, last, inBits) = (0, -1, false);
@@ -206,13 +206,13 @@ internal static class BitCommands
         return count;
     }
 
-    /// <summary>Position of the first bit like this in the range; -1 without one.</summary>
+    /// <summary>Position of the first matching bit in the range; -1 if none.</summary>
     private static long First(ReadOnlySpan<byte> bytes, BitRange range, bool one)
     {
         var dull = one ? (byte)0 : (byte)0xFF;
         for (var at = range.First; at < range.End;)
         {
-            // What is searched for becomes 1, what lies before the range 0.
+            // Map matching bits to 1, and bits before the range to 0.
             var bits = (uint)(bytes[(int)(at >> 3)] ^ dull) & (0xFFu >> (int)(at & 7));
             if (bits != 0)
             {

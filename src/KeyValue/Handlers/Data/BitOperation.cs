@@ -6,7 +6,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>BITOP: AND, OR, XOR, NOT of strings, shorter ones filled up with zero bytes.</summary>
+/// <summary>BITOP: AND, OR, XOR and NOT of strings. Shorter ones are padded with zero bytes.</summary>
 internal static class BitOperation
 {
     private const int FirstSource = 3;

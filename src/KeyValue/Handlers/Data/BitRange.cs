@@ -1,14 +1,12 @@
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>The part of a string that BITCOUNT and BITPOS look at, in bits: first, and behind the last.</summary>
+/// <summary>The bit range that BITCOUNT and BITPOS examine. <c>End</c> is exclusive.</summary>
 internal readonly record struct BitRange(long First, long End)
 {
     public bool IsEmpty => First >= End;
 
-    /// <summary>
-    /// From both ends inclusive, in bytes or bits, where negative ones count from the end of <paramref name="length"/> bytes. As Redis does, what
-    /// lies before the beginning is the beginning, for the last position too.
-    /// </summary>
+    /// <summary>Converts inclusive byte or bit positions. Negative ones count from the end of <paramref name="length"/>
+    /// bytes. As in Redis, a position before the start is clamped to the start, even the last position.</summary>
     public static BitRange Of(long first, long last, int length, bool inBits)
     {
         var all = inBits ? length * 8L : length;

@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Handlers.Data;
 /// <summary>BITFIELD, BITFIELD_RO: integers of any width at any bit of a string.</summary>
 internal static class BitfieldCommands
 {
-    /// <summary>Bytes that 64 bits can touch.</summary>
+    /// <summary>The most bytes that a 64-bit field can span.</summary>
     private const int WindowBytes = 9;
 
     public static void Bitfield(CommandContext context) => Run(context, mayWrite: true);
@@ -57,7 +57,7 @@ internal static class BitfieldCommands
         }
     }
 
-    /// <summary>The string reaches to the last bit that a step may write, whether or not it then does.</summary>
+    /// <summary>Extends the string to the last bit that a step may write, even if the step then does not.</summary>
     private static bool MakeRoom(CommandContext context, int length, int needed)
     {
         if (length < needed)
@@ -112,7 +112,7 @@ internal static class BitfieldCommands
         return hasGrown || after != before;
     }
 
-    /// <summary>What SET asks for: a negative number for an unsigned field is the large one with the same bits.</summary>
+    /// <summary>SET's value. For an unsigned field, a negative number is reinterpreted as unsigned.</summary>
     private static Int128 Wanted(in BitfieldStep step) => step.IsSigned ? step.Value : (Int128)(ulong)step.Value;
 
     private static long Number(ReadOnlySpan<byte> window, int shift, in BitfieldStep step)
@@ -126,7 +126,7 @@ internal static class BitfieldCommands
         return Signed((ulong)(all >> shift), step);
     }
 
-    /// <summary>The lowest bits as a number of the field's kind.</summary>
+    /// <summary>Interprets the lowest bits as a signed or unsigned number, according to the field.</summary>
     private static long Signed(ulong bits, in BitfieldStep step)
     {
         var unused = 64 - step.Bits;

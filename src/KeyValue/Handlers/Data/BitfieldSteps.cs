@@ -9,30 +9,30 @@ internal enum BitfieldVerb
     /// <summary>Reads the number.</summary>
     Get,
 
-    /// <summary>Writes a number, answers the old one.</summary>
+    /// <summary>Writes a number and returns the old one.</summary>
     Set,
 
-    /// <summary>Adds to the number, answers the sum.</summary>
+    /// <summary>Adds to the number and returns the sum.</summary>
     IncrBy,
 }
 
-/// <summary>What becomes of a number that does not fit its bits.</summary>
+/// <summary>How to handle a number that does not fit its field.</summary>
 internal enum BitfieldOverflow
 {
-    /// <summary>Its lowest bits stay.</summary>
+    /// <summary>Keep the lowest bits.</summary>
     Wrap,
 
     /// <summary>The nearest number that fits.</summary>
     Saturate,
 
-    /// <summary>Nothing is written, the answer is null.</summary>
+    /// <summary>Write nothing and reply null.</summary>
     Fail,
 }
 
 /// <summary>One step: a number of <paramref name="Bits"/> bits from bit <paramref name="Offset"/> on.</summary>
 internal readonly record struct BitfieldStep(BitfieldVerb Verb, bool IsSigned, int Bits, long Offset, long Value, BitfieldOverflow Overflow);
 
-/// <summary>Reads the steps of a BITFIELD one after the other; twice, so that none is kept: first to check them all, then to run them.</summary>
+/// <summary>Parses BITFIELD steps without storing them. Used twice: first to validate, then to execute.</summary>
 internal struct BitfieldSteps(CommandContext context)
 {
     private int _at = 2;
@@ -41,7 +41,7 @@ internal struct BitfieldSteps(CommandContext context)
     /// <summary>True once a step was malformed; the error is written.</summary>
     public bool Failed { get; private set; }
 
-    /// <summary>Reads the next step; false at the end or at a mistake.</summary>
+    /// <summary>Parses the next step; false at the end or on an error.</summary>
     public bool TryNext(out BitfieldStep step)
     {
         step = default;

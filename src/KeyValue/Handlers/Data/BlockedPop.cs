@@ -6,15 +6,13 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>A pop that waits for the first of its keys to hold something.</summary>
+/// <summary>A pop that blocks until one of its keys has an element.</summary>
 internal sealed class BlockedPop(Connection client, BlockedCommands all, byte[][] keys, PopOperation operation)
     : BlockedOnKeys(client, all, keys, operation.Target)
 {
     /// <inheritdoc/>
-    /// <remarks>
-    /// A move to a key in flight waits on, and is looked at again when the key has landed. One that spans slots is not
-    /// served once the cluster is sharded.
-    /// </remarks>
+    /// <remarks>A move to a key in flight keeps waiting, and is rechecked when that transfer ends. A cross-slot move is
+    /// not served once the cluster is sharded.</remarks>
     public override bool IsReady(byte[] key, KeyEntry entry) => entry.Exists && operation.Fits(entry)
         && (operation.Target is not { } target
             || ((!SpansSlots || Client.Context.Store.IsStandalone) && !IsInFlight(target)));
@@ -39,7 +37,7 @@ internal sealed class BlockedPop(Connection client, BlockedCommands all, byte[][
         operation.Take(table, key, entry, target, reply, nowMs);
     }
 
-    /// <summary>The first existing key that was given before <paramref name="ready"/> and may be changed now.</summary>
+    /// <summary>The first existing key listed before <paramref name="ready"/> that may be changed now.</summary>
     private (SlotTable Table, byte[] Key)? FirstBefore(byte[] ready, SlotTable table, SlotLocks? locks, long nowMs)
     {
         if (SpansSlots && !Client.Context.Store.IsStandalone)

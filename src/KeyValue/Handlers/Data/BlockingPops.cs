@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>BLPOP, BRPOP, BLMOVE, BRPOPLPUSH, BLMPOP, BZPOPMIN, BZPOPMAX, BZMPOP: pops that wait for their keys.</summary>
+/// <summary>The blocking pops: BLPOP, BRPOP, BLMOVE, BRPOPLPUSH, BLMPOP, BZPOPMIN, BZPOPMAX, BZMPOP.</summary>
 internal sealed class BlockingPops(BlockedCommands waiting)
 {
     public IEnumerable<CommandBinding> Bindings =>
@@ -44,7 +44,7 @@ internal sealed class BlockingPops(BlockedCommands waiting)
         }
     }
 
-    /// <summary>Takes from the first of the keys that holds something; where none does, waits: registered under the same lock, so that no push is missed.</summary>
+    /// <summary>Pops from the first non-empty key, or blocks under the same lock so that no push is missed.</summary>
     private void Pop(CommandContext context, int firstKey, int keyCount, int timeoutAt, PopOperation operation)
     {
         if (!BlockingTimeout.TryReadSeconds(context, timeoutAt, out var timeout))

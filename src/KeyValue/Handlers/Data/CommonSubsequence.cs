@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>LCS: the longest common subsequence of two strings, its length, or where it lies in both.</summary>
+/// <summary>LCS: the longest common subsequence of two strings, its length, or its positions in both.</summary>
 internal static class CommonSubsequence
 {
     public static void Lcs(CommandContext context)
@@ -69,7 +69,7 @@ internal static class CommonSubsequence
         context.Reply.Integer(length);
     }
 
-    /// <summary>At [i, j] the length of what the first i and the first j bytes have in common.</summary>
+    /// <summary>Entry [i, j] is the LCS length of the first i left bytes and the first j right bytes.</summary>
     private static int[] Lengths(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         var width = right.Length + 1;
@@ -87,7 +87,7 @@ internal static class CommonSubsequence
         return lengths;
     }
 
-    /// <summary>Runs of bytes that are neighbours in both strings, the last first.</summary>
+    /// <summary>Writes the runs that are contiguous in both strings, last run first.</summary>
     private static void Matches(CommandContext context, ReadOnlySpan<byte> left, ReadOnlySpan<byte> right, int[] lengths, in Options options)
     {
         var mark = context.Reply.Length;
@@ -135,13 +135,11 @@ internal static class CommonSubsequence
         return 1;
     }
 
-    /// <summary>Walks a longest common subsequence from its end; where two ways are as good, as Redis does, towards the shorter right string.</summary>
+    /// <summary>Walks an LCS backwards. On a tie it shortens the right string, as Redis does.</summary>
     private struct Walk(int left, int right)
     {
-        /// <summary>Position of the common byte in the left string.</summary>
         public int Left { get; private set; } = left;
 
-        /// <summary>Position of the common byte in the right string.</summary>
         public int Right { get; private set; } = right;
 
         public bool TryNext(ReadOnlySpan<byte> leftText, ReadOnlySpan<byte> rightText, int[] lengths)

@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>The handlers of strings, keys, hashes: name → handler. Everything else about a command stands in <c>Commands/Table/*.jsonl</c>.</summary>
+/// <summary>Maps string, key and hash commands to handlers. Metadata is in <c>Commands/Table/*.jsonl</c>.</summary>
 internal static class DataCommands
 {
     public static IEnumerable<CommandBinding> Bindings => [.. Strings, .. Counters, .. Keys, .. Keyspace, .. Hashes];

@@ -6,7 +6,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>SELECT, MOVE and SWAPDB, and the end of databases 1 to 15 when a cluster becomes sharded.</summary>
+/// <summary>SELECT, MOVE and SWAPDB, and closing databases 1 to 15 when a cluster becomes sharded.</summary>
 internal static class Databases
 {
     private const string OutOfRange = "ERR DB index is out of range";
@@ -72,7 +72,7 @@ internal static class Databases
         }
     }
 
-    /// <summary>Whether a command may reach into another database; if not, replies with the reason.</summary>
+    /// <summary>Whether a command may access another database; if not, replies with the reason.</summary>
     public static bool AreOpen(CommandContext context, string inClusterMode = OutOfRange)
     {
         var view = context.Member.View;
@@ -85,7 +85,7 @@ internal static class Databases
         return false;
     }
 
-    /// <summary>Reads a database's number, or replies what is wrong with it.</summary>
+    /// <summary>Parses a database number, or replies with an error.</summary>
     public static bool TryNumber(CommandContext context, int index, out int database)
     {
         database = 0;
@@ -106,10 +106,9 @@ internal static class Databases
         return false;
     }
 
-    /// <summary>
-    /// Prepares the keys for sharded mode: if only database 0 has keys, makes sure that they are in their hash slots.
-    /// Returns the other databases that have keys. Needs <see cref="CommandContext.Locks"/> on the primary, past the gate.
-    /// </summary>
+    /// <summary>Prepares for sharded mode. If only database 0 has keys, ensures that they are in their hash slots.
+    /// Returns the other non-empty databases. Requires <see cref="CommandContext.Locks"/> on the primary, past the
+    /// gate.</summary>
     public static List<int> TryClose(CommandContext context)
     {
         var (store, locks, nowMs) = (context.Store, context.Locks!, context.NowMs);
@@ -121,7 +120,7 @@ internal static class Databases
             return used;
         }
 
-        // The copies go into an empty database. If this is cut short, database 0 is still whole.
+        // The copies go into an empty database, so database 0 stays intact if this is interrupted.
         var source = locks.JoinDatabase(physical)[0];
         Memory.SlabHeap.RequireRoom(source.Bytes);
         foreach (var entry in source.Entries().Where(entry => entry.ExpireAtMs > nowMs))
@@ -174,7 +173,7 @@ internal static class Databases
             table.Watch(watch);
         }
 
-        // Clients wait in a database by its number, so they change tables.
+        // Clients block on a database number, so their waits move to the other tables.
         foreach (var (key, waiting) in tables.SelectMany(table => table.TakeWaits()).ToList())
         {
             foreach (BlockedOnKeys blocked in waiting)

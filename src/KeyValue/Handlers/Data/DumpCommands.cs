@@ -26,7 +26,7 @@ internal static class DumpCommands
         context.Reply.Bulk(writer.Written);
     }
 
-    /// <summary>Checks in Redis' order, because each has its own error. RESTORE-ASKING differs in routing only.</summary>
+    /// <summary>Checks in Redis' order, as each has its own error. RESTORE-ASKING differs only in routing.</summary>
     public static void Restore(CommandContext context)
     {
         if (!TryOptions(context, out var replace, out var absolute, out var use))
@@ -58,7 +58,7 @@ internal static class DumpCommands
             return;
         }
 
-        // A time to live beyond the end of time wraps, as in Redis, and so has passed.
+        // An overflowing TTL wraps, as in Redis, and so counts as expired.
         var expireAtMs = ttl == 0 ? Entry.NoExpiry : Math.Min(unchecked(absolute ? ttl : ttl + context.NowMs), Entry.NoExpiry - 1);
         var dialect = DumpPayload.DialectOf(context[3]);
         if (ReadValue(context, value, dialect, expireAtMs) is not { } entry)
@@ -73,7 +73,7 @@ internal static class DumpCommands
         }
         else
         {
-            // A record has no version, so a form that only Redis has is logged in ours.
+            // A WAL record has no RDB version, so a Redis-only encoding is logged in Trefoil's own.
             using var own = RdbVersion.IsOwn(value[0], dialect) ? null : new RdbWriter();
             if (own is not null)
             {
@@ -183,10 +183,10 @@ internal static class DumpCommands
         return false;
     }
 
-    /// <summary>What RESTORE was told about the use of the value where it came from.</summary>
+    /// <summary>RESTORE's IDLETIME and FREQ: the value's access statistics at its source.</summary>
     private readonly record struct LastUse(long? IdleSeconds, int? Frequency)
     {
-        /// <summary>The key's clock, or null if nothing was said of what is kept here.</summary>
+        /// <summary>The key's access clock, or null if RESTORE did not give the statistic tracked here.</summary>
         public uint? ClockOf(AccessClock clock) => clock.CountsAccesses
             ? Frequency is { } counter ? clock.WithFrequency(counter) : null
             : IdleSeconds is { } seconds ? clock.IdleSince(seconds) : null;

@@ -51,7 +51,7 @@ internal static class ExpireCommands
         context.Reply.Integer(1);
     }
 
-    /// <summary>No expiry counts as infinitely far, which is what its number says.</summary>
+    /// <summary>No expiry counts as infinitely far in the future, which matches its numeric value.</summary>
     public static bool Holds(Condition condition, long before, long after)
     {
         var has = before != Entry.NoExpiry;
@@ -61,7 +61,7 @@ internal static class ExpireCommands
             || (condition.HasFlag(Condition.Lt) && after >= before));
     }
 
-    /// <summary>What Redis quotes of an argument: it ends at a zero byte and loses the line breaks at its end.</summary>
+    /// <summary>An argument as Redis quotes it: cut at a zero byte, without trailing line breaks.</summary>
     private static ReadOnlySpan<byte> AsCString(ReadOnlySpan<byte> argument)
     {
         var end = argument.IndexOf((byte)0);

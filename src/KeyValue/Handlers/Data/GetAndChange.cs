@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>Commands that answer the old value and change the key: GETSET, GETDEL, GETEX.</summary>
+/// <summary>Commands that return the old value and change the key: GETSET, GETDEL, GETEX.</summary>
 internal static class GetAndChange
 {
     public static void GetSet(CommandContext context)

@@ -11,7 +11,7 @@ internal static class HashArguments
     private static ReadOnlySpan<byte> WrongCount =>
         "ERR numfields should be greater than 0 and match the provided number of fields"u8;
 
-    /// <summary>Fields have expired if their time is at or before this. For the source of an import none has.</summary>
+    /// <summary>A field is expired if its time is at or before this. For an import source, none is.</summary>
     public static long ExpiredByMs(this CommandContext context) =>
         context.Store.IsInImportMode && ImportMode.Expired == ExpiredKeys.Visible ? long.MinValue : context.NowMs;
 
@@ -30,9 +30,7 @@ internal static class HashArguments
         return false;
     }
 
-    /// <summary>
-    /// Checks the count that follows FIELDS against the rest of the command; false after an error reply.
-    /// </summary>
+    /// <summary>Checks the count after FIELDS against the remaining arguments; false after an error reply.</summary>
     public static bool TryCount(
         CommandContext context, int fieldsAt, int wordsEach = 1, ReadOnlySpan<byte> error = default)
     {
@@ -50,9 +48,7 @@ internal static class HashArguments
         return false;
     }
 
-    /// <summary>
-    /// Reads a time for fields to expire at; false after replying that it is invalid, or not possible yet.
-    /// </summary>
+    /// <summary>Parses a field expiry time; false after replying that it is invalid or not yet possible.</summary>
     public static bool TryTime(CommandContext context, int index, long startMs, int unit, out long expireAtMs)
     {
         expireAtMs = 0;

@@ -5,15 +5,13 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>
-/// The hash at argument 1 of a write command. The key need not exist, and expired fields count as absent.
-/// </summary>
+/// <summary>The hash at argument 1 of a write. The key need not exist; expired fields count as absent.</summary>
 internal struct HashEdit
 {
     private CommandContext _context;
     private SlotTable _table;
 
-    /// <summary>Null until the key is made. It is empty once the key has gone with its last field.</summary>
+    /// <summary>Null until the key is created. Empty once the key was removed with its last field.</summary>
     private HashValue? _hash;
 
     public readonly bool Exists => _hash is { Count: > 0 };
@@ -64,7 +62,7 @@ internal struct HashEdit
     public readonly bool Remove(ReadOnlySpan<byte> field) =>
         Exists && !HasExpired(field) && _table.RemoveField(_hash!.Value, field);
 
-    /// <summary>Gives a field that exists an expiry, or none. A time that has passed removes it.</summary>
+    /// <summary>Sets or clears the expiry of an existing field. A time in the past removes the field.</summary>
     public readonly void SetExpiry(ReadOnlySpan<byte> field, long expireAtMs)
     {
         if (expireAtMs > _context.ExpiredByMs())

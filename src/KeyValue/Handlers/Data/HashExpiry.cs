@@ -4,14 +4,12 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>HEXPIRE, HTTL and their variants, and HPERSIST. Each answers with a number per field.</summary>
+/// <summary>HEXPIRE, HTTL and their variants, and HPERSIST. Each returns a number per field.</summary>
 internal static class HashExpiry
 {
     private const int NoField = -2, NoExpiry = -1, Unchanged = 0, Changed = 1, Removed = 2;
 
-    /// <summary>
-    /// Where FIELDS stands in a command without options. Like Valkey 9.1, these do not check the word.
-    /// </summary>
+    /// <summary>Position of FIELDS in commands without options. As in Valkey 9.1, the word is not checked.</summary>
     private const int FieldsAt = 2;
 
     public static void HExpire(CommandContext context) => Expire(context, context.NowMs, 1000);

@@ -3,9 +3,7 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>
-/// The options of HSETEX and HGETEX, up to their fields. An option may be repeated, but not contradicted.
-/// </summary>
+/// <summary>The options of HSETEX and HGETEX before the fields. They may repeat but not conflict.</summary>
 internal struct HashOptions
 {
     private int _timeAt;
@@ -34,7 +32,7 @@ internal struct HashOptions
     /// <summary>One of the other options, or none.</summary>
     public Option Expiry;
 
-    /// <summary>The argument that is the first field.</summary>
+    /// <summary>The argument index of the first field.</summary>
     public int FirstField { get; private set; }
 
     /// <summary>False after an error reply. <paramref name="sets"/> is true for HSETEX.</summary>

@@ -5,10 +5,10 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>HRANDFIELD: one field, or a number of them, distinct if the number is positive and with repetition if it is negative.</summary>
+/// <summary>HRANDFIELD. A positive count returns distinct fields; a negative one allows repeats.</summary>
 internal static class HashRandom
 {
-    /// <summary>Below this share of the hash, distinct fields are drawn until there are enough; above, all are shuffled.</summary>
+    /// <summary>Up to 1/DrawShare of the hash, distinct fields are drawn at random; above, all are shuffled.</summary>
     private const int DrawShare = 3;
 
     public static void HRandField(CommandContext context)
@@ -74,7 +74,7 @@ internal static class HashRandom
         var live = hash.CountAt(nowMs);
         if (count < 0)
         {
-            // Among many expired fields a draw is slow. One walk over the hash bounds the cost of all of them.
+            // A draw is slow among many expired fields. One pass over the hash bounds the cost of all draws.
             var repeated = (int)Math.Min(-count, int.MaxValue / 2);
             var all = live < hash.Count && repeated >= live ? Selected(hash, live, random, nowMs) : null;
             for (var i = 0; i < repeated; i++)

@@ -83,7 +83,7 @@ internal static class HashReads
         }
     }
 
-    /// <summary>As in Redis an absent key answers before the options are looked at.</summary>
+    /// <summary>As in Redis, an absent key gets its reply before the options are parsed.</summary>
     public static void HScan(CommandContext context)
     {
         if (!ScanOptions.TryCursor(context, 2, out var cursor) || !TryRead(context, out var hash))
@@ -121,7 +121,7 @@ internal static class HashReads
         context.Reply.ArrayAt(mark, count);
     }
 
-    /// <summary>The hash at argument 1, null if there is no such key; false after replying that it is no hash.</summary>
+    /// <summary>Gets the hash at argument 1 (null if absent); false after replying WRONGTYPE.</summary>
     private static bool TryRead(CommandContext context, out HashValue? hash)
     {
         var entry = context.Read();

@@ -5,9 +5,7 @@ using static Trefoil.KeyValue.Handlers.Data.HashOptions;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>
-/// Commands that change hashes. Setting a field takes its expiry away, unless the command says otherwise.
-/// </summary>
+/// <summary>Commands that change hashes. Setting a field clears its expiry by default.</summary>
 internal static class HashWrites
 {
     public static void HSet(CommandContext context)

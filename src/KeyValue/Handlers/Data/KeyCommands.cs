@@ -6,7 +6,7 @@ namespace Trefoil.KeyValue.Handlers.Data;
 /// <summary>DEL, UNLINK, EXISTS, TOUCH, TYPE.</summary>
 internal static class KeyCommands
 {
-    /// <summary>UNLINK is the same: memory is freed by the collector either way.</summary>
+    /// <summary>Also serves UNLINK: either way, large values are freed in the background.</summary>
     public static void Del(CommandContext context)
     {
         var removed = 0;
@@ -18,7 +18,7 @@ internal static class KeyCommands
         context.Reply.Integer(removed);
     }
 
-    /// <summary>A key named twice counts twice. That somebody asks whether it is there is no use of it.</summary>
+    /// <summary>A key named twice counts twice. EXISTS does not count as an access.</summary>
     public static void Exists(CommandContext context)
     {
         var found = 0;

@@ -4,12 +4,12 @@ using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>Commands about all keys of a database on this node: SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHALL, FLUSHDB.</summary>
+/// <summary>Commands on this node's whole keyspace: SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHALL, FLUSHDB.</summary>
 internal static class KeyspaceCommands
 {
     public static void DbSize(CommandContext context) => context.Reply.Integer(context.Store.CountsOf(context.Client.Database).Keys);
 
-    /// <summary>ASYNC and SYNC are accepted and mean the same: the tables let go at once, freeing is the collector's work.</summary>
+    /// <summary>ASYNC and SYNC are equivalent: tables empty at once, and <c>Garbage</c> frees the memory.</summary>
     public static void Flush(CommandContext context)
     {
         if (context.Count > 2 || (context.Count == 2 && !context.Is(1, "ASYNC"u8) && !context.Is(1, "SYNC"u8)))

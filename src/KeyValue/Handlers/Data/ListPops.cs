@@ -151,7 +151,7 @@ internal static class ListPops
         Remove(table, list, index, 1, fromHead);
     }
 
-    /// <summary>Moves one element to an end of the list at <paramref name="key"/> and replies with it, unless that key holds something else.</summary>
+    /// <summary>Moves an element to the list at <c>key</c> and replies with it, unless the type is wrong.</summary>
     public static void Move(
         SlotTable table, RespWriter reply, ListValue source, SlotTable targetTable, ReadOnlySpan<byte> key,
         bool fromHead, bool toHead, long nowMs)
@@ -164,7 +164,7 @@ internal static class ListPops
             return;
         }
 
-        // In before out, so that a list turned around keeps its key and expiry even if this is its only element.
+        // Push before popping, so that rotating a one-element list keeps its key and expiry.
         var element = source[fromHead ? 0 : source.Count - 1].ToArray();
         targetTable.Push(key, target, element, toHead);
         targetTable.Notify(KeyEvents.List, toHead ? "lpush"u8 : "rpush"u8, key);
@@ -195,7 +195,7 @@ internal static class ListPops
         Move(context.Table(), context.Reply, source.Value, context.Table(2), context[2], fromHead, toHead, context.NowMs);
     }
 
-    /// <summary>Reads <c>LEFT</c> or <c>RIGHT</c>, or replies that it is neither.</summary>
+    /// <summary>Parses <c>LEFT</c> or <c>RIGHT</c>, or replies with an error.</summary>
     public static bool TryEnd(CommandContext context, int index, out bool isHead)
     {
         isHead = context.Is(index, "LEFT"u8);

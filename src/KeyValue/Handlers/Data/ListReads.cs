@@ -15,7 +15,7 @@ internal static class ListReads
         }
     }
 
-    /// <summary>As in Redis an absent key answers before the position is looked at.</summary>
+    /// <summary>As in Redis, an absent key gets its reply before the index is parsed.</summary>
     public static void LIndex(CommandContext context)
     {
         if (!context.TryRead<ListValue>(1, out var list))

@@ -95,7 +95,7 @@ internal static class ListWrites
 
         var found = list is null ? [] : Matches(list.Value, context[3], count);
 
-        // From the last to the first, runs at once: no removal moves what is still to be removed.
+        // Remove whole runs from last to first, so that no removal shifts the remaining positions.
         for (var i = found.Count - 1; i >= 0;)
         {
             var (last, first) = (found[i], found[i]);
@@ -171,7 +171,7 @@ internal static class ListWrites
         return -1;
     }
 
-    /// <summary>Where the first (negative: the last) <paramref name="count"/> equal elements are, all if 0; ascending.</summary>
+    /// <summary>Ascending positions of the first <c>count</c> matches (the last if negative, all if 0).</summary>
     private static List<int> Matches(ListValue list, ReadOnlySpan<byte> element, long count)
     {
         var forward = count >= 0;

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>OBJECT: how a value is kept, in Valkey's words. The forms change at the same limits.</summary>
+/// <summary>OBJECT, with Valkey's encoding names. Encodings change at the same limits as in Valkey.</summary>
 internal static class ObjectCommands
 {
     public static IEnumerable<CommandBinding> Bindings =>
@@ -13,7 +13,7 @@ internal static class ObjectCommands
         new("object|help", HelpText.Subcommands),
     ];
 
-    /// <summary>What Valkey calls this form of a value, which exists.</summary>
+    /// <summary>Valkey's name for the encoding of a value, which must exist.</summary>
     public static ReadOnlySpan<byte> EncodingOf(KeyEntry entry) => entry.Type switch
     {
         EntryType.String when entry.IsInteger => "int"u8,
@@ -43,7 +43,7 @@ internal static class ObjectCommands
         }
     }
 
-    /// <summary>Looks the key up without that counting as a use of it, or replies null.</summary>
+    /// <summary>Looks up the key without recording an access, or replies null.</summary>
     private static bool TryFind(CommandContext context, out KeyEntry entry)
     {
         entry = context.Table().Peek(context[2], context.NowMs, notifies: false);

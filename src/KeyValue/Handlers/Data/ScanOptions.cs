@@ -28,7 +28,6 @@ internal ref struct ScanOptions
     /// <summary>The only slot that CLUSTERSCAN is to read.</summary>
     public int? Slot { get; private set; }
 
-    /// <summary>True if a key or field passes the pattern.</summary>
     public readonly bool Accepts(ReadOnlySpan<byte> text) => !HasPattern || GlobPattern.IsMatch(Pattern, text);
 
     public readonly bool Accepts(EntryType type) => Type == EntryType.None || Type == type;
@@ -95,7 +94,7 @@ internal ref struct ScanOptions
         return true;
     }
 
-    /// <summary>Reads a cursor, which may have leading spaces, zeros or a plus, or replies that it is none.</summary>
+    /// <summary>Parses a cursor (leading spaces, zeros or a plus are allowed), or replies with an error.</summary>
     public static bool TryCursor(CommandContext context, int index, out ulong cursor)
     {
         const NumberStyles Styles = NumberStyles.AllowLeadingWhite | NumberStyles.AllowLeadingSign;

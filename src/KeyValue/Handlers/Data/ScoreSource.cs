@@ -2,13 +2,12 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>An input of ZUNION and its relatives: a sorted set, a set whose members count 1 each, or nothing.</summary>
+/// <summary>An input of ZUNION and similar commands: a sorted set, a set (all scores 1), or an absent key.</summary>
 internal sealed class ScoreSource(KeyEntry entry)
 {
     private readonly SortedSetValue? _sorted = entry.SortedSet;
     private readonly SetValue? _set = entry.Set;
 
-    /// <summary>What its scores are multiplied with.</summary>
     public double Weight { get; set; } = 1;
 
     public int Count => _sorted?.Count ?? _set?.Count ?? 0;
@@ -24,7 +23,7 @@ internal sealed class ScoreSource(KeyEntry entry)
         return _set is not null && _set.Value.Contains(member);
     }
 
-    /// <summary>Visits members with their scores, weights not applied, until <paramref name="visit"/> says false.</summary>
+    /// <summary>Visits members with unweighted scores until <paramref name="visit"/> returns false.</summary>
     public void Visit(Func<ReadOnlySpan<byte>, double, bool> visit)
     {
         if (_sorted is not null)

@@ -5,7 +5,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>Intersection, union and difference of sets, answered, counted or stored.</summary>
+/// <summary>Intersection, union and difference of sets: returned, counted or stored.</summary>
 internal static class SetAlgebra
 {
     private delegate SetValue Operation(SetValue?[] sets);
@@ -151,7 +151,7 @@ internal static class SetAlgebra
         return false;
     }
 
-    /// <summary>Walks the smallest set and asks the others; stops at <paramref name="limit"/>. Returns how many members all have.</summary>
+    /// <summary>Counts common members up to <c>limit</c> by scanning the smallest set and probing the rest.</summary>
     private static int Common(SetValue?[] sets, long limit, Action<ReadOnlySpan<byte>> found)
     {
         if (Array.Exists(sets, set => set is null))

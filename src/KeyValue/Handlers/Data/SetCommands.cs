@@ -128,7 +128,7 @@ internal static class SetCommands
 
     public static void PSetEx(CommandContext context) => SetWithExpiry(context, seconds: false);
 
-    /// <summary>Sets the key at an argument with a new expiry. A time that has passed only removes the old value.</summary>
+    /// <summary>Sets an argument's key with a new expiry. A time in the past only removes the old value.</summary>
     public static void AssignExpiring(
         CommandContext context, int index, ReadOnlySpan<byte> value, long expireAtMs, bool looked = false)
     {

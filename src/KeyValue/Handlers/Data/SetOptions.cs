@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Memory;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>The options of SET, MSETEX and GETEX. Conflicts are syntax errors; repetitions are not, except of IFEQ.</summary>
+/// <summary>Options of SET, MSETEX and GETEX. Conflicts are syntax errors; repeats are not, except IFEQ.</summary>
 internal struct SetOptions
 {
     private enum Expiry
@@ -64,7 +64,7 @@ internal struct SetOptions
         return true;
     }
 
-    /// <summary>The expiry in unix milliseconds (<see cref="Entry.NoExpiry"/> without one), or replies that it is invalid.</summary>
+    /// <summary>Gets the expiry in Unix ms (<see cref="Entry.NoExpiry"/> if none), or replies with an error.</summary>
     public readonly bool TryExpireAt(CommandContext context, out long expireAtMs)
     {
         expireAtMs = Entry.NoExpiry;
@@ -76,7 +76,7 @@ internal struct SetOptions
         return TryExpireAt(context, _expiryArgument, _expiry is Expiry.Ex or Expiry.ExAt, IsAbsolute, out expireAtMs);
     }
 
-    /// <summary>Reads argument <paramref name="index"/> as a time from now (or absolute) in seconds or milliseconds; it must be positive.</summary>
+    /// <summary>Parses a relative or absolute time in seconds or milliseconds, which must be positive.</summary>
     public static bool TryExpireAt(CommandContext context, int index, bool seconds, bool absolute, out long expireAtMs)
     {
         if (!context.TryInteger(index, out expireAtMs))
@@ -92,7 +92,7 @@ internal struct SetOptions
             return false;
         }
 
-        // The last millisecond of the range means "no expiry" here; 292 million years from now nobody will tell the difference.
+        // The largest value means "no expiry". Being 1 ms early in 292 million years is harmless.
         expireAtMs = Math.Min((expireAtMs * unit) + start, Entry.NoExpiry - 1);
         return true;
     }

@@ -6,10 +6,10 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>SPOP and SRANDMEMBER: one member, or a number of them, distinct unless SRANDMEMBER's number is negative.</summary>
+/// <summary>SPOP and SRANDMEMBER. Members are distinct unless SRANDMEMBER's count is negative.</summary>
 internal static class SetRandom
 {
-    /// <summary>Below this share of the set, distinct members are drawn until there are enough; above, all are walked.</summary>
+    /// <summary>Up to 1/DrawShare of the set, distinct members are drawn at random; above, all are scanned.</summary>
     private const int DrawShare = 3;
 
     public static void SRandMember(CommandContext context)

@@ -59,7 +59,7 @@ internal static class SetReads
         }
     }
 
-    /// <summary>As in Redis an absent key answers before the options are looked at.</summary>
+    /// <summary>As in Redis, an absent key gets its reply before the options are parsed.</summary>
     public static void SScan(CommandContext context)
     {
         if (!ScanOptions.TryCursor(context, 2, out var cursor) || !context.TryRead<SetValue>(1, out var set))

@@ -49,7 +49,7 @@ internal static class SetWrites
         context.Reply.Integer(removed);
     }
 
-    /// <summary>As in Redis an absent source answers before anybody looks at the types.</summary>
+    /// <summary>As in Redis, an absent source gets its reply before the types are checked.</summary>
     public static void SMove(CommandContext context)
     {
         if (!context.Find().Exists)

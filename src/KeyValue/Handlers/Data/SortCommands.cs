@@ -6,7 +6,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>SORT, SORT_RO: the elements of a list, set or sorted set by number or by bytes, answered or stored as a list.</summary>
+/// <summary>SORT and SORT_RO: sorts a list, set or sorted set by number or bytes, into a reply or a list.</summary>
 internal sealed class SortCommands(Guard guard)
 {
     public IEnumerable<CommandBinding> Bindings =>
@@ -31,7 +31,7 @@ internal sealed class SortCommands(Guard guard)
 
         if (options.KeepsOrder && (options.Store > 0 || context.IsNested) && entry.Set is not null)
         {
-            // A set has no order, so what is stored, or given to a script, gets one.
+            // A set is unordered, so sort it if the result is stored or returned to a script.
             (options.KeepsOrder, options.IsAlphabetic, options.By) = (false, true, 0);
         }
 
@@ -129,7 +129,7 @@ internal sealed class SortCommands(Guard guard)
             element.By = options.IsAlphabetic ? element.By : null;
         }
 
-        // Equal weights by the elements' bytes, as in Redis: the result does not depend on the way of sorting.
+        // Break ties by the elements' bytes, as Redis does, so the result is independent of the algorithm.
         Array.Sort(elements, static (left, right) =>
             left.Weight.CompareTo(right.Weight) is var order and not 0 ? order
             : left.By.AsSpan().SequenceCompareTo(right.By) is var text and not 0 ? text
@@ -156,7 +156,7 @@ internal sealed class SortCommands(Guard guard)
         context.Reply.Integer(elements.Length);
     }
 
-    /// <summary>An element's bytes, and its number unless bytes decide.</summary>
+    /// <summary>An element's bytes and, unless sorting by bytes, its numeric weight.</summary>
     private struct Element
     {
         public ReadOnlyMemory<byte> Bytes;
@@ -165,7 +165,7 @@ internal sealed class SortCommands(Guard guard)
         public bool IsMissing;
     }
 
-    /// <summary>Copies of elements, one behind the other in one array: what they were read from may be replaced by the result.</summary>
+    /// <summary>Copies of the elements, packed in one array, because the result may replace their source.</summary>
     private sealed class ElementList(int count)
     {
         private readonly (int At, int Length)[] _places = new (int, int)[count];

@@ -8,30 +8,29 @@ internal struct SortOptions
 {
     private const int First = 2;
 
-    /// <summary>Elements to leave out at the beginning.</summary>
     public long Skip { get; private set; }
 
-    /// <summary>Elements to answer at most; negative for all.</summary>
+    /// <summary>The maximum number of elements to return; negative for all.</summary>
     public long Limit { get; private set; }
 
     public bool Descends { get; private set; }
 
-    /// <summary>By bytes, not by numbers.</summary>
+    /// <summary>Sort by bytes instead of numerically.</summary>
     public bool IsAlphabetic { get; set; }
 
-    /// <summary>In the order in which the value has them.</summary>
+    /// <summary>Keep the value's own order instead of sorting.</summary>
     public bool KeepsOrder { get; set; }
 
-    /// <summary>Position of the pattern that names the weights; 0 if the elements are their own.</summary>
+    /// <summary>Position of the BY pattern; 0 if the elements are their own weights.</summary>
     public int By { get; set; }
 
-    /// <summary>Positions of the patterns that name what is answered; null for the elements.</summary>
+    /// <summary>Positions of the GET patterns; null to return the elements themselves.</summary>
     public List<int>? Gets { get; private set; }
 
-    /// <summary>Position of the key for the result, 0 to answer it.</summary>
+    /// <summary>Position of the destination key; 0 to reply with the result.</summary>
     public int Store { get; private set; }
 
-    /// <summary>Reads the options, or replies what is wrong with them.</summary>
+    /// <summary>Parses the options, or replies with an error.</summary>
     public static bool TryParse(CommandContext context, Guard guard, bool mayStore, out SortOptions options)
     {
         options = new SortOptions { Limit = -1 };

@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Handlers.Data;
 /// <summary>The patterns of SORT's BY and GET: <c>#</c>, <c>key*</c> and <c>key*->field</c>.</summary>
 internal static class SortPattern
 {
-    /// <summary>Patterns name keys that routing and ACLs cannot see. False after replying why that is not allowed.</summary>
+    /// <summary>Patterns name keys that routing and ACLs cannot see. False after an error reply.</summary>
     public static bool IsAllowed(CommandContext context, Guard guard, string option, ReadOnlySpan<byte> pattern)
     {
         if (!SpansSlots(context) && pattern is not [(byte)'#'] && SlotOf(pattern) != HashSlot.Of(context[1]))
@@ -52,7 +52,7 @@ internal static class SortPattern
 
     private static bool SpansSlots(CommandContext context) => context.Locks is { IsAtomic: true };
 
-    /// <summary>The slot of all keys that a pattern can name; -1 if a wildcard comes before the end of its hash tag.</summary>
+    /// <summary>The slot of all keys a pattern can name; -1 if a wildcard precedes the end of its hash tag.</summary>
     private static int SlotOf(ReadOnlySpan<byte> pattern)
     {
         var wildcard = pattern.IndexOfAny("*?[\\"u8);

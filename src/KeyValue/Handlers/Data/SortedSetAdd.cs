@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Handlers.Data;
 /// <summary>ZADD with all its options, ZINCRBY, ZREM.</summary>
 internal static class SortedSetAdd
 {
-    /// <summary>Scores that need no array.</summary>
+    /// <summary>The most scores that are kept on the stack.</summary>
     private const int OnStack = 64;
 
     [Flags]
@@ -115,7 +115,7 @@ internal static class SortedSetAdd
         ? !options.HasFlag(Option.Nx) && !(options.HasFlag(Option.Gt) && after <= before) && !(options.HasFlag(Option.Lt) && after >= before)
         : !options.HasFlag(Option.Xx);
 
-    /// <summary>Reads options until a word that is none; returns its position.</summary>
+    /// <summary>Parses options and returns the position of the first other argument.</summary>
     private static int Options(CommandContext context, ref Option options)
     {
         for (var i = 2; i < context.Count; i++)

@@ -6,7 +6,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>Intersection, union and difference of sorted sets (and sets), answered, counted or stored.</summary>
+/// <summary>Intersection, union and difference of sorted sets (and sets): returned, counted or stored.</summary>
 internal static class SortedSetAlgebra
 {
     private enum Operation
@@ -145,7 +145,7 @@ internal static class SortedSetAlgebra
         }
     }
 
-    /// <summary>Walks the smallest input and asks the others, in ascending size: sums of doubles depend on the order.</summary>
+    /// <summary>Scans the smallest input and probes the others by ascending size. Float sums depend on order.</summary>
     private static void Intersect(ScoreSource[] sources, Aggregate aggregate, Func<ReadOnlySpan<byte>, double, bool> found)
     {
         sources = BySize(sources);

@@ -12,7 +12,7 @@ internal enum RangeKind
     Lex,
 }
 
-/// <summary>Two ends of a range as a command gave them; becomes ranks of a set.</summary>
+/// <summary>The two ends of a range as given in a command, convertible to ranks in a set.</summary>
 internal readonly ref struct SortedSetBounds
 {
     private readonly RangeKind _kind;
@@ -46,7 +46,7 @@ internal readonly ref struct SortedSetBounds
         Last,
     }
 
-    /// <summary>Reads the ends at two arguments, or replies what is wrong with them.</summary>
+    /// <summary>Parses the ends from two arguments, or replies with an error.</summary>
     public static bool TryParse(CommandContext context, RangeKind kind, int low, int high, out SortedSetBounds bounds)
     {
         bounds = default;
@@ -81,7 +81,7 @@ internal readonly ref struct SortedSetBounds
         }
     }
 
-    /// <summary>The first rank of the range in this set and how many there are; ranks count from the other side if <paramref name="reverse"/>.</summary>
+    /// <summary>The range's first rank and size. With <paramref name="reverse"/>, ranks count from the end.</summary>
     public (int First, int Count) Of(SortedSetValue set, bool reverse = false)
     {
         if (_kind == RangeKind.Rank)

@@ -4,13 +4,11 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>The lowest or highest member with its key and score (BZPOPMIN, BZPOPMAX), or up to <paramref name="count"/> as an array (BZMPOP).</summary>
+/// <summary>Pops one member with key and score (BZPOPMIN, BZPOPMAX), or up to <c>count</c> (BZMPOP).</summary>
 internal sealed class SortedSetPop(bool lowest, long? count = null) : PopOperation
 {
-    /// <inheritdoc/>
     public override bool Fits(KeyEntry entry) => entry.SortedSet is not null;
 
-    /// <inheritdoc/>
     public override void Take(
         SlotTable table, ReadOnlySpan<byte> key, KeyEntry entry, SlotTable targetTable, RespWriter reply, long nowMs)
     {

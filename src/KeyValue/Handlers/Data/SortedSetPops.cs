@@ -9,7 +9,7 @@ namespace Trefoil.KeyValue.Handlers.Data;
 /// <summary>ZPOPMIN, ZPOPMAX, ZMPOP, ZRANDMEMBER.</summary>
 internal static class SortedSetPops
 {
-    /// <summary>Below this share of the set, distinct ranks are drawn until there are enough; above, all are walked.</summary>
+    /// <summary>Up to 1/DrawShare of the set, distinct ranks are drawn at random; above, all are scanned.</summary>
     private const int DrawShare = 3;
 
     public static void ZPopMin(CommandContext context) => Pop(context, lowest: true);
@@ -117,7 +117,7 @@ internal static class SortedSetPops
         }
     }
 
-    /// <summary>Takes members from an end and writes them with their scores; the array's head is written.</summary>
+    /// <summary>Pops members from one end and writes them with scores. The caller writes the array header.</summary>
     public static void Take(SlotTable table, RespWriter reply, SortedSetValue set, int count, bool lowest, bool nested)
     {
         foreach (var member in set.Range(lowest ? 0 : set.Count - 1, count, reverse: !lowest))

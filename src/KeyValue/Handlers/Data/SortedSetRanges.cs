@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>ZRANGE and everything that is a form of it, ZREMRANGEBY*.</summary>
+/// <summary>ZRANGE, its variants, and ZREMRANGEBY*.</summary>
 internal static class SortedSetRanges
 {
     public static void ZRange(CommandContext context) => Range(context, 1, null, null);
@@ -27,7 +27,7 @@ internal static class SortedSetRanges
 
     public static void ZRemRangeByLex(CommandContext context) => Remove(context, RangeKind.Lex, "zremrangebylex"u8);
 
-    /// <summary>The key to read is argument <paramref name="source"/>; kind and direction are open to options where they are null.</summary>
+    /// <summary>Reads the key at <paramref name="source"/>. Options may set a null kind or direction.</summary>
     private static void Range(CommandContext context, int source, RangeKind? kind, bool? reverse)
     {
         if (!TryOptions(context, source, kind, reverse, out var options))
@@ -81,7 +81,7 @@ internal static class SortedSetRanges
         }
     }
 
-    /// <summary>Copies first: what is replaced may be what is read.</summary>
+    /// <summary>Copies first, because the destination may be the source.</summary>
     private static void Store(CommandContext context, SortedSetValue? set, int first, int count)
     {
         var members = new List<ScoredMember>(count);

@@ -5,7 +5,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>Commands that ask a sorted set about members and counts.</summary>
+/// <summary>Commands that query a sorted set's members and counts.</summary>
 internal static class SortedSetReads
 {
     public static void ZCard(CommandContext context)
@@ -46,7 +46,7 @@ internal static class SortedSetReads
 
     public static void ZLexCount(CommandContext context) => Count(context, RangeKind.Lex);
 
-    /// <summary>As in Redis an absent key answers before the options are looked at.</summary>
+    /// <summary>As in Redis, an absent key gets its reply before the options are parsed.</summary>
     public static void ZScan(CommandContext context)
     {
         if (!ScanOptions.TryCursor(context, 2, out var cursor) || !context.TryRead<SortedSetValue>(1, out var set))
@@ -83,7 +83,7 @@ internal static class SortedSetReads
         context.Reply.ArrayAt(mark, count);
     }
 
-    /// <summary>A member, with its score if wanted: flat in RESP2, a pair in RESP3 if <paramref name="nested"/>.</summary>
+    /// <summary>Writes a member and optional score: flat in RESP2, a pair in RESP3 if <c>nested</c>.</summary>
     public static void Member(this RespWriter reply, ReadOnlySpan<byte> member, double score, bool withScore, bool nested)
     {
         if (withScore && nested)

@@ -14,7 +14,7 @@ internal static class StringReads
         }
     }
 
-    /// <summary>A key that holds no string answers null, not an error: MGET never fails.</summary>
+    /// <summary>A key of another type yields null instead of an error, so MGET never fails.</summary>
     public static void MGet(CommandContext context)
     {
         context.Reply.Array(context.Count - 1);
@@ -34,7 +34,7 @@ internal static class StringReads
         }
     }
 
-    /// <summary>Both ends inclusive; negative ones count from the end; what lies outside is cut off.</summary>
+    /// <summary>Both ends are inclusive, negative ones count from the end, and the range is clipped.</summary>
     public static void GetRange(CommandContext context)
     {
         if (!context.TryInteger(2, out var start) || !context.TryInteger(3, out var end))

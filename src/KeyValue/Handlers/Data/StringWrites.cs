@@ -70,7 +70,7 @@ internal static class StringWrites
         }
     }
 
-    /// <summary>All or nothing: one key that exists keeps all from being set.</summary>
+    /// <summary>All or nothing: if any key exists, none is set.</summary>
     public static void MSetNx(CommandContext context)
     {
         if (!HasPairs(context))

@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
-/// <summary>The handlers of lists, sets and sorted sets: name → handler. Blocking forms and SORT are not among them.</summary>
+/// <summary>Maps list, set and sorted set commands to handlers, except the blocking forms and SORT.</summary>
 internal static class TypeCommands
 {
     public static IEnumerable<CommandBinding> Bindings => [.. Lists, .. Sets, .. SortedSets, .. SortedSetRange];

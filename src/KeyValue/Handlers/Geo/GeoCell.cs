@@ -1,13 +1,8 @@
 namespace Trefoil.KeyValue.Handlers.Geo;
 
-/// <summary>
-/// Column <paramref name="X"/> and row <paramref name="Y"/> of the map cut into 2^<paramref name="Level"/> of each.
-/// </summary>
-/// <remarks>
-/// A member's score is the geohash of its finest cell: the bits of column and row, interleaved. So every coarser cell
-/// is one
-/// range of scores.
-/// </remarks>
+/// <summary>Column <c>X</c> and row <c>Y</c> of the map divided into 2^<c>Level</c> columns and rows.</summary>
+/// <remarks>A member's score is the geohash of its finest cell: the interleaved bits of column and row. Every coarser
+/// cell is therefore one range of scores.</remarks>
 internal readonly record struct GeoCell(uint X, uint Y, int Level)
 {
     public const int Finest = 26;
@@ -23,15 +18,13 @@ internal readonly record struct GeoCell(uint X, uint Y, int Level)
 
     public GeoPoint NorthEast => Corner(X + 1, Y + 1);
 
-    /// <summary>The cell that has a point, on a map that reaches to <paramref name="maxLatitude"/>.</summary>
+    /// <summary>The cell containing a point, on a map that extends to <paramref name="maxLatitude"/>.</summary>
     public static GeoCell Of(GeoPoint point, int level = Finest, double maxLatitude = GeoPoint.MaxLatitude) => new(
         (uint)((point.Longitude + GeoPoint.MaxLongitude) / (2 * GeoPoint.MaxLongitude) * (1 << level)),
         (uint)((point.Latitude + maxLatitude) / (2 * maxLatitude) * (1 << level)),
         level);
 
-    /// <summary>
-    /// The centre of a score's cell. A score that is no geohash gives the position that Valkey shows on x64.
-    /// </summary>
+    /// <summary>The centre of a score's cell. A non-geohash score gives the same position as Valkey on x64.</summary>
     public static GeoPoint PointOf(double score)
     {
         var hash = score >= TwoTo64 ? 0 : score >= 0 ? (ulong)score : (ulong)(long)score;

@@ -69,7 +69,7 @@ internal static class GeoCommands
         context.Reply.Integer(countsMoved ? changed : added);
     }
 
-    /// <summary>Returns the position of the first argument that is no option.</summary>
+    /// <summary>Returns the position of the first argument that is not an option.</summary>
     private static int AddOptions(CommandContext context, out bool onlyNew, out bool onlyOld, out bool countsMoved)
     {
         (onlyNew, onlyOld, countsMoved) = (false, false, false);

@@ -1,10 +1,8 @@
 namespace Trefoil.KeyValue.Handlers.Geo;
 
 /// <summary>A position in degrees, on the sphere that Redis uses.</summary>
-/// <remarks>
-/// Replies show every digit, so the order of the floating-point operations here and in the shapes is part of the
-/// contract.
-/// </remarks>
+/// <remarks>Replies show every digit, so the order of floating-point operations here and in the shapes is part of the
+/// contract.</remarks>
 internal readonly record struct GeoPoint(double Longitude, double Latitude)
 {
     public const double MaxLongitude = 180;

@@ -12,13 +12,9 @@ internal enum GeoForm
     Search,
 }
 
-/// <summary>
-/// The arguments of a search, checked in Valkey's order. A method that returns false has written the error.
-/// </summary>
-/// <param name="context">Has the arguments.</param>
-/// <param name="form">Their syntax.</param>
-/// <param name="mayStore">The command takes a destination.</param>
-/// <param name="set">What is searched; null if the key does not exist, and then no member is looked up.</param>
+/// <summary>The arguments of a search, validated in Valkey's order. Methods return false after an error reply.
+/// <paramref name="mayStore"/> is true if the command takes a destination. <paramref name="set"/> is null if the key
+/// does not exist, in which case no member is looked up.</summary>
 internal sealed class GeoQuery(CommandContext context, GeoForm form, bool mayStore, SortedSetValue? set)
 {
     private const int MinVertices = 3;
@@ -36,7 +32,7 @@ internal sealed class GeoQuery(CommandContext context, GeoForm form, bool maySto
         Member,
     }
 
-    /// <summary>Metres in the unit of the reply.</summary>
+    /// <summary>Metres per unit of the reply.</summary>
     public double Unit { get; private set; } = 1;
 
     public bool WithDistance { get; private set; }
@@ -48,18 +44,18 @@ internal sealed class GeoQuery(CommandContext context, GeoForm form, bool maySto
     /// <summary>1 for the nearest first, -1 for the farthest first, 0 unsorted.</summary>
     public int Order { get; private set; }
 
-    /// <summary>The most results; 0 for all.</summary>
+    /// <summary>The maximum number of results; 0 for all.</summary>
     public long Count { get; private set; }
 
     /// <summary>The search ends when it has <see cref="Count"/> results.</summary>
     public bool TakesAny { get; private set; }
 
-    /// <summary>The argument that names the key to store at; 0 if the results are the reply.</summary>
+    /// <summary>The argument index of the destination key; 0 to reply with the results.</summary>
     public int Destination { get; private set; } = form == GeoForm.Search && mayStore ? 1 : 0;
 
     public bool StoresDistance { get; private set; }
 
-    /// <summary>After <see cref="TryParse"/>, for a set that exists.</summary>
+    /// <summary>Valid after <see cref="TryParse"/>, if the set exists.</summary>
     public GeoShape Shape() => _vertices is not null ? GeoPolygon.Of(_vertices)
         : _box is var (width, height) ? new GeoBox(_centre, width * Unit / 2, height * Unit / 2)
         : new GeoCircle(_centre, _radius!.Value * Unit);
@@ -81,7 +77,7 @@ internal sealed class GeoQuery(CommandContext context, GeoForm form, bool maySto
         return isValid && IsComplete();
     }
 
-    /// <summary>Writes no error: false if the argument is none of the options without operands.</summary>
+    /// <summary>False if the argument is not an option without operands. Writes no error.</summary>
     private bool TryFlag(int at)
     {
         if (context.Is(at, "ASC"u8) || context.Is(at, "DESC"u8))
@@ -112,7 +108,7 @@ internal sealed class GeoQuery(CommandContext context, GeoForm form, bool maySto
             return true;
         }
 
-        // An option may be repeated, but not stand with its alternative. A polygon has no origin.
+        // An option may be repeated, but not combined with its alternative. A polygon has no origin.
         var isOpen = form == GeoForm.Search && _vertices is null;
         var mayBePolygon = form == GeoForm.Search && _origin == Origin.None && _radius is null && _box is null;
         return isOpen && _origin != Origin.Point && Takes(ref at, "FROMMEMBER"u8, 1) ? TryFromMember(first)

@@ -9,7 +9,7 @@ namespace Trefoil.KeyValue.Handlers.Geo;
 /// <summary>GEOSEARCH, GEOSEARCHSTORE and the GEORADIUS commands.</summary>
 internal static class GeoSearch
 {
-    /// <summary>About what a result takes besides its name.</summary>
+    /// <summary>The approximate size of a result, excluding its name.</summary>
     private const int HitBytes = 64;
 
     public static void Run(CommandContext context, GeoForm form, bool mayStore)

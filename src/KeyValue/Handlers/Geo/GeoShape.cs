@@ -2,10 +2,8 @@ using static Trefoil.KeyValue.Handlers.Geo.GeoPoint;
 
 namespace Trefoil.KeyValue.Handlers.Geo;
 
-/// <summary>The area of a search. Lengths are in metres.</summary>
-/// <param name="centre">Distances are measured from here.</param>
-/// <param name="reach">How far it extends from the centre.</param>
-/// <param name="bounds">The corners of its bounding box.</param>
+/// <summary>The area of a search. Lengths are in metres. Distances are measured from <c>centre</c>, <c>reach</c> is the
+/// extent from there, and <c>bounds</c> is the bounding box.</summary>
 internal abstract class GeoShape(GeoPoint centre, double reach, (GeoPoint SouthWest, GeoPoint NorthEast) bounds)
 {
     /// <summary>Half the width of the Web Mercator map.</summary>
@@ -20,9 +18,7 @@ internal abstract class GeoShape(GeoPoint centre, double reach, (GeoPoint SouthW
     /// <summary>A point's distance from the centre; null if it is outside.</summary>
     public abstract double? Locate(GeoPoint point);
 
-    /// <summary>
-    /// At most nine cells that cover the shape: the centre's, and those of its neighbours that the bounds touch.
-    /// </summary>
+    /// <summary>At most nine cells that cover the shape: the centre's, and neighbours that the bounds touch.</summary>
     public IEnumerable<GeoCell> Cover()
     {
         var (low, high) = bounds;
@@ -45,9 +41,7 @@ internal abstract class GeoShape(GeoPoint centre, double reach, (GeoPoint SouthW
             || (east < 0 && from.Longitude < low.Longitude) || (east > 0 && to.Longitude > high.Longitude);
     }
 
-    /// <summary>
-    /// The bounds of what extends so far from a centre. They are widest at the edge nearer to the pole.
-    /// </summary>
+    /// <summary>The bounding box of an extent around a centre. It is widest at the edge nearer the pole.</summary>
     protected static (GeoPoint, GeoPoint) Around(GeoPoint centre, double halfWidth, double halfHeight)
     {
         var up = halfHeight / EarthRadius / Degree;
@@ -81,7 +75,6 @@ internal sealed class GeoCircle(GeoPoint centre, double radius)
 {
     private readonly double _radius = radius;
 
-    /// <inheritdoc/>
     public override double? Locate(GeoPoint point) =>
         Centre.Distance(point) is var distance && distance <= _radius ? distance : null;
 }
@@ -92,7 +85,6 @@ internal sealed class GeoBox(GeoPoint centre, double halfWidth, double halfHeigh
 {
     private readonly (double Width, double Height) _half = (halfWidth, halfHeight);
 
-    /// <inheritdoc/>
     public override double? Locate(GeoPoint point) =>
         point.MeridianDistance(Centre) <= _half.Height
             && point.Distance(point with { Longitude = Centre.Longitude }) <= _half.Width

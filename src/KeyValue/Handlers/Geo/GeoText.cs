@@ -5,9 +5,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Geo;
 
-/// <summary>
-/// Positions, units and distances in arguments and replies. A reader that returns false has written the error.
-/// </summary>
+/// <summary>Geo positions, units and distances as text. Parsers return false after an error reply.</summary>
 internal static class GeoText
 {
     public static bool TryPoint(CommandContext context, int index, out GeoPoint point)

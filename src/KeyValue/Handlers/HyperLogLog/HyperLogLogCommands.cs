@@ -94,9 +94,7 @@ internal static class HyperLogLogCommands
         context.Reply.Integer(count);
     }
 
-    /// <summary>
-    /// The cached count is part of the value, so it is logged, and left out wherever a write would be refused.
-    /// </summary>
+    /// <summary>The cached count is part of the value and is logged, so it is skipped if writes are refused.</summary>
     private static bool MayCache(CommandContext context) =>
         context.Member is { Store.IsFollowing: false, Gate.MayRun: true, Cluster.AcceptsWrites: true } member
         && new ReplicationChecks(member).WriteRefusal(member.View) is null;
@@ -109,7 +107,7 @@ internal static class HyperLogLogCommands
             return;
         }
 
-        // The destination was one of the sources, so it is sound.
+        // The destination was one of the sources, so it is valid.
         var entry = context.Find();
         StoredSketch.TryOpen(context, entry, out var sketch);
         _ = isAnyDense && sketch.TryMakeDense();

@@ -3,9 +3,7 @@ using System.Numerics;
 
 namespace Trefoil.KeyValue.Handlers.HyperLogLog;
 
-/// <summary>
-/// The mathematics of Redis' HyperLogLog: which register an element raises, and what the registers estimate.
-/// </summary>
+/// <summary>Redis' HyperLogLog mathematics: the register that an element raises, and the estimator.</summary>
 internal static class Registers
 {
     public const int Count = 1 << IndexBits;

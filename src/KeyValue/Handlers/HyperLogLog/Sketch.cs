@@ -3,14 +3,10 @@ using System.Buffers.Binary;
 
 namespace Trefoil.KeyValue.Handlers.HyperLogLog;
 
-/// <summary>
-/// A HyperLogLog in Redis' string format. It reads the stored bytes in place, and copies them at the first change.
-/// </summary>
-/// <remarks>
-/// The header is <c>HYLL</c>, the encoding, three unused bytes and the cached count, whose top bit marks it stale.
-/// <see cref="DenseForm"/> or <see cref="SparseRun"/>s follow. Clients can write any bytes, so methods that meet
-/// malformed runs return false.
-/// </remarks>
+/// <summary>A HyperLogLog in Redis' string format. Reads the stored bytes in place and copies on write.</summary>
+/// <remarks>The header is <c>HYLL</c>, the encoding, three unused bytes and the cached count, whose top bit marks it
+/// stale. <see cref="DenseForm"/> or <see cref="SparseRun"/>s follow. Clients can write any bytes, so methods return
+/// false on malformed runs.</remarks>
 internal ref struct Sketch
 {
     private const int EncodingAt = 4;
@@ -40,7 +36,7 @@ internal ref struct Sketch
 
     public readonly bool IsDense => Bytes[EncodingAt] == 0;
 
-    /// <summary>Whether <see cref="Bytes"/> is no longer what the sketch was created over.</summary>
+    /// <summary>Whether <see cref="Bytes"/> is now a modified copy of the original bytes.</summary>
     public readonly bool IsChanged => _copy is not null;
 
     /// <summary>Null if it is stale.</summary>
@@ -125,7 +121,7 @@ internal ref struct Sketch
         }
     }
 
-    /// <summary>Splits the run that has the register into up to three.</summary>
+    /// <summary>Splits the run that contains the register into up to three runs.</summary>
     private bool TryRaiseSparse(int index, int value)
     {
         var (previous, at, skipped) = (HeaderBytes, HeaderBytes, index);
@@ -181,7 +177,7 @@ internal ref struct Sketch
         Bytes = bytes[..after];
     }
 
-    /// <summary>The bytes for writing, cut or extended to a length. What is added is undefined.</summary>
+    /// <summary>The writable bytes, truncated or extended to a length. Added bytes are undefined.</summary>
     private Span<byte> Resize(int length)
     {
         if (_copy is null || _copy.Length < length)

@@ -81,7 +81,7 @@ internal static class SketchDiagnostics
             return;
         }
 
-        // No sound value has more than two bytes per register, and the text is several times as long.
+        // No valid value has more than two bytes per register, and the text is several times as long.
         if (sketch.Body.Length > 2 * Registers.Count)
         {
             StoredSketch.ReplyCorrupt(context);

@@ -1,13 +1,8 @@
 namespace Trefoil.KeyValue.Handlers.HyperLogLog;
 
-/// <summary>
-/// One code of the sparse form: <paramref name="Length"/> registers of one value, in <paramref name="Bytes"/> bytes.
-/// </summary>
-/// <remarks>
-/// <c>00llllll</c> is up to 64 zeros, <c>01llllll llllllll</c> up to 16 384 zeros, and <c>1vvvvvll</c> up to four times
-/// a
-/// value up to 32. Lengths and values are stored less one.
-/// </remarks>
+/// <summary>One sparse code: <c>Length</c> registers of the same value, encoded in <c>Bytes</c> bytes.</summary>
+/// <remarks><c>00llllll</c> is up to 64 zeros, <c>01llllll llllllll</c> up to 16 384 zeros, and <c>1vvvvvll</c> up to
+/// four registers with a value up to 32. Lengths and values are stored minus one.</remarks>
 internal readonly record struct SparseRun(int Value, int Length, int Bytes)
 {
     public const int MaxValue = 32;
@@ -45,9 +40,7 @@ internal readonly record struct SparseRun(int Value, int Length, int Bytes)
         return 2;
     }
 
-    /// <summary>
-    /// Raises each of <paramref name="registers"/> to its value in a body; false unless the runs cover them exactly.
-    /// </summary>
+    /// <summary>Merges a body into the registers by maximum; false unless its runs cover them exactly.</summary>
     public static bool TryMergeInto(ReadOnlySpan<byte> body, Span<byte> registers)
     {
         var (at, index) = (0, 0);

@@ -7,9 +7,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Session;
 
-/// <summary>
-/// The filters of CLIENT LIST and CLIENT KILL. A client must match all; a repeated filter replaces the first.
-/// </summary>
+/// <summary>The filters of CLIENT LIST and KILL. All must match. A repeated filter replaces the earlier.</summary>
 internal sealed class ClientFilter
 {
     private const string SyntaxError = "ERR syntax error";
@@ -21,7 +19,7 @@ internal sealed class ClientFilter
 
     private ClientFilter(CommandContext context, UserTable users) => (_context, _users) = (context, users);
 
-    /// <summary>The clients that the arguments select; null, with the error written, if these are wrong.</summary>
+    /// <summary>The clients that the arguments select; null after an error reply.</summary>
     public static List<Connection>? Select(
         CommandContext context, ClientRegistry clients, UserTable users, bool skipsCaller)
     {
@@ -116,7 +114,7 @@ internal sealed class ClientFilter
         : seconds <= 0 ? $"ERR {name} should be greater than 0"
         : Keep(name, client => (_context.NowMs - momentMs(client)) / 1000 >= seconds);
 
-    /// <summary>Adds a filter, negated if its name says so. Returns no error.</summary>
+    /// <summary>Adds a filter, negated if its name starts with <c>NOT-</c>. Always returns null (no error).</summary>
     private string? Keep(string name, Func<Connection, bool> test)
     {
         _tests[name] = name.StartsWith("NOT-", StringComparison.Ordinal) ? client => !test(client) : test;

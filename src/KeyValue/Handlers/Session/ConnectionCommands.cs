@@ -94,7 +94,7 @@ internal sealed class ConnectionCommands(Guard guard)
         }
     }
 
-    /// <summary>Reads up to the first wrong option. The login is the position of the user's name, or 0.</summary>
+    /// <summary>Parses up to the first bad option. Login is the index of the user name, or 0.</summary>
     private static (int Login, string? Name, string? Problem) HelloOptions(CommandContext context)
     {
         var (login, name) = (0, (string?)null);
@@ -204,7 +204,7 @@ internal sealed class ConnectionCommands(Guard guard)
     }
 }
 
-/// <summary>What may be a client's or a library's name.</summary>
+/// <summary>Validates client names and library names.</summary>
 internal static class ClientNames
 {
     public static bool IsValid(ReadOnlySpan<byte> name) => name.IndexOfAnyExceptInRange((byte)'!', (byte)'~') < 0;

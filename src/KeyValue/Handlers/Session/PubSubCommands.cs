@@ -6,7 +6,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Session;
 
-/// <summary>SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their opposites, PUBLISH, SPUBLISH, PUBSUB; between nodes TREFOIL.DELIVER.</summary>
+/// <summary>The subscribe, unsubscribe and publish commands, PUBSUB, and TREFOIL.DELIVER between nodes.</summary>
 internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks links)
 {
     public IEnumerable<CommandBinding> Bindings =>
@@ -31,7 +31,7 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
 
     private void LimitSources(CommandContext context)
     {
-        // The row has no_auth so that a gateway can send it for a user with any rights.
+        // The command has no_auth so that a gateway can send it whatever the user's permissions.
         if (guard.UserOf(context.Client) is null)
         {
             context.Reply.Error(Guard.NoAuth);
@@ -90,12 +90,12 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
         }
     }
 
-    /// <summary>Told even to clients that want no replies, as in Redis.</summary>
+    /// <summary>Sent even to clients that have turned replies off, as in Redis.</summary>
     private static void Tell(CommandContext context, string verb, byte[]? name, int count)
     {
         if (verb.EndsWith("unsubscribe", StringComparison.Ordinal) && context.Client.Replies == ReplyMode.On)
         {
-            // Another thread may just have published: after the confirmation its message would be taken for a reply.
+            // Another thread may just have published. After the confirmation, its message would look like a reply.
             context.Client.TakeMail();
         }
 
@@ -104,7 +104,7 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
         context.Client.Say(writer.Written);
     }
 
-    /// <summary>To everybody in the cluster; counted are the receivers on this node, as in Redis.</summary>
+    /// <summary>Publishes cluster-wide. As in Redis, the reply counts only this node's receivers.</summary>
     private void Publish(CommandContext context)
     {
         links.Broadcast(context[1], context[2]);

@@ -21,7 +21,7 @@ internal sealed class WaitCommands(
         new("monitor", Monitor),
     ];
 
-    /// <summary>Until so many replicas have what this client has written; then, or after the timeout, how many do.</summary>
+    /// <summary>Waits until enough replicas have the client's writes, or times out; replies how many do.</summary>
     private void Wait(CommandContext context)
     {
         if (context.Member.View.IsReplica)
@@ -40,7 +40,7 @@ internal sealed class WaitCommands(
         Begin(context, timeout, () => view.CountAcked(lsn, durable: false) >= replicas, reply => reply.Integer(view.CountAcked(lsn, durable: false)));
     }
 
-    /// <summary>Until what this client has written, or read, is on this node's disk, and on that of so many replicas.</summary>
+    /// <summary>Waits until what the client wrote or read is on disk here and on enough replicas.</summary>
     private void WaitAof(CommandContext context)
     {
         if (context.Member.View.IsReplica)
@@ -96,7 +96,7 @@ internal sealed class WaitCommands(
 
     private static int Synced(KeyLog? log, ulong lsn) => log is { IsWritten: true } && log.DurableLsn >= lsn ? 1 : 0;
 
-    /// <summary>Answers at once if there is nothing to wait for, or in a transaction, where nothing waits; else the wait, which is under way.</summary>
+    /// <summary>Starts and returns the wait. If already met or in a transaction, replies at once instead.</summary>
     private BlockedWait? Begin(CommandContext context, TimeSpan timeout, Func<bool> isMet, Action<RespWriter> answer)
     {
         if (context.Client.Running is not null || context.IsNested || isMet())
@@ -172,7 +172,7 @@ internal sealed class WaitCommands(
     private static void Unknown(CommandContext context) =>
         context.Reply.Error([.. "ERR unknown subcommand or wrong number of arguments for '"u8, .. context[1], .. "'. Try CLIENT HELP."u8]);
 
-    /// <summary>As in Redis a monitor that says it again is not answered.</summary>
+    /// <summary>As in Redis, a repeated MONITOR gets no reply.</summary>
     private void Monitor(CommandContext context)
     {
         if (context.Client.Running is not null)

@@ -7,16 +7,14 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Streams;
 
-/// <summary>An XREAD or XREADGROUP that waits for entries. XREADGROUP also ends when its key or group goes.</summary>
+/// <summary>A blocked XREAD or XREADGROUP. XREADGROUP also ends when its key or group is deleted.</summary>
 internal sealed class BlockedRead(Connection client, BlockedCommands all, StreamRead read)
     : BlockedOnKeys(client, all, read.Keys)
 {
-    /// <inheritdoc/>
     public override bool Writes => read.IsInGroup;
 
     public override bool EndsOnDeletion => Writes;
 
-    /// <inheritdoc/>
     public override bool IsReady(byte[] key, KeyEntry entry) => !IsInFlight(key) && (read.Problem(key, entry) is null
         ? entry.Stream is { } stream && read.HasEntries(key, stream)
         : read.IsInGroup);
@@ -35,7 +33,7 @@ internal sealed class BlockedRead(Connection client, BlockedCommands all, Stream
         var tables = new SlotTable?[Keys.Count];
         for (var i = 0; i < tables.Length; i++)
         {
-            // Once the cluster is sharded, another slot may be frozen or another node's.
+            // Once the cluster is sharded, another slot may be frozen or owned by another node.
             var slot = SlotOf(Keys[i]);
             tables[i] = IsInFlight(Keys[i]) ? null
                 : slot == table.Slot ? table

@@ -10,7 +10,7 @@ namespace Trefoil.KeyValue.Handlers.Streams;
 /// <remarks>A pending entry that was deleted from the stream is dropped instead of claimed.</remarks>
 internal static class ClaimCommands
 {
-    /// <summary>XAUTOCLAIM looks at so many pending entries for each that it may return.</summary>
+    /// <summary>Pending entries that XAUTOCLAIM examines for each one that it may return.</summary>
     private const int AttemptsPerClaim = 10;
 
     public static void XClaim(CommandContext context)
@@ -107,7 +107,7 @@ internal static class ClaimCommands
         var deliveries = options.Deliveries >= 0 ? options.Deliveries
             : (pending?.Deliveries ?? 1) + (options.JustId ? 0 : 1);
 
-        // Clients compute the time with their own clocks, so one that cannot be is no error.
+        // Clients compute the time with their own clocks, so an impossible time is not an error.
         var time = options.DeliveredMs < 0 ? context.NowMs : Math.Min(options.DeliveredMs, context.NowMs);
         context.Table().Claim(
             stream, context[2], context[3], [new Delivery(id, time, deliveries)], context.NowMs, isActive: true);
@@ -184,7 +184,7 @@ internal static class ClaimCommands
         return isValid;
     }
 
-    /// <summary>Of XCLAIM. A negative number of deliveries means that they are counted.</summary>
+    /// <summary>XCLAIM's options. If Deliveries is negative, deliveries are counted as usual.</summary>
     private struct ClaimOptions
     {
         public long MinIdle;

@@ -105,7 +105,7 @@ internal static class GroupCommands
         context.Reply.Integer(Math.Max(pending, 0));
     }
 
-    /// <summary>Notes that a consumer was seen now, and creates it if it is new.</summary>
+    /// <summary>Marks a consumer as seen now, creating it if needed.</summary>
     public static void See(
         SlotTable table, StreamValue stream, ReadOnlySpan<byte> group, ReadOnlySpan<byte> consumer, long nowMs)
     {

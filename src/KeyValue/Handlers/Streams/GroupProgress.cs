@@ -4,21 +4,18 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Handlers.Streams;
 
-/// <summary>
-/// How far a group has read, as an ID and as a count of all entries ever added. The rules are Valkey's.
-/// </summary>
-/// <remarks>
-/// The count is unknown after an arbitrary SETID or a deletion ahead of the group, until the ID implies it again.
-/// </remarks>
+/// <summary>A group's read position, as an ID and a count of entries ever added, by Valkey's rules.</summary>
+/// <remarks>An arbitrary SETID or a deletion ahead of the group makes the count unknown until the ID implies
+/// it.</remarks>
 internal readonly record struct GroupProgress(StreamId LastId, long EntriesRead)
 {
     public static GroupProgress Of(StreamGroup group) => new(group.LastId, group.EntriesRead);
 
-    /// <summary>After the delivery of the next entry.</summary>
+    /// <summary>The progress after the next entry is delivered.</summary>
     public GroupProgress After(StreamValue stream, StreamId id) =>
         new(id, IsCountValid(stream) && LastId >= stream.FirstId ? EntriesRead + 1 : AddedUpTo(stream, id));
 
-    /// <summary>How many entries it has yet to read; null if that is unknown.</summary>
+    /// <summary>The number of entries that the group has yet to read; null if unknown.</summary>
     public long? Lag(StreamValue stream)
     {
         var read = stream.EntriesAdded > 0 && IsCountValid(stream) ? EntriesRead : AddedUpTo(stream, LastId);

@@ -3,10 +3,10 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Handlers.Streams;
 
-/// <summary>What precedes the keys of XREAD and XREADGROUP.</summary>
+/// <summary>The options before the keys of XREAD and XREADGROUP.</summary>
 internal sealed class ReadOptions
 {
-    /// <summary>The most entries per stream.</summary>
+    /// <summary>Maximum entries per stream.</summary>
     public long Count { get; private set; } = long.MaxValue;
 
     /// <summary>Null without BLOCK.</summary>
@@ -21,7 +21,7 @@ internal sealed class ReadOptions
 
     public int FirstKey { get; private set; }
 
-    /// <summary>Null after replying with an error.</summary>
+    /// <summary>Parses the options; null with the error written.</summary>
     public static ReadOptions? Read(CommandContext context, bool inGroup)
     {
         var options = new ReadOptions();

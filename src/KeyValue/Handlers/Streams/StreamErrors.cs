@@ -23,7 +23,7 @@ internal static class StreamErrors
 
     public static byte[] Quoted(ReadOnlySpan<byte> argument) => [(byte)'\'', .. BeforeZero(argument), (byte)'\''];
 
-    /// <summary>Valkey treats these arguments as C strings.</summary>
+    /// <summary>Cuts the text at its first NUL, because Valkey treats these arguments as C strings.</summary>
     public static ReadOnlySpan<byte> BeforeZero(ReadOnlySpan<byte> text) =>
         text.IndexOf((byte)0) is >= 0 and var end ? text[..end] : text;
 }

@@ -121,7 +121,7 @@ internal static class StreamInfo
         reply.Named("lag"u8).IntegerOrNull(GroupProgress.Of(group).Lag(stream));
     }
 
-    /// <summary>With at most <paramref name="limit"/> entries in the stream and in each pending list.</summary>
+    /// <summary>XINFO STREAM FULL, with at most <paramref name="limit"/> entries in each list.</summary>
     private static void Full(RespWriter reply, StreamValue stream, long limit)
     {
         reply.Map(9);

@@ -7,9 +7,7 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Handlers.Streams;
 
-/// <summary>
-/// Reads IDs, ranges and groups from arguments. Each method that takes a context replies with the error if it fails.
-/// </summary>
+/// <summary>Parses IDs, ranges and groups. Methods that take a context write the error reply on failure.</summary>
 internal static class StreamParsing
 {
     private const int MaxIdLength = 127;
@@ -38,7 +36,7 @@ internal static class StreamParsing
     public static bool TryId(this CommandContext context, int index, out StreamId id) =>
         TryParse(context[index], out id) || context.Fail(StreamErrors.InvalidId);
 
-    /// <summary>All arguments from <paramref name="first"/> on.</summary>
+    /// <summary>Parses all arguments from <paramref name="first"/> on as IDs.</summary>
     public static bool TryIds(this CommandContext context, int first, Span<StreamId> ids)
     {
         for (var i = 0; i < ids.Length; i++)
@@ -99,7 +97,7 @@ internal static class StreamParsing
         return true;
     }
 
-    /// <summary>Whether every node can hold a stream. Only creation asks: a stream that exists proves it.</summary>
+    /// <summary>Whether every node supports streams. Checked only on creation: an existing one proves it.</summary>
     public static bool MayCreateStream(this CommandContext context)
     {
         if (context.Member.View.LevelProblem(FeatureLevel.Streams, "Streams") is not { } problem)
@@ -118,9 +116,7 @@ internal static class StreamParsing
         return false;
     }
 
-    /// <summary>
-    /// As lenient as Valkey, which falls back to C's <c>strtoull</c>: spaces, a sign and zeros may lead.
-    /// </summary>
+    /// <summary>Accepts leading spaces, a sign and zeros, like Valkey's fallback to <c>strtoull</c>.</summary>
     private static bool TryNumber(ReadOnlySpan<byte> text, out ulong number)
     {
         if (IntegerText.TryParse(text, out var plain))

@@ -7,13 +7,9 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Streams;
 
-/// <summary>A parsed XREAD or XREADGROUP. It is tried when it arrives and, if it blocks, when a key changes.</summary>
-/// <param name="options">Its options.</param>
-/// <param name="keys">The streams.</param>
-/// <param name="after">
-/// For each, the ID after which it reads. Null stands for <c>+</c> in XREAD and for <c>&gt;</c> in XREADGROUP, which
-/// move with the stream.
-/// </param>
+/// <summary>A parsed XREAD or XREADGROUP. It is tried on arrival and, if it blocks, when a key changes.</summary>
+/// <remarks><paramref name="after"/> holds the ID to read after for each stream. Null stands for <c>+</c> in XREAD and
+/// for <c>&gt;</c> in XREADGROUP, which move with the stream.</remarks>
 internal sealed class StreamRead(ReadOptions options, byte[][] keys, StreamId?[] after)
 {
     public byte[][] Keys => keys;
@@ -27,7 +23,7 @@ internal sealed class StreamRead(ReadOptions options, byte[][] keys, StreamId?[]
             ? [.. StreamErrors.NoKeyOrGroup(key, group), .. " in XREADGROUP with GROUP option"u8]
             : null;
 
-    /// <summary>Whether a key without a <see cref="Problem"/> has entries for it.</summary>
+    /// <summary>Whether a key without a <see cref="Problem"/> has entries for this read.</summary>
     public bool HasEntries(byte[] key, StreamValue stream)
     {
         for (var i = 0; i < keys.Length; i++)
@@ -41,10 +37,9 @@ internal sealed class StreamRead(ReadOptions options, byte[][] keys, StreamId?[]
         return false;
     }
 
-    /// <summary>Reads all streams. False, with nothing written, if none has anything.</summary>
-    /// <param name="tables">Of each key, locked; null to leave a key out. No key has a <see cref="Problem"/>.</param>
-    /// <param name="reply">Gets the streams that have something.</param>
-    /// <param name="nowMs">The time of deliveries.</param>
+    /// <summary>Reads all streams and replies with those that have entries; false, with nothing written, if none has.
+    /// <paramref name="tables"/> holds each key's locked table, or null to skip the key. No key may have a
+    /// <see cref="Problem"/>. <paramref name="nowMs"/> is the delivery time.</summary>
     public bool TryAnswer(SlotTable?[] tables, RespWriter reply, long nowMs)
     {
         var (mark, count) = (reply.Length, 0);
@@ -74,7 +69,7 @@ internal sealed class StreamRead(ReadOptions options, byte[][] keys, StreamId?[]
         return true;
     }
 
-    /// <summary>The first entry that is new to it.</summary>
+    /// <summary>The ID of the first entry that is new to this read.</summary>
     private StreamId? NextId(int index, StreamValue stream)
     {
         var last = after[index]
@@ -136,9 +131,7 @@ internal sealed class StreamRead(ReadOptions options, byte[][] keys, StreamId?[]
             stream, options.Group, options.Consumer, progress.LastId, progress.EntriesRead, nowMs, options.NoAck);
     }
 
-    /// <summary>
-    /// The consumer's pending entries. One that was deleted has no fields, and does not count as delivered.
-    /// </summary>
+    /// <summary>Resends pending entries. A deleted one has no fields and is not counted as delivered.</summary>
     private void Redeliver(SlotTable table, StreamValue stream, StreamId first, RespWriter reply, long nowMs)
     {
         var group = stream.Group(options.Group)!.Value;

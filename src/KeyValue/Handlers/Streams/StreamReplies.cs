@@ -25,7 +25,7 @@ internal static class StreamReplies
         }
     }
 
-    /// <summary>An array of at most <paramref name="limit"/> entries, which is positive.</summary>
+    /// <summary>Writes an array of at most <paramref name="limit"/> entries. The limit must be positive.</summary>
     public static void Entries(this RespWriter reply, StreamRange range, long limit)
     {
         var (mark, count) = (reply.Length, 0);

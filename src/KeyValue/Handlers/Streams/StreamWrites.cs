@@ -162,9 +162,7 @@ internal static class StreamWrites
         return isId;
     }
 
-    /// <summary>
-    /// Fills in what the client left open. A generated ID is above the last one even if the clock went back.
-    /// </summary>
+    /// <summary>Completes the ID. A generated ID exceeds the last one even if the clock went back.</summary>
     private static bool TryNextId(CommandContext context, in AddOptions options, StreamId last, out StreamId id)
     {
         var ms = options.Ms ?? (ulong)context.NowMs;
@@ -235,7 +233,7 @@ internal static class StreamWrites
         return isValid;
     }
 
-    /// <summary>What precedes the fields of XADD. A part of the ID is null if the server is to choose it.</summary>
+    /// <summary>XADD's arguments before the fields. A null part of the ID is chosen by the server.</summary>
     private struct AddOptions
     {
         public TrimOptions Trim;

@@ -20,7 +20,7 @@ internal struct TrimOptions
         at + 1 < context.Count
             && (context.Is(at, "MAXLEN"u8) || context.Is(at, "MINID"u8) || context.Is(at, "LIMIT"u8));
 
-    /// <summary>Reads the option at <paramref name="at"/>, and leaves that at its last argument.</summary>
+    /// <summary>Parses the option at <paramref name="at"/> and advances that index to its last argument.</summary>
     public bool TryRead(CommandContext context, ref int at)
     {
         if (context.Is(at, "LIMIT"u8))
@@ -49,7 +49,6 @@ internal struct TrimOptions
         return isId;
     }
 
-    /// <summary>Checks that the options fit together.</summary>
     public readonly bool Check(CommandContext context, bool mustTrim) =>
         _limit > 0 && !Trims
             ? context.Fail("ERR syntax error, LIMIT cannot be used without specifying a trimming strategy"u8)
@@ -57,7 +56,7 @@ internal struct TrimOptions
         : _limit is null || _isApproximate
             || context.Fail("ERR syntax error, LIMIT cannot be used without the special ~ option"u8);
 
-    /// <summary>Trims the stream at argument 1, and returns how many entries went.</summary>
+    /// <summary>Trims the stream at argument 1 and returns the number of entries removed.</summary>
     public readonly long Apply(CommandContext context, StreamValue stream)
     {
         // By default an approximate trim removes at most 100 blocks, so that one command stays short.

@@ -5,7 +5,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Scripting.Functions;
 
-/// <summary>FUNCTION, FCALL and FCALL_RO. All but KILL, STATS and HELP run with <see cref="CommandContext.Locks"/>.</summary>
+/// <summary>FUNCTION, FCALL and FCALL_RO. All but KILL, STATS and HELP run under the slot locks.</summary>
 internal sealed class FunctionCommands(BusyScripts busy, FunctionLibraries functions)
 {
     private const int MaxQuoted = 128;
@@ -211,7 +211,7 @@ internal sealed class FunctionCommands(BusyScripts busy, FunctionLibraries funct
         }
     }
 
-    /// <summary>Each character of a problem is one byte of the client's text.</summary>
+    /// <summary>Replies with the problem, if any, as Latin-1: each character is one byte of client text.</summary>
     private static bool Fail(CommandContext context, string? problem)
     {
         if (problem is not null)

@@ -5,11 +5,9 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Scripting.Functions;
 
-/// <summary>The interpreter of all libraries, apart from that of EVAL.</summary>
-/// <remarks>
-/// A library's own code sees only <c>register_function</c>, <c>log</c> and constants. It reads no key, clock or random
-/// number, so every node gets the same functions from the same source.
-/// </remarks>
+/// <summary>The interpreter shared by all libraries, separate from EVAL's.</summary>
+/// <remarks>A library's top-level code sees only <c>register_function</c>, <c>log</c> and constants. It reads no key,
+/// clock or random number, so every node gets the same functions from the same source.</remarks>
 internal sealed class FunctionEngine : IDisposable
 {
     private readonly TimeProvider _time;
@@ -44,7 +42,7 @@ internal sealed class FunctionEngine : IDisposable
     public static FunctionEngine? Create(TimeProvider time, ScriptHost scripts, out string? problem) =>
         LuaState.TryCreate(out var state, out problem) ? new FunctionEngine(time, scripts, state) : null;
 
-    /// <summary>Runs the library's code, which adds its functions. Returns null, or the error without its code.</summary>
+    /// <summary>Runs a library's code to add its functions. Returns null, or the error without its code.</summary>
     /// <remarks>After an error, <see cref="Unload"/> is still needed.</remarks>
     public string? Load(Library library, TimeSpan limit)
     {

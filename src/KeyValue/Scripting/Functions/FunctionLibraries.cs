@@ -9,7 +9,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Scripting.Functions;
 
-/// <summary>What becomes of the libraries that are there when others are installed.</summary>
+/// <summary>How installing libraries treats the existing ones.</summary>
 internal enum RestorePolicy
 {
     Append,
@@ -17,11 +17,9 @@ internal enum RestorePolicy
     Flush,
 }
 
-/// <summary>The compiled form of the catalog's libraries. Used under <see cref="SlotLocks"/>, with the catalog joined.</summary>
-/// <remarks>
-/// The catalog is the truth, and a restart, the primary's log, a snapshot or a migration may change it. A watch on the
-/// table notices all of these, and <see cref="Follow"/> then compiles what differs.
-/// </remarks>
+/// <summary>The catalog's libraries, compiled. Used under <see cref="SlotLocks"/>, with the catalog joined.</summary>
+/// <remarks>The catalog is the source of truth. A restart, the primary's WAL, a snapshot or a migration may change it.
+/// A watch on the table detects all of these, and <see cref="Follow"/> then compiles what differs.</remarks>
 internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, ScriptHost scripts) : IDisposable
 {
     private const int MaxStackName = 256;
@@ -43,7 +41,7 @@ internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, Sc
     /// <summary>Null while there is no library.</summary>
     public FunctionEngine? Engine { get; private set; }
 
-    /// <summary>Whether all nodes that may get this node's records know the catalog.</summary>
+    /// <summary>Whether all nodes that may receive this node's records support the catalog.</summary>
     public bool MayWrite => member.View.Supports(FeatureLevel.Standalone);
 
     private string? LevelProblem => member.View.LevelProblem(FeatureLevel.Standalone, "Functions");
@@ -57,7 +55,7 @@ internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, Sc
             && _functions.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(letters, out var function) ? function : null;
     }
 
-    /// <summary>For a caller that holds no table, or the locks. While a script is busy, the totals may be old.</summary>
+    /// <summary>The caller must hold no table, or the slot locks. May be stale while a script is busy.</summary>
     public LibraryTotals Totals()
     {
         if (_watch.IsBroken && !busy.IsOn && member.Store.ExistingTable(Tables.Catalog) is not null)
@@ -207,7 +205,7 @@ internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, Sc
         _watch.IsBroken = false;
     }
 
-    /// <summary>One that fails stays without functions, so that it can be listed, dumped, replaced and deleted.</summary>
+    /// <summary>A library that fails is kept without functions, for listing, dump, replace and delete.</summary>
     private void Adopt(Library library)
     {
         _libraries.Add(library.Name, library);
@@ -220,7 +218,7 @@ internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, Sc
         }
     }
 
-    /// <summary>Of two functions of one name, which only a migration can bring together, the first library's is called.</summary>
+    /// <summary>If two functions share a name, which only a migration can cause, the first library wins.</summary>
     private void Index()
     {
         _functions.Clear();

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>COMMAND and its subcommands: the table, shown.</summary>
+/// <summary>COMMAND and its subcommands, which show the command table.</summary>
 internal static class CommandCommands
 {
     public static IEnumerable<CommandBinding> Bindings =>

@@ -61,7 +61,7 @@ internal static class CommandLogCommands
     private static bool TryCount(CommandContext context, out long count) =>
         context.TryInteger(2, -1, out count, "ERR count should be greater than or equal to -1"u8);
 
-    /// <summary>Null with the error written.</summary>
+    /// <summary>The log named by an argument; null with the error written.</summary>
     private static CommandLog? Named(CommandContext context, int index)
     {
         var log = context.Is(index, "SLOW"u8) ? context.Server.Diagnostics.SlowLog

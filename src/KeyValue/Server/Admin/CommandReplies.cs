@@ -4,7 +4,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>How COMMAND prints a row: ten elements, never nil; and COMMAND DOCS: a map.</summary>
+/// <summary>Formats a command for COMMAND (ten elements, never nil) and for COMMAND DOCS (a map).</summary>
 internal static class CommandReplies
 {
     public static void Entry(RespWriter reply, CommandSpec spec)
@@ -40,7 +40,7 @@ internal static class CommandReplies
             Specification(reply, specification);
         }
 
-        // Redis: an array of those there are, the empty set where there are none.
+        // As in Redis: an array of the subcommands, or the empty set if there are none.
         if (spec.Subcommands.Count == 0)
         {
             reply.Set(0);
@@ -173,7 +173,7 @@ internal static class CommandReplies
         }
     }
 
-    /// <summary>Objects are maps, flags and histories sets, other lists arrays: what Redis sends for each.</summary>
+    /// <summary>As in Redis, objects become maps, flags and histories sets, and other lists arrays.</summary>
     private static void Json(RespWriter reply, string name, JsonElement value)
     {
         switch (value.ValueKind)

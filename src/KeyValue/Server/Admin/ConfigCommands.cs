@@ -18,7 +18,7 @@ internal static class ConfigCommands
             {
                 if (GlobPattern.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name)))
                 {
-                    // An exact name is answered as it was spelled.
+                    // An exact name is echoed in the client's spelling.
                     var name = Ascii.EqualsIgnoreCase(context[i], parameter.Name)
                         ? Encoding.ASCII.GetString(context[i])
                         : parameter.Name;
@@ -96,7 +96,7 @@ internal static class ConfigCommands
         context.Reply.Ok();
     }
 
-    /// <summary>The value is this node's own, so it stays set even if the cluster cannot take note of it now.</summary>
+    /// <summary>The value is local, so it stays set even if it cannot be published to the cluster now.</summary>
     private static async ValueTask<Action<RespWriter>> PublishAsync(KeyValueServer server)
     {
         if (await server.Member.Published.PublishAsync() is { } refusal)
@@ -107,7 +107,7 @@ internal static class ConfigCommands
         return reply => reply.Ok();
     }
 
-    /// <summary>First what the cluster has to agree to; if it does not, nothing else is set either.</summary>
+    /// <summary>Commits the cluster-wide values first. If that fails, nothing else is set.</summary>
     private static async ValueTask<Action<RespWriter>> SetForAllAsync(KeyValueServer server, List<(ConfigParameter Parameter, string Value)> changes)
     {
         foreach (var (parameter, value) in changes.Where(change => change.Parameter.IsCommitted(server)))
@@ -134,7 +134,7 @@ internal static class ConfigCommands
         }
     }
 
-    /// <summary>Keeps what CONFIG SET changed for the next start. The disk is synced, so not on this thread.</summary>
+    /// <summary>Persists CONFIG SET changes for the next start, on another thread because it syncs.</summary>
     public static void Rewrite(CommandContext context)
     {
         if (context.Server.Rewritten is not { } file)

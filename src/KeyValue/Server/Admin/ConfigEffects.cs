@@ -26,7 +26,7 @@ internal static class ConfigEffects
         }
     }
 
-    /// <summary>Under a memory limit the default is half the room: a replica holds two copies while it resyncs.</summary>
+    /// <summary>Under a memory limit the default is half the room: a resyncing replica holds two copies.</summary>
     public static void SetMaxMemory(KeyValueServer server, string value)
     {
         var (settings, asked, room) = (server.Settings, ToNumber(value), server.Settings.MemoryRoom);
@@ -41,10 +41,8 @@ internal static class ConfigEffects
         server.MaxMemoryChanged(asked == 0 ? 0 : settings.MaxMemory);
     }
 
-    /// <summary>
-    /// As in Redis, keys keep their access bits when the meaning changes. Before the first client they are reset,
-    /// because a node applies its settings after loading its keys.
-    /// </summary>
+    /// <summary>As in Redis, keys keep their access bits when the policy changes their meaning. Before the first client
+    /// the bits are reset, because a node applies its settings after loading its keys.</summary>
     public static void SetEvictionPolicy(KeyValueServer server, string value)
     {
         var (policy, clock) = (EvictionPolicies.Parse(value)!.Value, server.Store.Clock);
@@ -60,7 +58,7 @@ internal static class ConfigEffects
         }
     }
 
-    /// <summary>Less than 16 KiB is 16 KiB, as in Redis.</summary>
+    /// <summary>Values below 16 KiB are raised to 16 KiB, as in Redis.</summary>
     public static void SetBacklog(KeyValueServer server, string value)
     {
         server.Settings.ReplicationBacklogBytes = Math.Max(ToNumber(value), 16 * 1024);
@@ -108,7 +106,7 @@ internal static class ConfigEffects
     public static string ShardsExist(int shards) =>
         $"this cluster has its {shards} shards already; the setting can only be changed in a new cluster";
 
-    /// <summary>As CONFIG and INFO show a percentile.</summary>
+    /// <summary>Formats a percentile for CONFIG and INFO.</summary>
     public static string ShowPercentile(double percentile) => percentile.ToString("0.######", CultureInfo.InvariantCulture);
 
     public static double[]? Percentiles(string text)

@@ -9,23 +9,19 @@ internal enum ParameterKind
     /// <summary>It takes effect.</summary>
     Effective,
 
-    /// <summary>It shows what is true here, and can be set only to that.</summary>
+    /// <summary>It reports a fixed value, and can be set only to that value.</summary>
     ReadOnly,
 
     /// <summary>It tunes something that Trefoil lacks: it is checked, stored and logged.</summary>
     Hint,
 
-    /// <summary>It is the state of something that only a running cluster has, so a start cannot set it.</summary>
+    /// <summary>It is the state of a running cluster, so it cannot be set at startup.</summary>
     State,
 }
 
 /// <summary>One row of <see cref="ConfigTable"/>. Values are text, as CONFIG GET shows them.</summary>
-/// <param name="Name">The name in CONFIG.</param>
-/// <param name="Summary">The help text. A parameter that has one is also a flag, a TOML key and a variable.</param>
-/// <param name="Type">Its type and range.</param>
-/// <param name="Default">Its value unless it is set.</param>
-/// <param name="Get">Its current value.</param>
-/// <param name="Apply">Sets a normalized value on this node; null if it is read-only or cluster-wide.</param>
+/// <remarks>A parameter with a <paramref name="Summary"/> (help text) is also a flag, a TOML key and a variable.
+/// <paramref name="Apply"/> sets a normalized value on this node; null if read-only or cluster-wide.</remarks>
 internal sealed record ConfigParameter(
     string Name, string? Summary, SettingType Type, string Default, Func<KeyValueServer, string> Get,
     Action<KeyValueServer, string>? Apply = null)
@@ -39,10 +35,10 @@ internal sealed record ConfigParameter(
     /// <summary>The default with automatic placement, if it differs.</summary>
     public string? ManagedDefault { get; init; }
 
-    /// <summary>The topology setting that holds a cluster-wide parameter; null for one of this node.</summary>
+    /// <summary>The topology setting that holds a cluster-wide parameter; null for a local one.</summary>
     public string? ClusterKey { get; init; }
 
-    /// <summary>The topology setting that CONFIG SET also writes under automatic placement, for a parameter of this node.</summary>
+    /// <summary>For a local parameter, the topology key CONFIG SET also writes under automatic placement.</summary>
     public string? SharedKey { get; init; }
 
     /// <summary>What the topology stores for a value.</summary>
@@ -54,7 +50,7 @@ internal sealed record ConfigParameter(
     /// <summary>Waits until a committed value has taken effect; the error reply if it has not.</summary>
     public Func<KeyValueServer, string, Task<string?>>? Outcome { get; init; }
 
-    /// <summary>Release 0.1.0 took any value, so a bad one that it stored must not stop a start.</summary>
+    /// <summary>Release 0.1.0 accepted any value, so a bad one that it stored must not prevent startup.</summary>
     public bool WasUnchecked { get; init; }
 
     public bool IsState { get; init; }
@@ -64,10 +60,10 @@ internal sealed record ConfigParameter(
         : IsState ? ParameterKind.State
         : ParameterKind.Effective;
 
-    /// <summary>Why it is read-only, a hint or a state, and what to use: sentences without the last full stop.</summary>
+    /// <summary>Why it is read-only, a hint or a state, and what to use instead. Omits the final period.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>A value that is refused must not be skipped, or the node is less protected than was asked.</summary>
+    /// <summary>A rejected value must not be skipped, or the node would be less secure than configured.</summary>
     public bool ConcernsSecurity { get; init; }
 
     public bool IsImmutable => Apply is null && ClusterKey is null;
@@ -96,7 +92,7 @@ internal sealed record ConfigParameter(
             : result;
     }
 
-    /// <summary>This parameter with a further effect after each change.</summary>
+    /// <summary>This parameter with an additional action after each change.</summary>
     public ConfigParameter Then(Action<KeyValueServer> effect) =>
         this with { Apply = Apply + ((server, _) => effect(server)) };
 
@@ -132,12 +128,12 @@ internal sealed record ConfigParameter(
             ClusterKey = key,
         };
 
-    /// <summary>A parameter of this node that other nodes learn of.</summary>
+    /// <summary>A local parameter that is published to other nodes.</summary>
     public static ConfigParameter Published(string name, string summary, SettingType type, string initial) => new(
         name, summary, type, initial, server => server.Member.Published.Own(name) ?? initial,
         (server, value) => server.Member.Published.Set(name, value));
 
-    /// <summary>Accepted and shown, but without effect: tools set these and expect OK. The log says so once.</summary>
+    /// <summary>Accepted and shown but ignored, because tools set these and expect OK. Logged once.</summary>
     public static ConfigParameter Inert(string name, SettingType type, string initial, string? alias = null) => new(
         name, null, type, initial, server => server.Settings.Inert.GetValueOrDefault(name, initial),
         (server, value) =>
@@ -163,7 +159,7 @@ internal sealed record ConfigParameter(
     public static string HasNoEffect(string name, string reason) =>
         $"'{name}' is stored but has no effect in Trefoil. {reason}";
 
-    /// <summary>Words are compared in any case, paths and other texts exactly.</summary>
+    /// <summary>Words are compared case-insensitively, paths and other text exactly.</summary>
     private static bool IsSame(string current, string value) => current.Equals(
         value, current.All(char.IsAsciiLetter) ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal);
 }

@@ -12,10 +12,8 @@ using static Trefoil.KeyValue.Server.Admin.SettingType;
 namespace Trefoil.KeyValue.Server.Admin;
 
 /// <summary>The settings that CONFIG SET can change, and Redis' parameters that are read-only or inert here.</summary>
-/// <remarks>
-/// A node's settings table includes <see cref="Sections"/>, so a row here is also a flag, a TOML key, a variable and a
-/// line of help and of the reference. The rows live in this project because the engine also runs without a node.
-/// </remarks>
+/// <remarks>A node's settings table includes <see cref="Sections"/>, so each row is also a flag, a TOML key, a
+/// variable, and a help and reference line. The rows are here because the engine also runs without a node.</remarks>
 internal static class ConfigTable
 {
     private static readonly SettingType Modes = OneOf("asynchronous", "quorum", "synchronous");

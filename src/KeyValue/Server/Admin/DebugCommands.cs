@@ -9,10 +9,9 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>DEBUG: what test suites and redis-cli ask for. What crashes a server is left out.</summary>
+/// <summary>The DEBUG subcommands that test suites and redis-cli use, except those that crash a server.</summary>
 internal static class DebugCommands
 {
-    /// <summary>Longest DEBUG SLEEP, in seconds.</summary>
     private const double MaxSleepSeconds = 3600;
 
     private static readonly (string, string)[] Help =
@@ -135,10 +134,10 @@ internal static class DebugCommands
         return true;
     }
 
-    /// <summary>Blocks the I/O thread, as in Redis: that is what it is for.</summary>
+    /// <summary>Blocks the I/O thread on purpose, as in Redis.</summary>
     private static void Sleep(CommandContext context)
     {
-        // strtod: what is no number sleeps for nothing.
+        // As with strtod, text that is not a number counts as 0.
         _ = double.TryParse(context[2], NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds);
         if (seconds > 0)
         {
@@ -178,7 +177,7 @@ internal static class DebugCommands
         }
     }
 
-    /// <summary>Looks a key up under its slot's lock: DEBUG says nowhere that it has keys, so nobody holds it. No access is noted.</summary>
+    /// <summary>Locks the slot, since DEBUG declares no keys, and reads a key without recording an access.</summary>
     private static T Locked<T>(CommandContext context, ReadOnlySpan<byte> key, long nowMs, Func<KeyEntry, T> read)
     {
         var table = context.Store.Table(context.Store.SlotOf(context.Client.Database, key));

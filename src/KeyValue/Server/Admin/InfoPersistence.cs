@@ -1,6 +1,6 @@
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>INFO persistence: Redis' fields, and what recovery did. Fields about forks are 0, for nothing is forked.</summary>
+/// <summary>INFO persistence: Redis' fields and recovery results. Fork fields are 0, as nothing forks.</summary>
 internal static class InfoPersistence
 {
     public static void Write(InfoText text, KeyValueServer server)

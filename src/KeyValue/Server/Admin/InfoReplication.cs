@@ -5,7 +5,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>INFO replication: Redis' fields, where an offset is a record's LSN, then what a replica set adds.</summary>
+/// <summary>INFO replication: Redis' fields, with LSNs as offsets, then the replica set's fields.</summary>
 internal static class InfoReplication
 {
     private const string NoReplicationId = "0000000000000000000000000000000000000000";
@@ -50,7 +50,7 @@ internal static class InfoReplication
         }
     }
 
-    /// <summary>The same on every member of a shard, another one in every epoch: 40 hex digits.</summary>
+    /// <summary>40 hex digits, equal on all members of a shard and different in every epoch.</summary>
     private static string ReplicationId(ShardRecord shard) => string.Create(CultureInfo.InvariantCulture, $"{shard.Id}{(uint)shard.Epoch:x8}");
 
     private static void Replica(InfoText text, KeyValueServer server, NodeRecord primary, ReplicaStatus? status, long offset)

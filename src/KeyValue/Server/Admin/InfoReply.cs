@@ -3,10 +3,7 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>
-/// INFO [section ...]: sections and field names of Valkey 9.1. A field of something this server does not have is left
-/// out, not invented.
-/// </summary>
+/// <summary>INFO, with Valkey 9.1's sections and field names. Fields of missing features are omitted.</summary>
 internal static class InfoReply
 {
     private delegate void Section(InfoText text, KeyValueServer server);

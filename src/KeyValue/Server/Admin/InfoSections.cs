@@ -11,7 +11,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>What each section of INFO says.</summary>
+/// <summary>Writes the sections of INFO.</summary>
 internal static class InfoSections
 {
     public static void Server(InfoText text, KeyValueServer server)
@@ -274,7 +274,7 @@ internal static class InfoSections
             string.Join(',', topology.Nodes.Select(node => node.Id).Where(isListed).Select(NodeRecord.RespIdOf));
     }
 
-    /// <summary>Where consensus stands; a static cluster has none.</summary>
+    /// <summary>The consensus state. A static cluster has none.</summary>
     public static void Raft(InfoText text, KeyValueServer server)
     {
         foreach (var (name, value) in server.Cluster.Consensus)

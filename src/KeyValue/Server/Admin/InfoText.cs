@@ -8,7 +8,7 @@ internal sealed class InfoText
 {
     private readonly StringBuilder _text = new();
 
-    /// <summary>The reader is shown a plain Redis server.</summary>
+    /// <summary>Whether the reply presents this node as a standalone Redis server.</summary>
     public bool IsStandalone { get; init; }
 
     public void Begin(string section)
@@ -23,7 +23,7 @@ internal sealed class InfoText
 
     public void Add(string name, object value) => _text.Append(CultureInfo.InvariantCulture, $"{name}:{value}\r\n");
 
-    /// <summary>Bytes, and again for people: <c>name</c> and <c>name_human</c>.</summary>
+    /// <summary>Adds <c>name</c> in bytes and a human-readable <c>name_human</c>.</summary>
     public void AddSize(string name, long bytes)
     {
         Add(name, bytes);
@@ -44,6 +44,5 @@ internal sealed class InfoText
         };
     }
 
-    /// <inheritdoc/>
     public override string ToString() => _text.ToString();
 }

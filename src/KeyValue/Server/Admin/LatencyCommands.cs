@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>LATENCY: what took long, and how long commands take.</summary>
+/// <summary>LATENCY: slow events and command latency histograms.</summary>
 internal static class LatencyCommands
 {
     public static IEnumerable<CommandBinding> Bindings =>
@@ -74,7 +74,7 @@ internal static class LatencyCommands
         context.Reply.Integer(forgotten);
     }
 
-    /// <summary>Of the commands named (a container stands for its subcommands), or of all that were called.</summary>
+    /// <summary>For the named commands (a container means its subcommands), or all that were called.</summary>
     private static void Histogram(CommandContext context)
     {
         var specs = new List<CommandSpec>();

@@ -4,13 +4,13 @@ using Trefoil.KeyValue.Diagnostics;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>What LATENCY GRAPH and DOCTOR draw and say.</summary>
+/// <summary>The text of LATENCY GRAPH and LATENCY DOCTOR.</summary>
 internal static class LatencyReport
 {
     private const int Rows = 4;
     private const string Levels = "_o#";
 
-    /// <summary>A column per sample, the time since then written downwards below it.</summary>
+    /// <summary>One column per sample, with the sample's age written vertically below it.</summary>
     public static string Graph(string name, LatencySeries series, long nowSeconds)
     {
         var samples = series.Samples;

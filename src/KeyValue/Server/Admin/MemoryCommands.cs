@@ -8,12 +8,12 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>MEMORY: what keys and the server take.</summary>
+/// <summary>MEMORY: the memory use of keys and of the server.</summary>
 internal static class MemoryCommands
 {
     private const string Database = "db.0";
 
-    /// <summary>Bytes below which advice about memory would be about nothing.</summary>
+    /// <summary>Bytes in use below which MEMORY DOCTOR gives no advice.</summary>
     private const long TooLittle = 5 << 20;
 
     public static IEnumerable<CommandBinding> Bindings =>
@@ -26,7 +26,7 @@ internal static class MemoryCommands
         new("memory|help", HelpText.Subcommands),
     ];
 
-    /// <summary>What the key takes is accounted, so nothing has to be sampled; the option is checked.</summary>
+    /// <summary>A key's size is tracked, so nothing is sampled. The option is only validated.</summary>
     private static void Usage(CommandContext context)
     {
         for (var i = 3; i < context.Count; i += 2)
@@ -109,9 +109,7 @@ internal static class MemoryCommands
         }
     }
 
-    /// <summary>
-    /// Our indexes are parts of the slots' tables: an index position per key and a queue place per expiry.
-    /// </summary>
+    /// <summary>Overhead in the slot tables: one index position per key, one queue entry per expiry.</summary>
     private static void DatabaseStats(KeyValueServer server, RespWriter reply)
     {
         reply.Map(2);

@@ -41,7 +41,7 @@ internal static class PackingSettings
         with
     { Alias = setting.Alias });
 
-    /// <summary>Keys are loaded before there is a server to configure. Bad values are reported when there is one.</summary>
+    /// <summary>Runs before the server exists, for loading keys. The server reports bad values later.</summary>
     public static void ApplyAtStart(PackingLimits limits, Func<string, string?> rewritten, Func<string, string> configured)
     {
         foreach (var (name, alias, _, type, _, set) in Settings)

@@ -5,7 +5,7 @@ using static Trefoil.KeyValue.Server.Admin.SettingType;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>Parameters of Valkey and Redis that show what is true here. CONFIG SET accepts only that value.</summary>
+/// <summary>Valkey and Redis parameters with a fixed value here. CONFIG SET accepts only that value.</summary>
 internal static class ReadOnlyParameters
 {
     public static ConfigParameter[] All() =>

@@ -6,7 +6,7 @@ using ClusterReplies = Trefoil.KeyValue.Handlers.Cluster.ClusterReplies;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>ROLE, and the commands by which Redis without a cluster replicates: refused with its texts.</summary>
+/// <summary>ROLE, and the replication commands of non-cluster Redis, which are refused with Redis' errors.</summary>
 internal static class ReplicationCommands
 {
     public static IEnumerable<CommandBinding> Bindings =>
@@ -18,7 +18,7 @@ internal static class ReplicationCommands
         new("sync", SyncCommand.Run),
     ];
 
-    /// <summary>The state of a replica's link, in ROLE's words.</summary>
+    /// <summary>The state of a replica's link, as ROLE names it.</summary>
     public static string LinkState(ReplicaStatus? status) => status switch
     {
         null => "connect",

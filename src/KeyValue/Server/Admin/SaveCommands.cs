@@ -4,7 +4,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE: a snapshot and the end of the log behind it, whatever it is called.</summary>
+/// <summary>SAVE, BGSAVE, BGREWRITEAOF and LASTSAVE. Every save or rewrite snapshots and trims the WAL.</summary>
 internal static class SaveCommands
 {
     public static IEnumerable<CommandBinding> Bindings =>
@@ -15,7 +15,7 @@ internal static class SaveCommands
         new("lastsave", context => context.Reply.Integer(context.Server.Storage?.Snapshots.LastSavedAt ?? context.Server.StartedMs / 1000)),
     ];
 
-    /// <summary>In Redis nobody is served meanwhile; here only this client waits.</summary>
+    /// <summary>Blocks only this client, whereas Redis blocks all of them.</summary>
     private static void Save(CommandContext context)
     {
         if (Storage(context) is not { } storage)

@@ -70,10 +70,10 @@ internal sealed record SettingType(SettingKind Kind, string Form, string Expecte
         };
 }
 
-/// <summary>Sizes as Redis writes them: <c>1024</c>, <c>1k</c> (1000), <c>1kb</c> (1024), up to <c>g</c> and <c>gb</c>, case does not matter.</summary>
+/// <summary>Redis sizes, in any case: <c>1024</c>, <c>1k</c> (1000), <c>1kb</c> (1024), up to g and gb.</summary>
 internal static class MemoryText
 {
-    /// <summary>The size in the largest unit that divides it.</summary>
+    /// <summary>Formats a size in the largest unit that divides it.</summary>
     public static string Show(long bytes) =>
         bytes == 0 ? "0"
         : bytes % (1 << 30) == 0 ? $"{bytes >> 30}gb"

@@ -4,12 +4,10 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>SHUTDOWN: a snapshot if one is wanted, then whoever owns the process is asked to end it in good order.</summary>
-/// <remarks>
-/// The log holds everything that was acknowledged, so a snapshot is only a faster start; as in Redis it is taken when save points are
-/// configured. A primary always hands over to a replica as it stops, so NOW and FAILOVER change nothing. While the
-/// snapshot is written other clients are served, and ABORT calls the shutdown off.
-/// </remarks>
+/// <summary>SHUTDOWN: takes a snapshot if wanted, then asks the host to stop the process gracefully.</summary>
+/// <remarks>The WAL holds every acknowledged write, so a snapshot only speeds up the next start. As in Redis, it is
+/// taken if save points are configured. A stopping primary always hands over to a replica, so NOW and FAILOVER have no
+/// effect. During the snapshot other clients are served, and ABORT cancels the shutdown.</remarks>
 internal static class ShutdownCommand
 {
     public static IEnumerable<CommandBinding> Bindings => [new("shutdown", Run)];
@@ -83,7 +81,7 @@ internal static class ShutdownCommand
 
     private static async ValueTask<Action<RespWriter>> SaveAsync(KeyValueServer server, KeyStorage storage, bool force, Action stop)
     {
-        // One that runs already may lack the newest keys: wait for it, then take one of our own.
+        // A snapshot in progress may lack the newest keys, so wait for it and then take another.
         Task<bool> saved;
         while (!storage.Snapshots.TryStart(isRewrite: false, out saved) && storage.Snapshots.InProgress)
         {

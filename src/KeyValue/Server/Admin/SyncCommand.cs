@@ -4,7 +4,8 @@ using Trefoil.KeyValue.Persistence;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
-/// <summary>SYNC, as redis-cli --cluster backup uses it: all keys of this node as an RDB file, then the connection ends. No replication follows.</summary>
+/// <summary>SYNC for redis-cli --cluster backup: sends all of this node's keys as an RDB file, then closes the
+/// connection. No replication follows.</summary>
 internal static class SyncCommand
 {
     public static void Run(CommandContext context)
