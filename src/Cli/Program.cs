@@ -7,6 +7,6 @@ if (OperatingSystem.IsWindows() && args is not [ChildNode.Flag, ..])
     Console.OutputEncoding = new UTF8Encoding(); // The default code page would garble users' text.
 }
 
-return args is [ChildNode.Flag, var pidFile, var log, .. var command]
-    ? await ChildNode.RunAsync(pidFile, log, stop => CommandLine.RunUntilAsync(command, Console.Out, Console.Error, stop))
+return args is [ChildNode.Flag, var pidFile, var log, .. var verb]
+    ? await ChildNode.RunAsync(pidFile, log, stop => CommandLine.RunUntilAsync(verb, Console.Out, Console.Error, stop))
     : await CommandLine.RunAsync(args, Console.Out, Console.Error);

@@ -55,7 +55,8 @@ internal static class NodeList
     {
         var plain = text.Split('@', ',')[0];
         var colon = plain.LastIndexOf(':');
-        return colon >= 0 && ushort.TryParse(plain.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+        return colon >= 0
+            && ushort.TryParse(plain.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             ? new HostPort(colon == 0 ? asked.Host : plain[..colon], port)
             : null;
     }

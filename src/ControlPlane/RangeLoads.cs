@@ -75,7 +75,8 @@ internal sealed class RangeLoads
         return goes != comes && (zones > 0 || (zones == 0 && _loads[goes] >= _loads[comes] + 2)) ? (comes, goes) : null;
     }
 
-    private int Neighbours(RangeCandidate member, IEnumerable<NodeId> nodes) => Zones.Overlap(member.Node, nodes, ZoneOf);
+    private int Neighbours(RangeCandidate member, IEnumerable<NodeId> nodes) =>
+        Zones.Overlap(member.Node, nodes, ZoneOf);
 
     private int CountZones(IEnumerable<NodeId> nodes) => nodes.DistinctBy(ZoneOf).Count();
 

@@ -64,7 +64,8 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
         }
         else
         {
-            denial = identity.Rule.Need == Need.Open ? null : await authenticate(context, identity) ?? Count(context, identity);
+            denial = identity.Rule.Need == Need.Open ? null
+                : await authenticate(context, identity) ?? Count(context, identity);
         }
 
         if (denial is null)
@@ -124,6 +125,7 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
         }
 
         headers.RetryAfter = wait;
-        return new(DenialKind.RateLimited, $"the limit is {limiter.PerSecond} per second, burst {2 * limiter.PerSecond}");
+        return new(DenialKind.RateLimited,
+            $"the limit is {limiter.PerSecond} per second, burst {2 * limiter.PerSecond}");
     }
 }

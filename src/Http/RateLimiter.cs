@@ -40,6 +40,7 @@ internal sealed class RateLimiter(int perSecond)
         }
 
         _young[client] = (tokens, now);
-        return new RateDecision(isGranted, (int)tokens, tokens >= 1 ? TimeSpan.Zero : TimeSpan.FromSeconds((1 - tokens) / perSecond));
+        return new RateDecision(
+            isGranted, (int)tokens, tokens >= 1 ? TimeSpan.Zero : TimeSpan.FromSeconds((1 - tokens) / perSecond));
     }
 }

@@ -5,7 +5,8 @@ namespace Trefoil.Migration;
 /// <content>Proposals and status reporting.</content>
 public sealed partial class MigrationNode
 {
-    private void Want(PendingProposal pending, MigrationProposal wanted, MigrationRecord record, List<MigrationEffect> effects)
+    private void Want(
+        PendingProposal pending, MigrationProposal wanted, MigrationRecord record, List<MigrationEffect> effects)
     {
         var isNew = pending.Proposal is null || pending.Proposal.GetType() != wanted.GetType();
         if (!pending.Is(wanted, _now))
@@ -31,7 +32,8 @@ public sealed partial class MigrationNode
     private void TakeRefusal(MigrationInput.Refused refused, List<MigrationEffect> effects)
     {
         foreach (var (pending, record) in _exports.Select(each => (each.Pending, each.Record))
-            .Concat(_imports.Select(each => (each.Pending, each.Record))).Concat(_cleanings.Select(each => (each.Pending, each.Record))))
+            .Concat(_imports.Select(each => (each.Pending, each.Record)))
+                .Concat(_cleanings.Select(each => (each.Pending, each.Record))))
         {
             if (pending.Proposal is not null && pending.Token == refused.Token)
             {

@@ -252,7 +252,8 @@ public sealed partial class MigrationNode
             }
             else if (Held >= cleaning.ClearedLsn)
             {
-                Want(cleaning.Pending, new MigrationProposal.Clean(cleaning.Record.Id, _epoch), cleaning.Record, effects);
+                Want(cleaning.Pending, new MigrationProposal.Clean(cleaning.Record.Id, _epoch), cleaning.Record,
+                    effects);
             }
         }
     }

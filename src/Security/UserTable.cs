@@ -45,10 +45,8 @@ internal sealed class UserTable
 
     public User? OwnerOfToken(string hash) => _tokens.GetValueOrDefault(hash);
 
-    /// <summary>
-    /// The user's hashes, padded with a decoy to the cost of the slowest stored hash, so that the time of a refusal
-    /// does not reveal which names exist, unless a user has several passwords.
-    /// </summary>
+    /// <summary>The user's hashes, padded with a decoy to the cost of the slowest stored hash, so that the time of a
+    /// refusal does not reveal which names exist, unless a user has several passwords.</summary>
     public IEnumerable<string> HashesToCheck(User? user)
     {
         IEnumerable<string> own = user?.Passwords ?? [];

@@ -29,7 +29,8 @@ internal sealed class CopyOracle(Simulation world)
 
                 // Equal topologies give a slot to one node, so there is usually nothing to check. If slots are
                 // reassigned without their owner's consent, the old owner finds out late.
-                if (world.Churns || one.Keys.Server.Member.View.Topology.Version == other.Keys.Server.Member.View.Topology.Version)
+                if (world.Churns
+                    || one.Keys.Server.Member.View.Topology.Version == other.Keys.Server.Member.View.Topology.Version)
                 {
                     continue;
                 }

@@ -149,7 +149,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 
     /// <summary>Refuses a request forwarded to a non-owner, and returns the changed ranges to the sender.</summary>
     /// <remarks>Range bounds are subjects, so only other nodes and admins receive them.</remarks>
-    public Task RefuseStaleAsync() => !Identity.IsForwarded && !Identity.User.IsAdmin ? RefuseAsync(Moved) : RefuseAsync(
+    public Task RefuseStaleAsync() =>
+        !Identity.IsForwarded && !Identity.User.IsAdmin ? RefuseAsync(Moved) : RefuseAsync(
         new Invalid(ProblemCodes.StaleRoute, "", $"this node ({Map.Self}) does not own the range at version {Map.RangesVersion}: reload /v1/cluster/ranges"),
         json => json.WriteString(RangeNews.Member, RangeNews.Write(Map, Passage!.RangesVersion)));
 

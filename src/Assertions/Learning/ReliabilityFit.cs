@@ -28,9 +28,8 @@ internal sealed class ReliabilityFit
             : throw new ArgumentException($"a fit takes at most {MaxClaims} claims", nameof(claims));
     }
 
-    /// <summary>
-    /// Adds a claim; adding it twice is harmless. False, and not added, beyond <see cref="MaxClaims"/>.
-    /// </summary>
+    /// <summary>Adds a claim; adding it twice is harmless. False, and not added, beyond
+    /// <see cref="MaxClaims"/>.</summary>
     public bool Add(ClaimState claim)
     {
         if (claim.IsRetracted || claim.Lifecycle == Lifecycle.Rejected)
@@ -98,9 +97,8 @@ internal sealed class ReliabilityFit
     private static uint AccuracyPpm(double accuracy) =>
         (uint)Math.Clamp(Math.Round(accuracy * Ppm.One), 1, Ppm.One - 1);
 
-    /// <summary>
-    /// Sorts by question, numbers the agents in the order of their keys, and drops what does not count.
-    /// </summary>
+    /// <summary>Sorts by question, numbers the agents in the order of their keys, and drops what does not
+    /// count.</summary>
     private Span<Observation> LatestOfEachAgent()
     {
         var rank = new int[_agents.Count];
@@ -130,9 +128,8 @@ internal sealed class ReliabilityFit
         return rows[..kept];
     }
 
-    /// <summary>
-    /// The agents of the model. Rows get their indexes; all other agents share the index after the last.
-    /// </summary>
+    /// <summary>The agents of the model. Rows get their indexes; all other agents share the index after the
+    /// last.</summary>
     private (AgentKey Key, int Claims)[] KeepBusiestAgents(Span<Observation> rows)
     {
         var claims = new int[_agents.Count];

@@ -66,7 +66,8 @@ internal static class ExplainText
         {
             var score = index < scores.Count ? $"  {scores[index]}" : "";
             var value = values.TryGetValue(id, out var known) ? $"  {known}" : "";
-            text.Append(CultureInfo.InvariantCulture, $"    {(index == 0 ? "winner     " : "runner-up  ")}{Screen.Safe(id)}{score}{value}\n");
+            text.Append(CultureInfo.InvariantCulture,
+                $"    {(index == 0 ? "winner     " : "runner-up  ")}{Screen.Safe(id)}{score}{value}\n");
         }
     }
 

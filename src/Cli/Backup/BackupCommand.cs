@@ -42,7 +42,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
             new("create", "Back up all models, users and settings, online. Unchanged data is not uploaded again.") { rate },
             To, async (session, cluster, cancellation) => RunOutcomes.Of(await CreateRun.RunAsync(
                 session.Repository, cluster,
-                new() { BytesPerSecond = session.Parsed.GetValue(rate) ?? 0, Progress = session.Progress.Show }, cancellation)));
+                new() { BytesPerSecond = session.Parsed.GetValue(rate) ?? 0, Progress = session.Progress.Show },
+                cancellation)));
     }
 
     private Command Archive() => WithCluster(
@@ -60,7 +61,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         return WithRepository(
             new("verify", "Read every object and compare its checksum. Exits 1 if one is damaged or missing.") { id },
             async (session, cancellation) => RepositoryOutcomes.Of(
-                await Verifier.VerifyAsync(session.Repository, session.Parsed.GetValue(id), session.Progress.Show, cancellation)));
+                await Verifier.VerifyAsync(
+                    session.Repository, session.Parsed.GetValue(id), session.Progress.Show, cancellation)));
     }
 
     private Command Check()

@@ -23,7 +23,8 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
         try
         {
             store = ObjectStores.Open(location);
-            var display = new ProgressDisplay(error, terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null, time)
+            var display =
+                new ProgressDisplay(error, terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null, time)
             {
                 Clears = true,
             };

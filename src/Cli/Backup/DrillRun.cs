@@ -93,7 +93,8 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
             session.Display.Say($"starting {Say.Some(nodes, "node", "nodes")} in {directory.Path}");
             using var connection = new ClusterConnection(ApiOf(cluster.Nodes[0]), Access, time);
             if ((await cluster.StartAsync(cluster.Nodes, cancellation)
-                ?? await Timeouts.RetryAsync(() => MissingAsync(cluster, cancellation), time, cancellation)) is { } failure)
+                ?? await Timeouts.RetryAsync(
+                    () => MissingAsync(cluster, cancellation), time, cancellation)) is { } failure)
             {
                 return BackupOutcome.Of(failure);
             }

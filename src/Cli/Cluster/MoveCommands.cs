@@ -72,7 +72,8 @@ internal static class MoveCommands
                 ({ IsManaged: true }, _) when manual is not null => ManagedVerbs.Automatic(manual.Name),
                 ({ IsManaged: true } view, _) => await ManagedVerbs.DrainAsync(session, view, name, cancels, cancellation),
                 _ when cancels => await RangeVerbs.DrainAsync(session, name, cancels, cancellation),
-                _ => await RebalanceVerbs.DrainAsync(session, name, parsed.GetValue(to)!, Limits(parsed, perJob, parallel), cancellation)
+                _ => await RebalanceVerbs.DrainAsync(
+                    session, name, parsed.GetValue(to)!, Limits(parsed, perJob, parallel), cancellation)
                     ?? await RangeVerbs.DrainAsync(session, name, cancels, cancellation),
             };
         }

@@ -6,7 +6,8 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.Cli.Connections;
 
 /// <summary>A connection that moves between nodes and keeps its login and settings.</summary>
-internal sealed class RoamingConnection(HostPort seed, ClusterClientOptions options, TimeProvider time) : IAsyncDisposable
+internal sealed class RoamingConnection(HostPort seed, ClusterClientOptions options, TimeProvider time)
+    : IAsyncDisposable
 {
     private readonly OrderedDictionary<string, RespCommand> _setup = [];
     private List<HostPort> _known = [seed];

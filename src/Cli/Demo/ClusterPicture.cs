@@ -25,7 +25,8 @@ internal sealed record ClusterPicture(
         }
 
         var members = best.Nodes.ToDictionary(line => line.Id, line => new MemberPicture(
-            $"{line.Address}", line.IsDead ? "dead" : line.IsSuspect ? "suspected" : "alive", SlotRanges.Count(line.Ranges)));
+            $"{line.Address}", line.IsDead ? "dead" : line.IsSuspect ? "suspected" : "alive",
+            SlotRanges.Count(line.Ranges)));
         return new ClusterPicture(
             answering, ids, members, best.Raft.GetValueOrDefault("raft_leader", ""), best.Raft.GetValueOrDefault("raft_term", ""),
             [.. best.Voters.Order(StringComparer.Ordinal)], best.StateOk);

@@ -15,7 +15,8 @@ internal static class ClusterWatch
         while (true)
         {
             var answers = await Task.WhenAll(
-                cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), Timeouts.Glance, time, cancellation)));
+                cluster.Nodes.Select(
+                    n => NodeView.AskAsync(LocalCluster.RespOf(n), Timeouts.Glance, time, cancellation)));
             var now = ClusterPicture.From([.. answers.Select(a => a.View)], before);
             if (before is not null)
             {

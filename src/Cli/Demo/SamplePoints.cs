@@ -44,7 +44,8 @@ internal static class SamplePoints
         await output.WriteLineAsync();
         await output.WriteLineAsync($"loaded {Count} points through node 1; the last hour's temperatures in two-minute intervals:");
         await output.WriteLineAsync();
-        await output.WriteAsync(TextTable.Format(["HOUSE", "MIN", "MAX", "TREND"], [.. QueryVerb.SeriesOf(answer).Select(Row)]));
+        await output.WriteAsync(
+            TextTable.Format(["HOUSE", "MIN", "MAX", "TREND"], [.. QueryVerb.SeriesOf(answer).Select(Row)]));
         return null;
     }
 

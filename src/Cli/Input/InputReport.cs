@@ -62,7 +62,8 @@ internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider
 
     public void Progress(long bytes) => _display?.Show(
         _step!, _display.HasBars ? file.Position : 0, file.Length,
-        _step!.Bar is { } bar ? $"{bar.Percentage:0} % {bar.RemainingTime:hh\\:mm\\:ss}" : "", $"{Say.Bytes(bytes)} written");
+        _step!.Bar is { } bar ? $"{bar.Percentage:0} % {bar.RemainingTime:hh\\:mm\\:ss}" : "",
+        $"{Say.Bytes(bytes)} written");
 
     /// <summary>Runs the work, with a progress bar if possible. A read error becomes a failure.</summary>
     public async Task<CliFailure?> RunAsync(string label, bool mayDraw, Func<Task<CliFailure?>> work)

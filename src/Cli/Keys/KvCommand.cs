@@ -58,7 +58,8 @@ internal static class KvCommand
             await using var output = OpenOutput(terminal);
             var printer = new ReplyPrinter(format, output, parsed.InvocationConfiguration.Error);
             var given = parsed.GetValue(words) ?? [];
-            await using var link = new RoamingConnection(access.Node, options, time) { LearnsNodes = given.Length == 0 };
+            await using var link =
+                new RoamingConnection(access.Node, options, time) { LearnsNodes = given.Length == 0 };
             if (parsed.GetValue(database) is not 0 and var chosen)
             {
                 await link.RememberAsync(new("SELECT", Say.Number(chosen)), cancellation);

@@ -119,7 +119,8 @@ internal sealed class KvSession(RoamingConnection link, ReplyPrinter printer, Ti
             if (Policy.Retries.After(attempt, time.GetElapsedTime(start)) is not { } pause)
             {
                 return next == NextStep.Retry ? (reply, null)
-                    : (null, CliFailure.Unreachable($"{last?.Message ?? "no node serves the key."} The command did not run."));
+                    : (null, CliFailure.Unreachable(
+                        $"{last?.Message ?? "no node serves the key."} The command did not run."));
             }
 
             await Task.Delay(pause, time, cancellation);

@@ -31,7 +31,8 @@ internal sealed record NodeView(
         && Replication.GetValueOrDefault("master_sync_in_progress", "0") == "0";
 
     /// <summary>The size of its shard's in-sync replica set, itself included; null if not reported.</summary>
-    public int? ReplicaSetSize => Replication.ContainsKey("replica_set_size") ? (int)Replication.Number("replica_set_size") : null;
+    public int? ReplicaSetSize =>
+        Replication.ContainsKey("replica_set_size") ? (int)Replication.Number("replica_set_size") : null;
 
     /// <summary>The number of slots that this node reports as its own.</summary>
     public int OwnSlots => Nodes.Where(line => line.IsMyself).Sum(line => SlotRanges.Count(line.Ranges));
@@ -55,7 +56,8 @@ internal sealed record NodeView(
                 var replies = await Task.WhenAll(
                     new[] { ["CLUSTER", "MYID"], ["DBSIZE"], ["CLUSTER", "INFO"], ["INFO", "raft"], ["INFO", "replication"], (string[])["CLUSTER", "NODES"] }
                         .Select(c => connection.SendAsync(new RespCommand(c), either.Token)));
-                return replies.FirstOrDefault(r => r.IsError) is { } error ? (null, error.Text) : (Read(replies, node), null);
+                return replies.FirstOrDefault(r => r.IsError) is { } error ? (null, error.Text)
+                    : (Read(replies, node), null);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {

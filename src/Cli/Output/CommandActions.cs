@@ -30,4 +30,12 @@ internal static class CommandActions
 
             return failure.ExitCode;
         });
+
+    /// <summary>Adds arguments and options.</summary>
+    public static Command With(this Command command, IReadOnlyList<Symbol> symbols)
+    {
+        symbols.OfType<Argument>().ToList().ForEach(command.Arguments.Add);
+        symbols.OfType<Option>().ToList().ForEach(command.Options.Add);
+        return command;
+    }
 }

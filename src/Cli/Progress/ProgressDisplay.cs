@@ -32,7 +32,8 @@ internal sealed class ProgressDisplay(TextWriter lines, IAnsiConsole? console, T
         });
 
     /// <summary>Adds a step, inside <see cref="RunAsync"/>.</summary>
-    public ProgressStep Begin(string name) => new(_context?.AddTask(Screen.Safe(name))) { PrintedAt = time.GetTimestamp() };
+    public ProgressStep Begin(string name) =>
+        new(_context?.AddTask(Screen.Safe(name))) { PrintedAt = time.GetTimestamp() };
 
     /// <summary>Advances a step's bar, or prints the line if the step has printed none recently.</summary>
     /// <remarks>A <paramref name="total"/> of 0 is unknown. A milestone is always printed.</remarks>

@@ -58,7 +58,8 @@ internal sealed class ConfigFlags
     private Option<string?> FlagOf(ConfigKey key)
     {
         var flag = Common.Contains(key.Name) ? new Option<string?>(key.Flag) : new AdvancedOption(key.Flag);
-        flag.Description = $"{key.Summary} [{(key.IsClusterWide ? "cluster-wide, " : "")}default: {key.Show(_defaults)}]";
+        flag.Description =
+            $"{key.Summary} [{(key.IsClusterWide ? "cluster-wide, " : "")}default: {key.Show(_defaults)}]";
         (flag.HelpName, flag.Arity) = (key.Form, key.IsBoolean ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne);
         return flag;
     }

@@ -8,7 +8,7 @@ namespace Trefoil.Cli.Serve;
 internal static class ServeCommand
 {
     public static Command Start(TimeProvider time) => Build(
-        new Command("start", "Run a node that joins its seeds and replicates automatically: the choice for production."),
+        new Command("start", "Run a node that joins its seeds and replicates automatically: use this in production."),
         NodeConfig.StartDefaults,
         time);
 

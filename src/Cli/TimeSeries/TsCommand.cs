@@ -68,19 +68,7 @@ internal static class TsCommand
 
     private static Command Make(TimeProvider time, string name, string description, IReadOnlyList<Symbol> own, Work work)
     {
-        var command = new Command(name, description);
-        foreach (var symbol in own)
-        {
-            if (symbol is Argument argument)
-            {
-                command.Arguments.Add(argument);
-            }
-            else
-            {
-                command.Options.Add((Option)symbol);
-            }
-        }
-
+        var command = new Command(name, description).With(own);
         HttpPort.LineProtocol.Does(command, time, async (parsed, access, url, cancellation) =>
         {
             using var client = new TsClient(url, time, access);

@@ -124,7 +124,8 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         };
     }
 
-    Task IHttpApi.HandleAsync(HttpContext context, RequestIdentity identity) => AnswerAsync(context, identity, ForwarderOf(context));
+    Task IHttpApi.HandleAsync(HttpContext context, RequestIdentity identity) =>
+        AnswerAsync(context, identity, ForwarderOf(context));
 
     Task IHttpApi.DenyAsync(HttpContext context, Denial denial) =>
         ForwarderOf(context).Route.RefuseAsync(context, Problem.Of(denial.Kind), denial.Detail);
@@ -202,7 +203,8 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     }
 
     private ValueTask<Denial?> AuthenticateAsync(HttpContext context, RequestIdentity identity) =>
-        identity.Rule.Need == Need.Metrics ? CheckMetricsAsync(context, identity) : _logins.CheckAsync(context, identity);
+        identity.Rule.Need == Need.Metrics ? CheckMetricsAsync(context, identity)
+            : _logins.CheckAsync(context, identity);
 
     private async ValueTask<Denial?> CheckMetricsAsync(HttpContext context, RequestIdentity identity)
     {

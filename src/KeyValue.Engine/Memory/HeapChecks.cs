@@ -1,10 +1,8 @@
 namespace Trefoil.KeyValue.Memory;
 
 /// <summary>The checking mode of the allocator, for tests. It changes no size, and costs nothing while off.</summary>
-/// <remarks>
-/// New blocks are filled with one pattern and freed blocks with another, so reading either gives visibly wrong data.
-/// An overrun, a write after free, a double free and a free with the wrong size throw.
-/// </remarks>
+/// <remarks>New blocks are filled with one pattern and freed blocks with another, so reading either gives visibly wrong
+/// data. An overrun, a write after free, a double free and a free with the wrong size throw.</remarks>
 internal static unsafe class HeapChecks
 {
     /// <summary>The AppContext switch, or environment variable, that turns the checks on.</summary>

@@ -6,10 +6,9 @@ using Trefoil.Storage;
 namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>Keeps the <see cref="AckMark"/> of the key-value WAL.</summary>
-/// <remarks>
-/// The file exists unless the mark is <see cref="AckMark.Synced"/>. It names the page cache that holds the unsynced
-/// records (<see cref="PageCache"/>). If it is empty or damaged, or a start finds another cache, they may be gone.
-/// </remarks>
+/// <remarks>The file exists unless the mark is <see cref="AckMark.Synced"/>. It names the page cache that holds the
+/// unsynced records (<see cref="PageCache"/>). If it is empty or damaged, or a start finds another cache, they may be
+/// gone.</remarks>
 internal sealed class AckMarkFile(IDisk disk, string pageCache)
 {
     public const string Path = KeyStorageOptions.LogDirectory + "/unsynced";

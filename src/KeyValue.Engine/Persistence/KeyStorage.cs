@@ -180,9 +180,8 @@ public sealed class KeyStorage : IDisposable
         return log;
     }
 
-    /// <summary>
-    /// Whether an operator put this snapshot here: another server's file, or a backup that is ahead of the log.
-    /// </summary>
+    /// <summary>Whether an operator put this snapshot here: another server's file, or a backup that is ahead of the
+    /// log.</summary>
     private static bool IsPlaced(
         SnapshotLoad snapshot, LogReplay replay, Wal wal, KeyStorageOptions options, bool wasLogged)
     {

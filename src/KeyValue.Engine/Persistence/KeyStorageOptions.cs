@@ -32,9 +32,8 @@ public sealed record KeyStorageOptions
     /// <summary>Evict stored keys that exceed <see cref="MemoryRoom"/>, instead of refusing to start.</summary>
     internal bool MayEvict { get; init; }
 
-    /// <summary>
-    /// The node's shard has other members, so a file from elsewhere must be imported and not just loaded.
-    /// </summary>
+    /// <summary>The node's shard has other members, so a file from elsewhere must be imported and not just
+    /// loaded.</summary>
     internal bool HasPeers { get; init; }
 
     /// <summary>The name of the disk's page cache (<see cref="Storage.PageCache"/>); empty if it is unknown.</summary>

@@ -13,9 +13,8 @@ internal enum ExpiredKeys
     Visible,
 }
 
-/// <summary>
-/// The running command's view of expired keys. Used only while <see cref="Keyspace.IsInImportMode"/>.
-/// </summary>
+/// <summary>The running command's view of expired keys. Used only while
+/// <see cref="Keyspace.IsInImportMode"/>.</summary>
 internal static class ImportMode
 {
     [ThreadStatic]

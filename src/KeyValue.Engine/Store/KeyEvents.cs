@@ -1,8 +1,7 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>
-/// The classes of keyspace notifications and their two kinds of channel: <c>notify-keyspace-events</c>.
-/// </summary>
+/// <summary>The classes of keyspace notifications and their two kinds of channel:
+/// <c>notify-keyspace-events</c>.</summary>
 [Flags]
 internal enum KeyEvents
 {

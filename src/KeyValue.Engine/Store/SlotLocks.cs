@@ -75,9 +75,8 @@ internal sealed class SlotLocks(Keyspace keys)
     }
 
     /// <summary>The length of the effects that wait for <see cref="Commit"/>.</summary>
-    /// <remarks>
-    /// Each command joins the tables that it changes, so only those joined since the last call are looked at.
-    /// </remarks>
+    /// <remarks>Each command joins the tables that it changes, so only those joined since the last call are looked
+    /// at.</remarks>
     public long CountOpenBytes()
     {
         foreach (var table in _uncounted)

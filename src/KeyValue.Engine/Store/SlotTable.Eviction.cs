@@ -128,7 +128,8 @@ public sealed partial class SlotTable
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);
         return !found.Found ? 0
-            : KeyedValue.BytesOf(found.Entry) + HashIndex.PositionSize + (found.Entry.ExpireAtMs == Entry.NoExpiry ? 0 : ExpiryQueue.PlaceSize);
+            : KeyedValue.BytesOf(found.Entry) + HashIndex.PositionSize
+                + (found.Entry.ExpireAtMs == Entry.NoExpiry ? 0 : ExpiryQueue.PlaceSize);
     }
 
     private void Touch(Entry entry)

@@ -5,10 +5,9 @@ using Trefoil.KeyValue.Memory;
 namespace Trefoil.KeyValue.Streams;
 
 /// <summary>A copy-on-write B+ tree on the native heap, embedded in its owner.</summary>
-/// <remarks>
-/// A copy of this struct plus <see cref="Retain"/> is a snapshot. A change copies the shared nodes on its path, at
-/// their size, so <c>bytes</c> does not depend on snapshots. An inner node has the exact first key of each child.
-/// </remarks>
+/// <remarks>A copy of this struct plus <see cref="Retain"/> is a snapshot. A change copies the shared nodes on its
+/// path, at their size, so <c>bytes</c> does not depend on snapshots. An inner node has the exact first key of each
+/// child.</remarks>
 [StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal struct SharedTree<TKey, TItem>
     where TKey : unmanaged, IComparable<TKey>

@@ -173,10 +173,8 @@ internal struct HashIndex
         }
     }
 
-    /// <summary>
-    /// Defragments a few entries from a cursor on, and their pages; returns the next cursor. It calls
-    /// <paramref name="move"/> for each entry and stores what that returns.
-    /// </summary>
+    /// <summary>Defragments a few entries from a cursor on, and their pages; returns the next cursor. It calls
+    /// <paramref name="move"/> for each entry and stores what that returns.</summary>
     public ulong Defragment(ulong from, Func<Entry, Entry> move)
     {
         if (Count == 0)

@@ -99,7 +99,8 @@ internal readonly struct HashValue(Entry entry) : IKeyedValue<HashValue>
 
     /// <summary>Sets a field and its expiry; true if it is new. The value must not point into this hash.</summary>
     public bool Set(
-        ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAtMs = Entry.NoExpiry, PackingLimits? limits = null)
+        ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAtMs = Entry.NoExpiry,
+        PackingLimits? limits = null)
     {
         if (IsPacked)
         {

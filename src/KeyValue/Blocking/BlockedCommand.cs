@@ -40,7 +40,8 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
         all.Add(this);
         if (timeout != Timeout.InfiniteTimeSpan)
         {
-            _timer = Member.Time.CreateTimer(static blocked => ((BlockedCommand)blocked!).End(), this, timeout, Timeout.InfiniteTimeSpan);
+            _timer = Member.Time.CreateTimer(
+                static blocked => ((BlockedCommand)blocked!).End(), this, timeout, Timeout.InfiniteTimeSpan);
             if (IsOver)
             {
                 _timer.Dispose();

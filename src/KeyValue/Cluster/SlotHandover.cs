@@ -21,7 +21,8 @@ internal sealed class SlotHandover(ShardMember member)
         {
             var owner = member.Cluster.Topology.OwnerOf(slot)?.Id ?? NodeId.None;
             var result = owner.IsNone
-                ? await member.Cluster.ProposeAsync(request => new TopologyCommand.MoveSlot(request, slot, owner, to), CancellationToken.None)
+                ? await member.Cluster.ProposeAsync(
+                    request => new TopologyCommand.MoveSlot(request, slot, owner, to), CancellationToken.None)
                 : owner == member.Cluster.Self
                     ? await LetGoAsync(slot, to)
                     : await member.Cluster.TakeSlotAsync(owner, slot, to, CancellationToken.None);
@@ -81,7 +82,8 @@ internal sealed class SlotHandover(ShardMember member)
         var stopping = member.Stopping;
         try
         {
-            while (await member.Cluster.ProposeAsync(request => new TopologyCommand.CancelJoin(request, proposed), stopping)
+            while (await member.Cluster.ProposeAsync(
+                request => new TopologyCommand.CancelJoin(request, proposed), stopping)
                 is not (CommandResult.Done or CommandResult.Refused { Error: Refusals.JoinCommitted or Refusals.TooOld }))
             {
                 await Task.Delay(Pause, member.Time, stopping);

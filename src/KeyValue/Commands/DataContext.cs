@@ -205,4 +205,27 @@ internal static class DataContext
         context.Reply.Error(DataErrors.WrongType);
         return false;
     }
+
+    /// <summary>The count of HRANDFIELD or ZRANDMEMBER, which only <paramref name="option"/> may follow.</summary>
+    public static bool TryRandomCount(this CommandContext context, ReadOnlySpan<byte> option, out long count)
+    {
+        if (!context.TrySignedCount(2, out count))
+        {
+            return false;
+        }
+
+        if (context.Count > 4 || (context.Count == 4 && !context.Is(3, option)))
+        {
+            context.SyntaxError();
+            return false;
+        }
+
+        if (context.Count == 4 && count is < -(long.MaxValue / 2) or > long.MaxValue / 2)
+        {
+            context.Reply.Error(DataErrors.OutOfRange);
+            return false;
+        }
+
+        return true;
+    }
 }

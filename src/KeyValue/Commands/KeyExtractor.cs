@@ -30,7 +30,8 @@ public static class KeyExtractor
             return true;
         }
 
-        if (spec.Name is "xread" or "xreadgroup" && MovableKeys.OfStreamRead(arguments, offset, out _) is { } firstStream)
+        if (spec.Name is "xread" or "xreadgroup"
+            && MovableKeys.OfStreamRead(arguments, offset, out _) is { } firstStream)
         {
             return Collect(spec.KeySpecs[0], firstStream, count, arguments, offset, found);
         }

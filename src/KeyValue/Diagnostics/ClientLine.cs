@@ -25,7 +25,8 @@ internal static class ClientLine
         text.Append(culture, $" rbp={pending} obl={pending} oll=0 omem={pending}");
         text.Append(culture, $" tot-mem={client.QueryCapacity + client.Output.Capacity} events=r");
         text.Append(culture, $" cmd={client.LastCommand?.Name ?? "NULL"} user={client.UserName}");
-        text.Append(culture, $" redir={((Tracker?)client.Tracker)?.Options.Redirect ?? -1} resp={client.Output.Protocol}");
+        text.Append(culture,
+            $" redir={((Tracker?)client.Tracker)?.Options.Redirect ?? -1} resp={client.Output.Protocol}");
         text.Append(culture, $" lib-name={client.LibraryName} lib-ver={client.LibraryVersion}");
         text.Append(culture, $" tot-net-in={client.InputBytes} tot-net-out={client.OutputBytes}");
         text.Append(culture, $" tot-cmds={client.Commands}\n");

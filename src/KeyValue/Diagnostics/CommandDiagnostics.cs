@@ -25,7 +25,8 @@ internal sealed class CommandDiagnostics(TimeProvider time)
         var micros = Traffic.CountsSlots ? 0
             : Math.Min(SlowLog.Limit,
                 Latency.ThresholdMs is > 0 and < long.MaxValue / 1000 and var ms ? ms * 1000 : long.MaxValue);
-        SlowTicks = micros > long.MaxValue / time.TimestampFrequency ? long.MaxValue : micros * time.TimestampFrequency / 1_000_000;
+        SlowTicks = micros > long.MaxValue / time.TimestampFrequency ? long.MaxValue
+            : micros * time.TimestampFrequency / 1_000_000;
     }
 
     /// <summary>A command took <see cref="SlowTicks"/> or longer; its arguments are still in the context.</summary>

@@ -18,7 +18,8 @@ internal sealed class Admission(ShardMember member)
     {
         var gate = member.Gate;
         term = gate.Term;
-        return gate.MayRun || TryPassShut(context, IsGated(context.Slot, spec, member.View), spec.Has(CommandFlags.Write), ref term);
+        return gate.MayRun
+            || TryPassShut(context, IsGated(context.Slot, spec, member.View), spec.Has(CommandFlags.Write), ref term);
     }
 
     /// <summary>The same check for the remaining commands of a transaction.</summary>

@@ -24,7 +24,8 @@ internal sealed class Dispatcher(
     private readonly ReplicationChecks _copies = new(member);
     private readonly NestedRouter _nested = new(member, inFlight, router);
 
-    public TransactionRunner Transactions => field ??= new(member, statistics, holds, inFlight, router, new(member), this);
+    public TransactionRunner Transactions =>
+        field ??= new(member, statistics, holds, inFlight, router, new(member), this);
 
     /// <summary>Runs, queues, parks or refuses the command in the context. <paramref name="named"/> is the command at
     /// argument 0, or null if unknown. For <paramref name="sharesClock"/> see <see cref="CommandTimer"/>.</summary>

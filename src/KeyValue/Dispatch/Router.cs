@@ -47,7 +47,8 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
             return false;
         }
 
-        context.Reply.Error(view.IsStandalone ? DataErrors.DatabasesClosing : "ERR The cluster is sharded now, and has only database 0");
+        context.Reply.Error(view.IsStandalone ? DataErrors.DatabasesClosing
+            : "ERR The cluster is sharded now, and has only database 0");
         return true;
     }
 
@@ -301,7 +302,8 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
         // A standalone client cannot follow redirects. It gets here only if the primary changed during its batch.
         var isPlain = context.Client.Route.IsAtPrimary;
         context.Client.CloseAfterReply |= isPlain;
-        context.Reply.Error(isPlain ? "TRYAGAIN The primary has changed. Reconnect" : context.Member.Redirection(kind, slot, node));
+        context.Reply.Error(
+            isPlain ? "TRYAGAIN The primary has changed. Reconnect" : context.Member.Redirection(kind, slot, node));
         return Refused;
     }
 

@@ -214,8 +214,8 @@ internal sealed class TransactionRunner(
             return false;
         }
 
-        if ((run.IsStandalone && !context.Locks!.IsAtomic ? NestedRouter.NowSharded : run.Writes ? member.Cluster.RefusalReason : null)
-            is { } reason)
+        if ((run.IsStandalone && !context.Locks!.IsAtomic ? NestedRouter.NowSharded
+            : run.Writes ? member.Cluster.RefusalReason : null) is { } reason)
         {
             context.Reply.Error($"EXECABORT Transaction discarded because of: {reason}");
             return false;
@@ -260,7 +260,8 @@ internal sealed class TransactionRunner(
 
     private bool Admit(CommandContext context, TransactionRun run, SlotTable? table, int term)
     {
-        if (table is null || !(member.View.HasMarks || table.IsBarred || !member.View.Owns(run.Slot)) || router.AdmitAll(context, run, table))
+        if (table is null || !(member.View.HasMarks || table.IsBarred || !member.View.Owns(run.Slot))
+            || router.AdmitAll(context, run, table))
         {
             return true;
         }

@@ -52,7 +52,8 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     /// <remarks>Nothing is evicted while the gate is closed (growing commands are parked), and only its primary evicts
     /// for a replica. Frozen slots keep their keys; if nothing else can be evicted, the limit waits for them.</remarks>
     public bool TryMakeRoom() =>
-        !member.Gate.MayRun || TryMakeRoom(CommandBudget(member.Settings.EvictionTenacity)) || (CanEvict && holds.AnyFrozen);
+        !member.Gate.MayRun || TryMakeRoom(CommandBudget(member.Settings.EvictionTenacity))
+            || (CanEvict && holds.AnyFrozen);
 
     /// <summary>For background work, without a time limit. False if over the limit with nothing to evict.</summary>
     public bool TryMakeAllRoom()
@@ -74,7 +75,8 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         if (nowMs - _buffersLookedMs >= BufferLookMs)
         {
             _buffersLookedMs = nowMs;
-            Volatile.Write(ref _bufferBytes, clients.All.Sum(client => (long)client.QueryCapacity + client.Output.Capacity));
+            Volatile.Write(
+                ref _bufferBytes, clients.All.Sum(client => (long)client.QueryCapacity + client.Output.Capacity));
         }
 
         if (IsExceeded)
@@ -149,7 +151,8 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         var ran = Evict(settings, start, budget);
         if (latency.ThresholdMs > 0)
         {
-            latency.Observe(LatencyMonitor.EvictionCycle, (long)Stopwatch.GetElapsedTime(start).TotalMilliseconds, member.NowMs);
+            latency.Observe(
+                LatencyMonitor.EvictionCycle, (long)Stopwatch.GetElapsedTime(start).TotalMilliseconds, member.NowMs);
         }
 
         return ran;

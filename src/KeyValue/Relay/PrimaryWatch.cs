@@ -27,7 +27,8 @@ internal sealed class PrimaryWatch
     private long _changedAt;
     private long? _shutAt;
 
-    public PrimaryWatch(ShardMember member, ClientRegistry clients, ServerStatistics statistics, AccessControl access) =>
+    public PrimaryWatch(
+        ShardMember member, ClientRegistry clients, ServerStatistics statistics, AccessControl access) =>
         (_member, _clients, _statistics, _access, Paths) = (member, clients, statistics, access, new(member, this));
 
     /// <summary>This node will found or join a cluster, which is assumed to be standalone until known.</summary>

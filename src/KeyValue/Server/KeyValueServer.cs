@@ -59,7 +59,8 @@ public sealed class KeyValueServer : IDisposable
         Handover = new(member);
         Unowned = new(member);
         Dispatcher = new(
-            member, new Router(member, Holds), Guard, Statistics, Memory, Monitors, Busy, Pause, Holds, inFlight, Tracking,
+            member, new Router(member, Holds), Guard, Statistics, Memory, Monitors, Busy, Pause, Holds, inFlight,
+            Tracking,
             Diagnostics, new AdminAudit(access.Audit, name => ConfigTable.Find(name) is not null));
         Scripts = new(member, host =>
             new(member, Guard, Statistics, Memory, Monitors, Busy, Dispatcher, host, Connect("lua", "", () => { })));
@@ -263,7 +264,8 @@ public sealed class KeyValueServer : IDisposable
             // While writes are paused or wait at the gate, keys do not expire either.
             var began = Time.GetTimestamp();
             Store.ExpireCycle(now, TimeSpan.FromMilliseconds(2), Time);
-            Diagnostics.Latency.Observe(LatencyMonitor.ExpireCycle, (long)Time.GetElapsedTime(began).TotalMilliseconds, now);
+            Diagnostics.Latency.Observe(
+                LatencyMonitor.ExpireCycle, (long)Time.GetElapsedTime(began).TotalMilliseconds, now);
         }
 
         Statistics.Sample(now);

@@ -24,7 +24,8 @@ internal sealed class StandaloneExit(ShardMember member, ClientPause pause, Func
     /// <summary>Why the primary would refuse now. Refusing early spares the clients of other databases.</summary>
     public static string? Conflict(ShardMember member, string value) =>
         value == "yes" && member.View is { IsStandalone: true } view && view.Owns(0)
-        && Enumerable.Range(1, Tables.Databases - 1).Where(index => member.Store.CountsOf(index).Keys > 0).ToList() is [_, ..] used
+        && Enumerable.Range(1, Tables.Databases - 1).Where(index => member.Store.CountsOf(index).Keys > 0)
+            .ToList() is [_, ..] used
             ? StandaloneRules.InUse(used)
             : null;
 
@@ -41,7 +42,8 @@ internal sealed class StandaloneExit(ShardMember member, ClientPause pause, Func
         try
         {
             Look();
-            return (await ended.Task.WaitAsync(Patience, member.Time)).ShardingProblem() is { } problem ? $"ERR {problem}" : null;
+            return (await ended.Task.WaitAsync(Patience, member.Time)).ShardingProblem() is { } problem
+                ? $"ERR {problem}" : null;
         }
         catch (TimeoutException)
         {
@@ -52,14 +54,16 @@ internal sealed class StandaloneExit(ShardMember member, ClientPause pause, Func
             member.Cluster.TopologyChanged -= Look;
         }
 
-        void Look() => _ = member.Cluster.Topology is var topology && topology.ShardingRequest() == 0 && ended.TrySetResult(topology);
+        void Look() => _ = member.Cluster.Topology is var topology && topology.ShardingRequest() == 0
+            && ended.TrySetResult(topology);
     }
 
     /// <summary>On the I/O thread, outside any command.</summary>
     public void Tick()
     {
         var view = member.View;
-        if (!view.IsClosing || !_work.IsCompleted || pause.IsOn || view.Topology.ShardingRequest() is not (> 0 and var asked)
+        if (!view.IsClosing || !_work.IsCompleted || pause.IsOn
+            || view.Topology.ShardingRequest() is not (> 0 and var asked)
             || view.Topology.OnlyShard() is not { IsElecting: false } shard || shard.Primary != view.Self)
         {
             return;
@@ -70,11 +74,13 @@ internal sealed class StandaloneExit(ShardMember member, ClientPause pause, Func
         {
             // Also sync the WAL, so that a power failure cannot lose records that the topology relies on.
             _checked = Check(new(default, shard.Id, shard.Epoch, asked, ""));
-            _work = _checked is not null && member.Store.Log is { } log ? Task.Run(log.WaitUntilDurable) : Task.CompletedTask;
+            _work = _checked is not null && member.Store.Log is { } log ? Task.Run(log.WaitUntilDurable)
+                : Task.CompletedTask;
         }
         else if (answer.Refusal.Length > 0 || IsReplicated(shard, lsn))
         {
-            _work = member.Cluster.ProposeAsync(request => answer with { Request = request }, CancellationToken.None).AsTask();
+            _work = member.Cluster.ProposeAsync(request => answer with { Request = request }, CancellationToken.None)
+                .AsTask();
         }
     }
 
@@ -106,5 +112,6 @@ internal sealed class StandaloneExit(ShardMember member, ClientPause pause, Func
     /// <summary>Asynchronous replication releases a record at once, and may promote any member of the set.</summary>
     private bool IsReplicated(ShardRecord shard, ulong lsn) =>
         member.Store.ReleasedLsn >= lsn && (shard.Mode != ReplicationMode.Asynchronous
-            || shard.ReplicaSet.All(node => node == shard.Primary || member.Replication.Find(node)?.ReceivedLsn >= lsn));
+            || shard.ReplicaSet.All(
+                node => node == shard.Primary || member.Replication.Find(node)?.ReceivedLsn >= lsn));
 }

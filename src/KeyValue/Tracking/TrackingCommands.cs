@@ -21,7 +21,8 @@ internal sealed class TrackingCommands(TrackingTable tracking)
     {
         var client = context.Client;
         var problem = TrackingOptions.Read(
-            context.Words, ((Tracker?)client.Tracker)?.Options, id => tracking.Clients.Find(id) is not null, out var next);
+            context.Words, ((Tracker?)client.Tracker)?.Options, id => tracking.Clients.Find(id) is not null,
+            out var next);
         if (problem is not null)
         {
             context.Reply.Error(Encoding.Latin1.GetBytes(problem));

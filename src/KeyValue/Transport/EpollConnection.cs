@@ -29,7 +29,8 @@ internal sealed unsafe class EpollConnection : IDisposable
         Descriptor = descriptor;
         _commands = server.Open(address, localAddress, Abort);
         Client = _commands.Client;
-        (Client.Descriptor, Client.Loops, Client.Parking.Completions) = (descriptor, loop.Lock, TaskCreationOptions.None);
+        (Client.Descriptor, Client.Loops, Client.Parking.Completions) =
+            (descriptor, loop.Lock, TaskCreationOptions.None);
         Client.Wake = () => loop.Post(this, Posted.Mail);
         _admission = server.Tls is { } tls ? new(tls, descriptor, loop, () => loop.Post(this, Posted.Handshake)) : null;
     }
@@ -249,7 +250,8 @@ internal sealed unsafe class EpollConnection : IDisposable
 
             UpdateInterest();
         }
-        else if (_state == LoopState.Closing || (_state == LoopState.Hungry && _inputEnded && !_commands.Route.OutlivesInput()))
+        else if (_state == LoopState.Closing
+            || (_state == LoopState.Hungry && _inputEnded && !_commands.Route.OutlivesInput()))
         {
             Close();
         }

@@ -53,10 +53,12 @@ internal sealed class CallerKeys : IAsyncDisposable
             Dialer = node.Security.Tls?.Dialer,
             IsDirect = true,
         };
-        _guide = new(seeds, options with { Password = node.Password, NodePassword = _identity.Access.NodePassword }, node.Time);
+        _guide = new(
+            seeds, options with { Password = node.Password, NodePassword = _identity.Access.NodePassword }, node.Time);
 
         // An open server ignores an unknown user name and treats the client as the default user.
-        var (name, given) = (_identity.User.Name, Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false));
+        var (name, given) =
+            (_identity.User.Name, Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false));
         if (given is not null && (given.Name ?? name) == name)
         {
             options = options with { User = name, Password = () => Encoding.UTF8.GetString(given.Secret) };

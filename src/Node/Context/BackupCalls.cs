@@ -53,7 +53,8 @@ internal sealed class BackupCalls
     /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>
     private static bool IsAdmitted(NodeContext node, Exchange exchange) =>
         exchange.Identity.Caller is { IsProven: true } || node.Probes.Keys!.Guard.AdmitsByPortPassword(
-            Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret, exchange.Identity.Address);
+            Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret,
+            exchange.Identity.Address);
 
     private async Task AnswerAsync(NodeContext node, Exchange exchange, ConcurrentDictionary<string, BackupCall> calls)
     {
@@ -97,7 +98,8 @@ internal sealed class BackupCalls
             _audited.Clear();
         }
 
-        if (_audited.TryAdd((minute, identity.Caller?.Name, identity.Address, identity.Rule.Pattern + exchange.Variable), true))
+        if (_audited.TryAdd(
+            (minute, identity.Caller?.Name, identity.Address, identity.Rule.Pattern + exchange.Variable), true))
         {
             identity.AuditAdmin(exchange.Variable);
         }

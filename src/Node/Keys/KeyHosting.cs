@@ -128,7 +128,8 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         hosting.Links.MissesPrimary = MissesPrimary;
 
         // Without a Raft leader the primary loses its lease, and no topology change reports that.
-        var readiness = new KeyReadiness(server.Member, server.Primary, () => MissesPrimary() || hosting.Control.Status.Leader.IsNone);
+        var readiness = new KeyReadiness(
+            server.Member, server.Primary, () => MissesPrimary() || hosting.Control.Status.Leader.IsNone);
         readiness.Start();
         node.Stops.Push(readiness.DisposeAsync);
         _unwritable = () => readiness.Problem

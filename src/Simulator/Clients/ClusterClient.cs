@@ -52,16 +52,6 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
         });
     }
 
-    public void Disconnect()
-    {
-        foreach (var connection in _connections.Values)
-        {
-            connection.Close();
-        }
-
-        _connections.Clear();
-    }
-
     private static bool IsRefusal(string? error) => error is not null && Array.Exists(Refusals, start => error.StartsWith(start, StringComparison.Ordinal));
 
     private VirtualConnection To(SimulatedNode node, bool isReadOnly = false)

@@ -19,13 +19,8 @@ internal sealed class RegisterWorkload(ClientTraffic traffic) : IWorkload
     private Queue<RegisterHistory>? _unread;
     private long _values;
 
-    /// <inheritdoc/>
     public int Weight => 6;
 
-    /// <summary>What was told of each key so far, by its name.</summary>
-    public IEnumerable<KeyValuePair<string, RegisterHistory>> Histories => _histories;
-
-    /// <inheritdoc/>
     public void Act(ClusterClient client, Action done)
     {
         var history = Pick(traffic.PickSlot(client), client.Random.Chance(0.8) ? 0 : 1 + client.Random.Below(KeysPerSlot - 1));
@@ -52,7 +47,6 @@ internal sealed class RegisterWorkload(ClientTraffic traffic) : IWorkload
         }
     }
 
-    /// <inheritdoc/>
     public bool Finish(ClusterClient client, Action done)
     {
         _unread ??= new Queue<RegisterHistory>(_histories.Values);
@@ -65,7 +59,6 @@ internal sealed class RegisterWorkload(ClientTraffic traffic) : IWorkload
         return true;
     }
 
-    /// <inheritdoc/>
     public void Judge()
     {
         foreach (var (key, history) in _histories.Where(each => traffic.IsDurable && traffic.IsWhole(each.Value.Slot)))

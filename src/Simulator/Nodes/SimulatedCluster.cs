@@ -85,8 +85,6 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
         _changed?.Invoke();
     }
 
-    public void HealthChanged() => _changed?.Invoke();
-
     /// <summary>Completes a request; false if the token is not this engine's.</summary>
     public bool Answered(ulong token, CommandResult result)
     {

@@ -46,7 +46,8 @@ public sealed class Gatherer : IDisposable
     /// <param name="time">The clock.</param>
     internal Gatherer(Func<ShardRouter> router, Func<bool> hasCaughtUp, Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> open, TimeProvider time)
     {
-        (_router, _hasCaughtUp, _open, _unreachable, Handlers) = (router, hasCaughtUp, open, new UnreachableNodes(time), []);
+        (_router, _hasCaughtUp, _open, _unreachable, Handlers) =
+            (router, hasCaughtUp, open, new UnreachableNodes(time), []);
         (_time, Running) = (time, new RunningQueries(time) { Node = NodeAmongOthers });
     }
 

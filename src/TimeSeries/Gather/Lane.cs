@@ -36,7 +36,8 @@ internal sealed class Lane(NodeId node, Messages.Question question, PartStream s
         var rest = question.Clone();
         if (Group is not null)
         {
-            _ = rest.Groups.Descending ? rest.Groups.Last = QueryMessages.Of(Group) : rest.Groups.First = QueryMessages.Of(Group);
+            _ = rest.Groups.Descending ? rest.Groups.Last = QueryMessages.Of(Group)
+                : rest.Groups.First = QueryMessages.Of(Group);
         }
 
         return rest;

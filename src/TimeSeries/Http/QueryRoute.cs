@@ -149,7 +149,8 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
             IsLocal = parameters["local"] == "true",
             Text = StatementRights.Shown(statements, text),
             ShowsDatabase = database =>
-                identity.User.MayOnDatabase(Rights.Read, database) || identity.User.MayOnDatabase(Rights.Write, database),
+                identity.User.MayOnDatabase(Rights.Read, database)
+                    || identity.User.MayOnDatabase(Rights.Write, database),
             Users = new UserStatements(identity.Access, service.Store).RunAsync,
         };
 

@@ -138,7 +138,8 @@ public sealed class BrowsingRouteTests : IAsyncLifetime
     private async Task RunsInfluxQlAsync()
     {
         var create = Api + "/query?q=CREATE+DATABASE+d";
-        Assert.Equal(403, (await _cluster.SendAsync(create, AdminLogin, HttpMethod.Post, "https://other.example")).Status);
+        Assert.Equal(
+            403, (await _cluster.SendAsync(create, AdminLogin, HttpMethod.Post, "https://other.example")).Status);
         Assert.Equal(403, (await _cluster.SendAsync(create, _cluster.Token, HttpMethod.Post)).Status);
         Assert.Equal(200, (await _cluster.SendAsync(create, AdminLogin, HttpMethod.Post, Api)).Status);
         await ExpectAsync(200, "\"values\":[[\"d\"]]", Api + "/query?q=SHOW+DATABASES", _cluster.Token);

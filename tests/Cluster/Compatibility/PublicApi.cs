@@ -11,7 +11,8 @@ internal static class PublicApi
 
     public static IEnumerable<string> Of(Assembly assembly) =>
         assembly.GetExportedTypes().Concat(assembly.GetForwardedTypes().Where(type => type.IsVisible))
-            .SelectMany(type => Facts(type).Append($"in {assembly.GetName().Name}").Select(fact => $"api {type} {fact}"));
+            .SelectMany(type =>
+                Facts(type).Append($"in {assembly.GetName().Name}").Select(fact => $"api {type} {fact}"));
 
     private static IEnumerable<string> Facts(Type type) =>
     [

@@ -49,7 +49,8 @@ public sealed class GuardedCluster : IAsyncLifetime
         foreach (var node in Nodes)
         {
             await Eventually.See(
-                "claims", "ranges with one owner each, on all nodes", () => SendAsync(node.Api + "/v1/cluster/ranges", AdminLogin),
+                "claims", "ranges with one owner each, on all nodes",
+                () => SendAsync(node.Api + "/v1/cluster/ranges", AdminLogin),
                 IsSpread, SeededNodes.Deadline);
             await AwaitAsync(200, node.Api + "/readyz", null);
             await AwaitAsync(204, node.Influx + "/ping", null);

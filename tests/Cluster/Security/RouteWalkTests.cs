@@ -251,7 +251,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         }
 
         Assert.DoesNotContain("hunter", (await cluster.QueryAsync(Node.Influx, AdminLogin, "SET PASSWORD FOR eve 'hunter3'")).Body, StringComparison.Ordinal);
-        await cluster.QueryAsync(Node.Influx, AdminLogin, "SET PASSWORD FOR eve = 'hunter3'; GRANT ALL PRIVILEGES TO eve");
+        await cluster.QueryAsync(
+            Node.Influx, AdminLogin, "SET PASSWORD FOR eve = 'hunter3'; GRANT ALL PRIVILEGES TO eve");
         Assert.Equal(401, (await cluster.QueryAsync(Node.Influx, "Token eve:hunter2", "SHOW DATABASES")).Status);
         var shown = await Tool.RunAsync(
             "influx", "-host", "127.0.0.1", "-port", $"{new Uri(Node.Influx).Port}", "-username", "eve", "-password", "hunter3",
@@ -269,7 +270,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         var foreign = ("Origin", "https://other.example");
         foreach (var (claims, points) in new[] { (Node.Api, Node.Influx), (cluster.Gateway, cluster.Gateway) })
         {
-            Assert.Equal(403, (await cluster.SendAsync(claims + "/v1/assertions", AdminLogin, Claim("web"), foreign)).Status);
+            Assert.Equal(
+                403, (await cluster.SendAsync(claims + "/v1/assertions", AdminLogin, Claim("web"), foreign)).Status);
             Assert.Equal(403, (await cluster.SendAsync(points + "/write?db=web", AdminLogin, "m v=1", foreign)).Status);
             foreach (var header in new[] { foreign, ("Sec-Fetch-Site", "cross-site"), ("Referer", "http://other.example/page") })
             {
@@ -281,7 +283,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         }
 
         Assert.Equal(403, (await cluster.QueryAsync(Node.Influx, AdminLogin, Create, ("Origin", Origin))).Status);
-        Assert.Equal(201, (await cluster.SendAsync(cluster.Gateway + "/v1/assertions", AdminLogin, Claim("web"), ("Origin", Origin))).Status);
+        Assert.Equal(201, (await cluster.SendAsync(
+            cluster.Gateway + "/v1/assertions", AdminLogin, Claim("web"), ("Origin", Origin))).Status);
     }
 
     [Fact]

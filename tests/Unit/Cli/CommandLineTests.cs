@@ -99,7 +99,8 @@ public sealed class CommandLineTests
         Assert.InRange(brief.Output.Count(letter => letter == '\n'), 10, 50);
         Assert.Contains("--help-all", brief.Output, StringComparison.Ordinal);
         Assert.Equal((0, ""), (all.ExitCode, all.Error));
-        Golden.Check("Cli", $"help-all-{command}".TrimEnd('-'), all.Output.Replace(Executable, "trefoil", StringComparison.Ordinal));
+        Golden.Check("Cli", $"help-all-{command}".TrimEnd('-'),
+            all.Output.Replace(Executable, "trefoil", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -109,7 +110,8 @@ public sealed class CommandLineTests
         var examples = HelpPage.Examples().ToDictionary(line => line, line => root.Parse(line.Replace('\'', '"')));
 
         Assert.Empty(examples.SelectMany(pair => pair.Value.Errors.Select(error => $"{pair.Key}: {error.Message}")));
-        Assert.Empty(Leaves(root).Except(examples.Values.Select(parsed => parsed.CommandResult.Command)).Select(HelpPage.PathOf));
+        Assert.Empty(Leaves(root).Except(examples.Values.Select(parsed => parsed.CommandResult.Command))
+            .Select(HelpPage.PathOf));
 
         static IEnumerable<Command> Leaves(Command command) =>
             command.Subcommands.Count == 0 ? [command] : command.Subcommands.SelectMany(Leaves);

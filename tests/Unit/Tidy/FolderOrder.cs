@@ -45,7 +45,8 @@ internal static partial class FolderOrder
                 from type in types[parts[index]]
                 where type.Layer > file.Layer && (index > 0
                     ? type.Space.EndsWith("." + parts[index - 1], StringComparison.Ordinal)
-                    : aliases.Contains(type.Name) || $"{file.Space}.".StartsWith($"{type.Space}.", StringComparison.Ordinal))
+                    : aliases.Contains(type.Name)
+                        || $"{file.Space}.".StartsWith($"{type.Space}.", StringComparison.Ordinal))
                 select type.Name;
             return imported.Concat(named).Distinct().Select(name => $"{file.Path} uses {name}");
         });

@@ -25,7 +25,8 @@ public sealed class LayerTests
         string[] aliases = [.. settings.Descendants("Using").Select(alias => alias.Attribute("Alias")!.Value)];
 
         Assert.Equal(
-            files.Select(file => FolderOrder.FolderOf(file.Path)).Distinct().Order(), rows.SelectMany(row => row).Order());
+            files.Select(file => FolderOrder.FolderOf(file.Path)).Distinct().Order(),
+            rows.SelectMany(row => row).Order());
         Assert.All(rows, row => Assert.InRange(row.Length, 1, root == "Trefoil.KeyValue" ? 1 : 3));
         var violations = FolderOrder.Violations(rows, root, files, aliases).ToList();
         Assert.True(violations.Count == 0, string.Join('\n', violations));
@@ -59,7 +60,8 @@ public sealed class LayerTests
     public void The_engine_s_tests_use_nothing_of_the_server()
     {
         var engine = FolderOrder.Of(File.ReadAllText(Repository.PathOf("src/KeyValue.Engine/README.md")))
-            .SelectMany(row => row).Select(folder => $"Trefoil.KeyValue.{folder}").Append("Trefoil.Unit.KeyValue.Engine");
+            .SelectMany(row => row).Select(folder => $"Trefoil.KeyValue.{folder}")
+                .Append("Trefoil.Unit.KeyValue.Engine");
 
         Assert.Empty(
             from file in Sources("tests/Unit/KeyValue/Engine")

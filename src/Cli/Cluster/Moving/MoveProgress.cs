@@ -19,7 +19,8 @@ internal sealed record MoveProgress(int Index, int SlotsDone, int SlotsMoved, lo
             var (index, done, moved, bytes, phase) = progress;
             var (total, hasMoved) = (moves[index].Count, moved != shown[index]);
             var line = $"{names[index]}: {moved} of {Say.Slots(total)} moved"
-                + (done > moved ? $", {done - moved} copied ({phase})" : "") + (bytes > 0 ? $", {Say.Bytes(bytes)}" : "");
+                + (done > moved ? $", {done - moved} copied ({phase})" : "")
+                    + (bytes > 0 ? $", {Say.Bytes(bytes)}" : "");
             shown[index] = moved;
             display.Show(
                 steps[index], done, total, $"{moved}/{total} {(done > moved ? phase : "moved")}",

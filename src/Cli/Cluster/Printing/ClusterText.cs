@@ -23,7 +23,8 @@ internal static class ClusterText
             .Append($"topology version {view.Best.TopologyVersion}");
         if (view.Best.Info.ContainsKey("raft_leader"))
         {
-            text.Append(view.Best.RaftLeader.Length == 0 ? ", no Raft leader" : $", Raft leader {view.NameOf(view.Best.RaftLeader)}")
+            text.Append(view.Best.RaftLeader.Length == 0 ? ", no Raft leader"
+                : $", Raft leader {view.NameOf(view.Best.RaftLeader)}")
                 .Append($", {Say.Some(view.Best.Voters.Count, "voter", "voters")}");
         }
 

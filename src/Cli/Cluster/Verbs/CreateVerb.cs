@@ -67,7 +67,8 @@ internal static class CreateVerb
             return apart;
         }
 
-        var (_, failure) = await session.UntilAsync("the nodes to join", Timeouts.Progress, view => MissingNodes(view, count), cancellation);
+        var (_, failure) = await session.UntilAsync(
+            "the nodes to join", Timeouts.Progress, view => MissingNodes(view, count), cancellation);
         if (failure is not null)
         {
             return failure;
@@ -85,8 +86,10 @@ internal static class CreateVerb
             }
         }
 
-        (_, failure) = await session.UntilAsync("the cluster", Timeouts.Progress, view => MissingNodes(view, count) ?? shards
-            .SelectMany(shard => shard.Skip(1).Select(replica => MembershipChecks.MissingReplica(view, replica.Id, shard[0].Id)))
+        (_, failure) =
+            await session.UntilAsync("the cluster", Timeouts.Progress, view => MissingNodes(view, count) ?? shards
+            .SelectMany(shard =>
+                shard.Skip(1).Select(replica => MembershipChecks.MissingReplica(view, replica.Id, shard[0].Id)))
             .FirstOrDefault(lack => lack is not null), cancellation);
         return failure;
     }
@@ -94,7 +97,8 @@ internal static class CreateVerb
     private static string? MissingNodes(ClusterView view, int count) =>
         view.Members.Count != count ? $"{view.Best.Asked} knows {view.Members.Count} of {count} nodes"
         : view.FreeSlots.Count > 0 ? $"{Say.Slots(SlotRanges.Count(view.FreeSlots))} are not owned yet"
-        : view.Members.Select(member => MembershipChecks.MissingMember(view, member.Id)).FirstOrDefault(lack => lack is not null)
+        : view.Members.Select(member => MembershipChecks.MissingMember(view, member.Id))
+            .FirstOrDefault(lack => lack is not null)
             ?? (view.Reports.FirstOrDefault(report => !report.IsClusterOk) is { } down ? $"{down.Asked} reports that the cluster is not ok" : null);
 
     private static string? Problem(IReadOnlyList<HostPort> addresses, int replicas) =>

@@ -125,7 +125,8 @@ internal static class LeaveVerbs
     public static async Task<CliFailure?> StrikeAsync(ClusterSession session, MemberView node, CancellationToken cancellation) =>
         await session.TellAsync(session.Seed, cancellation, "CLUSTER", "FORGET", node.Id)
         ?? (await session.UntilAsync(
-            $"{node.Address} to leave", ToLeave, seen => MembershipChecks.StillMember(seen, node.Id), cancellation)).Failure;
+            $"{node.Address} to leave", ToLeave, seen => MembershipChecks.StillMember(seen, node.Id), cancellation))
+            .Failure;
 
     private static CliFailure? CannotLeave(ClusterView view, MemberView node) =>
         view.Members.Count == 1 ? CliFailure.Failed($"{node.Address} is the only node of its cluster. Nothing was changed.")

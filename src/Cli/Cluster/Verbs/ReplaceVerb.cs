@@ -63,7 +63,8 @@ internal static class ReplaceVerb
         view.Find(fresh.Id) is not null ? null
         : await session.TellAsync(session.Seed, cancellation, "CLUSTER", "MEET", fresh.Asked.Host, Say.Number(fresh.Asked.Port))
         ?? (await session.UntilAsync(
-            $"{fresh.Asked} to join", Timeouts.Progress, seen => MembershipChecks.MissingMember(seen, fresh.Id), cancellation)).Failure;
+            $"{fresh.Asked} to join", Timeouts.Progress, seen => MembershipChecks.MissingMember(seen, fresh.Id),
+            cancellation)).Failure;
 
     private static async Task<CliFailure?> TakeRoleAsync(
         ClusterSession session, ClusterView view, MemberView old, NodeReport fresh, CancellationToken cancellation)

@@ -99,7 +99,8 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
     private async Task ReceiveAsync(CancellationToken cancellation)
     {
         // This connection reports a rejected login in terms of this verb's options.
-        await using (var link = new RoamingConnection(access.Node, access.Options with { ConnectTimeout = Timeouts.Reply }, time))
+        await using (var link =
+            new RoamingConnection(access.Node, access.Options with { ConnectTimeout = Timeouts.Reply }, time))
         {
             if ((await link.ConnectAsync(access.Node, cancellation)
                 ?? ServerAccess.Explain(access.Node, (await link.AskAsync(new("INFO", "cluster"), cancellation)).Text ?? ""))

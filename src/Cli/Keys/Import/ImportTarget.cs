@@ -15,8 +15,8 @@ internal sealed class ImportTarget(ServerAccess access, TimeProvider time) : IAs
     private const string Aborted = "EXECABORT Transaction discarded because of: ";
 
     private static readonly TimeSpan Silence = 2 * Timeouts.Reply;
-    private static readonly RedirectPolicy Policy = new(
-        new(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(500)) { Immediate = 1, Deadline = Timeouts.Progress })
+    private static readonly RetrySchedule Pauses = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(500));
+    private static readonly RedirectPolicy Policy = new(Pauses with { Immediate = 1, Deadline = Timeouts.Progress })
     {
         WaitsOut = [.. RedirectPolicy.NotRun, "BUSY", "NOREPLICAS", "READONLY", "MASTERDOWN"],
     };

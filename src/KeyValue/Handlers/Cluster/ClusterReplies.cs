@@ -263,7 +263,8 @@ internal static class ClusterReplies
     }
 
     /// <summary>The end offset of this node's WAL.</summary>
-    public static long OffsetHere(ShardMember member) => (long)Math.Max(member.Store.LastLsn, member.Replication.Status?.LastLsn ?? 0);
+    public static long OffsetHere(ShardMember member) =>
+        (long)Math.Max(member.Store.LastLsn, member.Replication.Status?.LastLsn ?? 0);
 
     /// <summary>A node's last reported WAL offset. Known only for nodes of this node's shard.</summary>
     private static long OffsetOf(ShardMember member, NodeRecord node) =>

@@ -52,7 +52,8 @@ internal static class MigrationCommands
         foreach (var record in running)
         {
             var result = await member.Cluster.ProposeAsync(
-                request => new TopologyCommand.AbortMigration(request, record.Id, MigrationReplies.Cancelled, member.NowMs), CancellationToken.None);
+                id => new TopologyCommand.AbortMigration(id, record.Id, MigrationReplies.Cancelled, member.NowMs),
+                CancellationToken.None);
 
             // A migration that just completed can no longer be cancelled. The list shows it as completed.
             if (result is CommandResult.Refused refused && refused.Error != Refusals.MigrationChanged)

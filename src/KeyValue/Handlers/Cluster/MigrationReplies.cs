@@ -31,7 +31,8 @@ internal static class MigrationReplies
 
     private static void Write(CommandContext context, MigrationRecord record, bool isExport)
     {
-        var (reply, topology, progress) = (context.Reply, context.Cluster.Topology, context.Member.Moves.Find(record.Id));
+        var (reply, topology, progress) =
+            (context.Reply, context.Cluster.Topology, context.Member.Moves.Find(record.Id));
         var counts = progress ?? context.Member.Moves.FindEnded(record.Id);
         var (sent, acked) = (counts?.BytesSent ?? 0, counts?.BytesAcked ?? 0);
         reply.Map(Fields);
@@ -42,7 +43,8 @@ internal static class MigrationReplies
         Text(reply, "source_node", PrimaryOf(topology, record.Source, record.SourceNode));
         Number(reply, "create_time", record.CreatedMs / 1000);
         Number(reply, "last_update_time", record.ChangedMs / 1000);
-        Number(reply, "last_ack_time", counts?.LastHeard is { } heard ? context.Member.Moves.UnixMsOf(heard) / 1000 : 0);
+        Number(reply, "last_ack_time",
+            counts?.LastHeard is { } heard ? context.Member.Moves.UnixMsOf(heard) / 1000 : 0);
         Text(reply, "state", StateOf(record, progress));
         Text(reply, "message", record.Message);
         Number(reply, "cow_size", 0);

@@ -45,7 +45,8 @@ internal static class ReplicaCommands
         {
             context.Reply.Error(Refusals.ReplicateReplica);
         }
-        else if (context.Cluster.Topology.SlotCountOf(self) > 0 || (context.Store.TotalCount > 0 && !context.Member.HoldsCopy))
+        else if (context.Cluster.Topology.SlotCountOf(self) > 0
+            || (context.Store.TotalCount > 0 && !context.Member.HoldsCopy))
         {
             // A replica that switches to another primary discards its copy of the old primary's keys.
             context.Reply.Error(Refusals.ReplicateWithSlots);

@@ -13,12 +13,14 @@ internal sealed class BlockingPops(BlockedCommands waiting)
         new("bzpopmin", context => PopFirst(context, new SortedSetPop(lowest: true))),
         new("bzpopmax", context => PopFirst(context, new SortedSetPop(lowest: false))),
         new("blmove", BLMove),
-        new("brpoplpush", context => Pop(context, 1, 1, 3, new ListMove(context[2].ToArray(), fromHead: false, toHead: true))),
+        new("brpoplpush",
+            context => Pop(context, 1, 1, 3, new ListMove(context[2].ToArray(), fromHead: false, toHead: true))),
         new("blmpop", BLMPop),
         new("bzmpop", BZMPop),
     ];
 
-    private void PopFirst(CommandContext context, PopOperation operation) => Pop(context, 1, context.Count - 2, context.Count - 1, operation);
+    private void PopFirst(CommandContext context, PopOperation operation) =>
+        Pop(context, 1, context.Count - 2, context.Count - 1, operation);
 
     private void BLMove(CommandContext context)
     {
@@ -63,7 +65,8 @@ internal sealed class BlockingPops(BlockedCommands waiting)
 
             if (operation.Fits(entry))
             {
-                operation.Take(table, context[i], entry, operation.Target is null ? table : context.Table(2), context.Reply, context.NowMs);
+                operation.Take(table, context[i], entry, operation.Target is null ? table : context.Table(2),
+                    context.Reply, context.NowMs);
             }
             else
             {

@@ -59,7 +59,8 @@ internal static class DumpCommands
         }
 
         // An overflowing TTL wraps, as in Redis, and so counts as expired.
-        var expireAtMs = ttl == 0 ? Entry.NoExpiry : Math.Min(unchecked(absolute ? ttl : ttl + context.NowMs), Entry.NoExpiry - 1);
+        var expireAtMs = ttl == 0 ? Entry.NoExpiry
+            : Math.Min(unchecked(absolute ? ttl : ttl + context.NowMs), Entry.NoExpiry - 1);
         var dialect = DumpPayload.DialectOf(context[3]);
         if (ReadValue(context, value, dialect, expireAtMs) is not { } entry)
         {

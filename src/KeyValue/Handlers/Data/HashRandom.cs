@@ -14,7 +14,7 @@ internal static class HashRandom
     public static void HRandField(CommandContext context)
     {
         long count = 0;
-        if (context.Count >= 3 && !TryCount(context, out count))
+        if (context.Count >= 3 && !context.TryRandomCount("WITHVALUES"u8, out count))
         {
             return;
         }
@@ -38,28 +38,6 @@ internal static class HashRandom
         {
             context.Reply.Bulk(entry.Hash!.Value.Random(context.Store.ForkRandom(), context.ExpiredByMs()).Field);
         }
-    }
-
-    private static bool TryCount(CommandContext context, out long count)
-    {
-        if (!context.TrySignedCount(2, out count))
-        {
-            return false;
-        }
-
-        if (context.Count > 4 || (context.Count == 4 && !context.Is(3, "WITHVALUES"u8)))
-        {
-            context.SyntaxError();
-            return false;
-        }
-
-        if (context.Count == 4 && count is < -(long.MaxValue / 2) or > long.MaxValue / 2)
-        {
-            context.Reply.Error(DataErrors.OutOfRange);
-            return false;
-        }
-
-        return true;
     }
 
     private static void Many(CommandContext context, HashValue? found, long count, bool withValues)

@@ -68,7 +68,7 @@ internal static class SortedSetPops
     public static void ZRandMember(CommandContext context)
     {
         long count = 0;
-        if (context.Count >= 3 && !TryRandomCount(context, out count))
+        if (context.Count >= 3 && !context.TryRandomCount("WITHSCORES"u8, out count))
         {
             return;
         }
@@ -127,28 +127,6 @@ internal static class SortedSetPops
 
         table.RemoveRanks(set, lowest ? 0 : set.Count - count, count);
         table.NotifyRemoval(KeyEvents.SortedSet, lowest ? "zpopmin"u8 : "zpopmax"u8, set.Key);
-    }
-
-    private static bool TryRandomCount(CommandContext context, out long count)
-    {
-        if (!context.TrySignedCount(2, out count))
-        {
-            return false;
-        }
-
-        if (context.Count > 4 || (context.Count == 4 && !context.Is(3, "WITHSCORES"u8)))
-        {
-            context.SyntaxError();
-            return false;
-        }
-
-        if (context.Count == 4 && count is < -(long.MaxValue / 2) or > long.MaxValue / 2)
-        {
-            context.Reply.Error(DataErrors.OutOfRange);
-            return false;
-        }
-
-        return true;
     }
 
     private static void Many(CommandContext context, SortedSetValue? set, long count, Prng random)

@@ -146,7 +146,8 @@ internal static class ConfigCommands
         var server = context.Server;
         var values = server.Settings.Changed.Select(name => KeyValuePair.Create(
             name, server.Settings.Asked.GetValueOrDefault(name) ?? ConfigTable.Find(name)!.Get(server))).ToList();
-        context.Defer(RewriteAsync(file, values, isForFirstRelease: !server.Member.View.Supports(FeatureLevel.First + 1)));
+        context.Defer(
+            RewriteAsync(file, values, isForFirstRelease: !server.Member.View.Supports(FeatureLevel.First + 1)));
     }
 
     private static async ValueTask<Action<RespWriter>> RewriteAsync(

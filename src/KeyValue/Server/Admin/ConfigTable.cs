@@ -167,7 +167,8 @@ internal static class ConfigTable
     private static ConfigParameter[] RedisCluster() =>
     [
         Flag("cluster-require-full-coverage", "Refuse all key commands while any slot has no live owner.",
-            s => s.RequireFullCoverage, (s, v) => s.RequireFullCoverage = v).Then(server => server.Member.Refresh()) with
+            s => s.RequireFullCoverage, (s, v) => s.RequireFullCoverage = v)
+            .Then(server => server.Member.Refresh()) with
         {
             Get = server => Format(server.Settings.RequiresFullCoverageIn(server.Cluster.Topology)),
             ManagedDefault = "no",
@@ -193,7 +194,8 @@ internal static class ConfigTable
             WasUnchecked = true,
         },
         new(NodeSettings.NodeTimeout, "Milliseconds before a silent primary is replaced. A failover also waits for lease_ms.",
-            Whole(0), DefaultLeaseMs, server => server.Member.Published.Own(NodeSettings.NodeTimeout) ?? LeaseMs(server),
+            Whole(0), DefaultLeaseMs,
+            server => server.Member.Published.Own(NodeSettings.NodeTimeout) ?? LeaseMs(server),
             SetNodeTimeout),
         Published(NodeSettings.AllowsMigration, "With manual placement, let this replica move to a primary that has lost its replicas.",
             YesNo, "yes"),
@@ -233,7 +235,8 @@ internal static class ConfigTable
     [
         Number($"commandlog-{what}-larger-than", $"Bytes from which a {what} enters COMMANDLOG (-1 = off).",
             Whole(-1, long.MaxValue), logOf, log => log.Threshold, (log, v) => log.Threshold = v)
-            .Then(server => server.Diagnostics.LimitsChanged()) with { Default = Format(CommandTraffic.DefaultThreshold) },
+            .Then(server =>
+                server.Diagnostics.LimitsChanged()) with { Default = Format(CommandTraffic.DefaultThreshold) },
         Number($"commandlog-large-{what}-max-len", $"Maximum entries in COMMANDLOG's large-{what} log.",
             Whole(0, long.MaxValue), logOf, log => log.MaxLength, (log, v) => log.MaxLength = v),
     ];

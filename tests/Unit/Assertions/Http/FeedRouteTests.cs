@@ -25,8 +25,10 @@ public class FeedRouteTests
 
         using var stopping = new CancellationTokenSource();
         var access = AccessControl.Open(TimeProvider.System);
-        var identity = new RequestIdentity(context, new("/v1/feed", Need.ReadClaims, Writes: false), access) { Caller = access.Anonymous };
-        var feed = new FeedRoute(service, new(new ApiMetrics(), stopping.Token)).FollowAsync(new(context, target) { Identity = identity });
+        var identity = new RequestIdentity(
+            context, new("/v1/feed", Need.ReadClaims, Writes: false), access) { Caller = access.Anonymous };
+        var feed = new FeedRoute(service, new(new ApiMetrics(), stopping.Token))
+            .FollowAsync(new(context, target) { Identity = identity });
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => feed.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
         Assert.Equal(": a feed of arrivals\nretry: 2000\n\n:\n\n:\n\n", Encoding.ASCII.GetString(body.ToArray()));

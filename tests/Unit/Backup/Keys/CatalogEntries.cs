@@ -13,7 +13,8 @@ internal static class CatalogEntries
         using (node.Keys.Locks.Enter())
         {
             node.Keys.Locks.Join(Tables.Catalog).SetString(
-                [.. Tables.FunctionPrefix, .. Encoding.UTF8.GetBytes(name)], Encoding.UTF8.GetBytes(code), Entry.NoExpiry);
+                [.. Tables.FunctionPrefix, .. Encoding.UTF8.GetBytes(name)], Encoding.UTF8.GetBytes(code),
+                Entry.NoExpiry);
         }
 
         node.Server.Member.CommitLog();

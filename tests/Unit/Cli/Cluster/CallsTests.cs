@@ -50,7 +50,8 @@ public sealed class CallsTests
         var display = new ProgressDisplay(TextWriter.Null, console, TimeProvider.System);
         await display.RunAsync(() =>
         {
-            var progressed = MoveProgress.ShowOn(display, Whole(), [new Move(Id(1), Id(2), SlotRanges.Read("0-99").Ranges!)]);
+            var progressed =
+                MoveProgress.ShowOn(display, Whole(), [new Move(Id(1), Id(2), SlotRanges.Read("0-99").Ranges!)]);
             progressed(new MoveProgress(0, 50, 0, 1024, "copying"));
             progressed(new MoveProgress(0, 100, 100, 2048, "success"));
             return Task.FromResult(true);

@@ -22,7 +22,8 @@ public sealed class WriteReplayTests
     public void Every_command_that_writes_is_tried()
     {
         var tried = WriteSamples.All.Select(sample => sample.Split(' ')[0]).Concat(TestedElsewhere).ToHashSet();
-        var missing = CommandTable.Served().All.Where(spec => spec.Has(CommandFlags.Write) && !tried.Contains(spec.Name));
+        var missing = CommandTable.Served()
+            .All.Where(spec => spec.Has(CommandFlags.Write) && !tried.Contains(spec.Name));
         Assert.Empty(missing.Select(spec => spec.Name));
     }
 

@@ -28,7 +28,8 @@ public sealed class SlowLogTests
     {
         using var session = Everything();
         session.Call("SET", "key", new string('x', 200));
-        Assert.Equal($"SET key {new string('x', 128)}... (72 more bytes)", Text(session.Server.Diagnostics.SlowLog.Newest(1)[0].Arguments));
+        Assert.Equal($"SET key {new string('x', 128)}... (72 more bytes)",
+            Text(session.Server.Diagnostics.SlowLog.Newest(1)[0].Arguments));
         session.Call(["DEL", .. Enumerable.Range(0, 40).Select(i => $"{{a}}{i}")]);
         var clipped = session.Server.Diagnostics.SlowLog.Newest(1)[0].Arguments;
         Assert.Equal(32, clipped.Count);
@@ -54,7 +55,8 @@ public sealed class SlowLogTests
         session.Call("MULTI");
         session.Call("SET a 1");
         session.Call("EXEC");
-        Assert.Equal(["SET a 1", "MULTI"], session.Server.Diagnostics.SlowLog.Newest(2).Select(entry => Text(entry.Arguments)));
+        Assert.Equal(
+            ["SET a 1", "MULTI"], session.Server.Diagnostics.SlowLog.Newest(2).Select(entry => Text(entry.Arguments)));
     }
 
     [Fact]

@@ -106,7 +106,8 @@ public sealed class DetourTests : IDisposable
     {
         // Below the feature level of detours, one broken link leaves no path.
         await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: isIsolated);
-        await using var readiness = new KeyReadiness(nodes[1].Server.Member, nodes[1].Server.Primary, () => false) { Tolerance = Deadline };
+        await using var readiness =
+            new KeyReadiness(nodes[1].Server.Member, nodes[1].Server.Primary, () => false) { Tolerance = Deadline };
         Cut(nodes[1], from: isIsolated ? [0, 2] : [0]);
         using var client = await nodes[1].ConnectAsync();
 
@@ -138,9 +139,11 @@ public sealed class DetourTests : IDisposable
     public async Task A_node_is_unready_once_a_doubted_primary_has_not_served_for_a_while()
     {
         await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
-        await using var patient = new KeyReadiness(nodes[1].Server.Member, nodes[1].Server.Primary, () => true) { Tolerance = 2 * Deadline };
+        await using var patient =
+            new KeyReadiness(nodes[1].Server.Member, nodes[1].Server.Primary, () => true) { Tolerance = 2 * Deadline };
         await using var readiness =
-            new KeyReadiness(nodes[1].Server.Member, nodes[1].Server.Primary, () => true) { Tolerance = TimeSpan.FromSeconds(1) };
+            new KeyReadiness(
+                nodes[1].Server.Member, nodes[1].Server.Primary, () => true) { Tolerance = TimeSpan.FromSeconds(1) };
         Cut(nodes[1], from: 0);
         nodes[0].Server.Gate.Close();
         readiness.Start();

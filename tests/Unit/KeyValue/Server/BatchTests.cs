@@ -101,7 +101,8 @@ public sealed class BatchTests
         }
 
         thread.Join();
-        Assert.Contains(session.Server.Diagnostics.SlowLog.Newest(5), entry => entry.Arguments[1].AsSpan().SequenceEqual("slow"u8));
+        Assert.Contains(
+            session.Server.Diagnostics.SlowLog.Newest(5), entry => entry.Arguments[1].AsSpan().SequenceEqual("slow"u8));
         Assert.Matches(@"cmdstat_set:calls=5,usec=\d{5,},", session.Call("INFO commandstats"));
     }
 

@@ -120,7 +120,8 @@ public sealed class DatabaseTests : IDisposable
         stale.Run("DEL c");
 
         _session.Cluster.Set(PlacementSettings.ShardedKey, "true");
-        Assert.All(["SET c 1", "SWAPDB 0 1"], command => Assert.Equal($"-{DataErrors.DatabasesClosing}", stale.Run(command)));
+        Assert.All(["SET c 1", "SWAPDB 0 1"],
+            command => Assert.Equal($"-{DataErrors.DatabasesClosing}", stale.Run(command)));
         Assert.Equal($"-{DataErrors.DatabasesClosing}", _session.Run("MOVE a 1"));
         Assert.Empty(Close());
         _session.Cluster.Set(PlacementSettings.StandaloneKey, "");
