@@ -122,7 +122,7 @@ internal sealed partial record FaultPlan
     /// <summary>Every: a bit turns in what a disk holds durably, while its machine is down.</summary>
     public TimeSpan? BitFlips { get; init; }
 
-    /// <summary>Machines' clocks run fast or slow by up to this much, in millionths; at most <see cref="SimulatedClock.MaxDriftPpm"/>.</summary>
+    /// <summary>Machines' clocks run fast or slow by up to this much, in millionths; at most <c>SimulatedClock.MaxDriftPpm</c>.</summary>
     public int ClockDriftPpm { get; init; }
 
     /// <summary>At the start machines' wall clocks are wrong by up to this much, either way.</summary>

@@ -23,11 +23,8 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
         try
         {
             store = ObjectStores.Open(location);
-            var display =
-                new ProgressDisplay(error, terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null, time)
-            {
-                Clears = true,
-            };
+            var console = terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null;
+            var display = new ProgressDisplay(error, console, time) { Clears = true };
             var outcome = await display.RunAsync(() => work(new(parsed, new(store, time, display.Say), display)));
             await output.WriteAsync(
                 parsed.WantsJson() && outcome.Fields is { } fields ? JsonText.Object(fields) + "\n" : outcome.Text);

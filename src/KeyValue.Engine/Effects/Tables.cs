@@ -1,11 +1,10 @@
-using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Effects;
 
 /// <summary>The numbers of a keyspace's tables, as stored in the WAL and in snapshots.</summary>
 /// <remarks>Physical database 0 has a table per hash slot. The others are never sharded, so each is one table.
-/// <see cref="DatabaseLayout"/> maps the numbers that clients use to physical databases.</remarks>
+/// <c>DatabaseLayout</c> maps the numbers that clients use to physical databases.</remarks>
 internal static class Tables
 {
     public const int Databases = Sharding.StandaloneRules.Databases;

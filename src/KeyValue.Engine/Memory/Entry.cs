@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Memory;
 
@@ -192,7 +191,7 @@ internal readonly unsafe struct Entry(byte* address)
     /// <summary>Gives up ownership of a collection's contents, after <see cref="With"/>.</summary>
     public void Disown() => *address = (byte)((Flags & ~TypeMask) | (byte)EntryType.String);
 
-    /// <summary>Frees only this allocation. <see cref="KeyedValue.Free"/> also frees collection contents.</summary>
+    /// <summary>Frees only this allocation. <c>KeyedValue.Free</c> also frees collection contents.</summary>
     public void Free() => SlabHeap.Free(address, Size);
 
     /// <summary>The same entry, perhaps at a new address. This pointer is invalid afterwards.</summary>

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;

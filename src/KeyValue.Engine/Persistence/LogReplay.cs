@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;

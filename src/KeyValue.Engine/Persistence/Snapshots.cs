@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Store;
 using Trefoil.Replication;
 using Trefoil.Storage;
 

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Slices;
@@ -12,7 +11,7 @@ internal sealed record ValueHead(byte[] Key, EntryType Type, int Count, long Exp
     public bool HasFieldExpiries { get; init; }
 }
 
-/// <summary>Encodes what a <see cref="SlotReader"/> reads. It runs under the slot's lock, so it does no I/O.</summary>
+/// <summary>Encodes what a <c>SlotReader</c> reads. It runs under the slot's lock, so it does no I/O.</summary>
 /// <remarks>No other key comes between <see cref="Begin"/> and <see cref="End"/>.</remarks>
 internal interface ISlotSink
 {

@@ -1,8 +1,6 @@
-using Trefoil.KeyValue.Store;
-
 namespace Trefoil.KeyValue.Slices;
 
-/// <summary>Limits on a <see cref="SlotReader"/> slice. Work is counted, not timed, for determinism.</summary>
+/// <summary>Limits on a <c>SlotReader</c> slice. Work is counted, not timed, for determinism.</summary>
 /// <param name="Work">Work per slice: bytes, plus <see cref="ItemWork"/> per key or element.</param>
 /// <param name="LargeBytes">A value that takes more memory is read element by element.</param>
 /// <param name="Pauses">Whether the reader pauses between slices while the lock is contended.</param>

@@ -1,8 +1,8 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Slices;
 using Trefoil.KeyValue.Values;
-using Trefoil.KeyValue.Log;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
 
 namespace Trefoil.KeyValue.Values;
 
@@ -18,7 +17,7 @@ internal readonly struct KeyEntry(Entry item)
     /// <summary>Unix milliseconds; <see cref="Entry.NoExpiry"/> if it has none or the key does not exist.</summary>
     public long ExpireAtMs => item.Exists ? item.ExpireAtMs : Entry.NoExpiry;
 
-    /// <summary>The key's access metadata (<see cref="AccessClock"/>); only if the key exists.</summary>
+    /// <summary>The key's access metadata (<c>AccessClock</c>); only if the key exists.</summary>
     public uint Clock => item.Clock;
 
     public bool IsString => Type == EntryType.String;

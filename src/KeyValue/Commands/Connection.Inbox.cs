@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.PubSub;
 
 namespace Trefoil.KeyValue.Connections;
 
@@ -13,7 +12,7 @@ public sealed partial class Connection
     private IBlockedCommand? _blocked;
     private bool _isCut;
 
-    /// <summary>Null before the first subscription. Guarded by the lock of <see cref="PubSubHub"/>.</summary>
+    /// <summary>Null before the first subscription. Guarded by the lock of <c>PubSubHub</c>.</summary>
     internal Subscriptions? Subscriptions { get; set; }
 
     /// <summary>The message sources that its subscriptions receive (TREFOIL.EVENTS).</summary>

@@ -138,7 +138,7 @@ public sealed class KeyValueServer : IDisposable
     /// <summary>Where CONFIG REWRITE writes; if null, it is refused.</summary>
     internal RewrittenSettings? Rewritten { get; set; }
 
-    internal IoThreads Threads { get; set; } = new(1);
+    internal CommandThreads Threads { get; set; } = new(1);
 
     /// <summary>Set by a transport with a fixed number of threads.</summary>
     internal Action ReplaceStuckThreads { get; set; } = static () => { };

@@ -15,7 +15,7 @@ internal sealed class EpollTransport : IDisposable
     {
         (_listener, _busy) = (listener, server.Busy);
         _loops = new EpollLoop[server.Settings.IoThreads];
-        server.Threads = new IoThreads(_loops.Length);
+        server.Threads = new CommandThreads(_loops.Length);
         var shared = _loops.Length > 1 ? new LoopLock() : null;
         var acceptor = new EpollAcceptor(server, (int)listener.SafeHandle.DangerousGetHandle(), _loops);
         for (var i = 0; i < _loops.Length; i++)

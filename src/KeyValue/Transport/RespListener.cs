@@ -44,7 +44,7 @@ public sealed class RespListener : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(server);
         ArgumentNullException.ThrowIfNull(endpoint);
         ArgumentOutOfRangeException.ThrowIfLessThan(server.Settings.IoThreads, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(server.Settings.IoThreads, IoThreads.Max);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(server.Settings.IoThreads, CommandThreads.Max);
         if (transport == RespTransport.Kestrel || (transport == RespTransport.Auto && !OperatingSystem.IsLinux()))
         {
             server.Transport = "kestrel";

@@ -81,7 +81,7 @@ public static class ConfigKeys
         new Number("shutdown_delay_ms", "Time to keep serving after SIGTERM while /readyz and /health return 503.",
             0, 15_000, c => c.ShutdownDelayMs, (c, v) => c with { ShutdownDelayMs = v }),
         new Number("io_threads", "Threads that run Redis commands, on Linux (0 = half of the cores, from 1 to 8).",
-            0, IoThreads.Max, c => c.IoThreads, (c, v) => c with { IoThreads = v }),
+            0, CommandThreads.Max, c => c.IoThreads, (c, v) => c with { IoThreads = v }),
     ];
 
     private static ConfigKey[] Network() =>
@@ -116,7 +116,7 @@ public static class ConfigKeys
         new Flagged("bootstrap", "Allow founding a cluster on an empty data directory (false = wait to join one).",
             c => c.Bootstrap, (c, v) => c with { Bootstrap = v }),
         new Text("secret", "Shared secret that authenticates nodes to each other (empty = none, or the one in certs_dir). "
-            + "It hides nothing and does not guard clients' calls, such as the five published gRPC calls: requirepass does.",
+            + "It encrypts nothing. Client calls, including the public gRPC calls, need requirepass instead.",
             c => c.Secret, (c, v) => c with { Secret = v }),
         new Text("zone", "Failure domain. Replicas and Raft voters are spread across zones. A name of 65 to 253 bytes "
             + "is shortened to its start and a hash.",

@@ -144,7 +144,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         {
             ClientRoom = Math.Max(1, Descriptors.ClientRoom()),
             IoThreads = config.IoThreads > 0 ? config.IoThreads
-                : OperatingSystem.IsLinux() ? IoThreads.DefaultFor(Environment.ProcessorCount) : 1,
+                : OperatingSystem.IsLinux() ? CommandThreads.DefaultFor(Environment.ProcessorCount) : 1,
             MemoryRoom = HeapLimit.KeyRoom,
             Access = access,
             EnablesDebug = config.Security.EnablesDebug,

@@ -4,7 +4,7 @@ namespace Trefoil.Node.Lifetime;
 internal interface IDataModel
 {
     /// <summary>Recovers the store and starts to serve, unless the model is off. Returns null on success.</summary>
-    /// <remarks>Push all cleanup onto <see cref="NodeContext.Stops"/>, even if the start fails.</remarks>
+    /// <remarks>Push all cleanup onto <c>NodeContext.Stops</c>, even if the start fails.</remarks>
     Task<StartFailure?> StartAsync(CancellationToken cancellation);
 
     /// <summary>Why the model cannot take writes now; null if it can or is off. Any thread.</summary>

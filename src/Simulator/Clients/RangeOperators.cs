@@ -7,7 +7,7 @@ using Trefoil.Simulator.Nodes;
 namespace Trefoil.Simulator.Clients;
 
 /// <summary>Requests range splits, merges and moves based on a node's possibly stale topology.</summary>
-/// <remarks>A new owner reports by itself when it has caught up (<see cref="Claims.ClaimComparisons"/>).</remarks>
+/// <remarks>A new owner reports by itself when it has caught up (<c>Claims.ClaimComparisons</c>).</remarks>
 internal sealed class RangeOperators(Simulation world, Prng random)
 {
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(90);

@@ -118,7 +118,7 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
     }
 
     /// <inheritdoc/>
-    /// <remarks>The simulator's operators introduce nodes themselves (<see cref="Workload"/>).</remarks>
+    /// <remarks>The simulator's operators introduce nodes themselves (<c>Workload</c>).</remarks>
     public ValueTask<CommandResult> MeetAsync(string host, int port, CancellationToken cancellation) =>
         new(new CommandResult.Refused("ERR not by this way"));
 

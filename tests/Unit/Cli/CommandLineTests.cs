@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Trefoil.Cli;
+using Trefoil.Cli.Help;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -104,10 +105,15 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public void Every_verb_has_an_example_that_parses()
+    public async Task Every_verb_has_an_example_that_parses()
     {
+        var folder = Directory.CreateTempSubdirectory("trefoil-examples-");
+        var key = Path.Combine(folder.FullName, "alice.key");
+        Assert.Equal(0, (await RunAsync(["assert", "keygen", key])).ExitCode);
         var root = CommandLine.Root();
-        var examples = HelpPage.Examples().ToDictionary(line => line, line => root.Parse(line.Replace('\'', '"')));
+        var examples = HelpPage.Examples().ToDictionary(
+            line => line, line => root.Parse(line.Replace('\'', '"').Replace("alice.key", $"\"{key}\"")));
+        folder.Delete(recursive: true);
 
         Assert.Empty(examples.SelectMany(pair => pair.Value.Errors.Select(error => $"{pair.Key}: {error.Message}")));
         Assert.Empty(Leaves(root).Except(examples.Values.Select(parsed => parsed.CommandResult.Command))

@@ -1,7 +1,7 @@
 using Trefoil.Node.Assertions;
 using Trefoil.Primitives;
 using Trefoil.Storage;
-using Trefoil.Unit.KeyValue.Persistence;
+using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -26,7 +26,8 @@ public class FeedRouteTests
         using var stopping = new CancellationTokenSource();
         var access = AccessControl.Open(TimeProvider.System);
         var identity = new RequestIdentity(
-            context, new("/v1/feed", Need.ReadClaims, Writes: false), access) { Caller = access.Anonymous };
+            context, new("/v1/feed", Need.ReadClaims, Writes: false), access)
+        { Caller = access.Anonymous };
         var feed = new FeedRoute(service, new(new ApiMetrics(), stopping.Token))
             .FollowAsync(new(context, target) { Identity = identity });
 

@@ -2,9 +2,9 @@ using System.Text;
 using Trefoil.KeyValue.Effects;
 using Trefoil.Sharding;
 using Trefoil.Storage;
+using Trefoil.Unit.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.Server;
-using Trefoil.Unit.KeyValue.Values;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -84,7 +84,8 @@ public sealed class KvSessionTests : IAsyncDisposable
     public async Task After_a_node_dies_only_commands_with_keys_go_to_another(string next, string seen)
     {
         var isDead = false;
-        _answerA = line => (isDead |= line == "die") ? null : line == "CLUSTER NODES" ? $"+id {_b.Address}@1 slave" : "+OK";
+        var nodes = $"+id {_b.Address}@1 slave primary 0 0 1 connected";
+        _answerA = line => (isDead |= line == "die") ? null : line == "CLUSTER NODES" ? nodes : "+OK";
         _answerB = line => line == "COMMAND INFO get" ? "*1\r\n*4\r\n+get\r\n:2\r\n*0\r\n:1" : "+OK";
 
         await RunAsync("auth x", "die", next);

@@ -3,9 +3,9 @@ using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Unit.KeyValue.Engine.Store;
+using Trefoil.Unit.KeyValue.Engine.Streams;
 using Trefoil.Unit.KeyValue.Server;
-using Trefoil.Unit.KeyValue.Store;
-using Trefoil.Unit.KeyValue.Streams;
 using Trefoil.Wire.Rdb;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;
 using Trefoil.Unit.Wire.Rdb;
 using Trefoil.Wire.Rdb;

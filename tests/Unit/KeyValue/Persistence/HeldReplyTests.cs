@@ -2,6 +2,7 @@ using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
 using Xunit;

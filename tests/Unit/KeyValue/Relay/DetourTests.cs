@@ -143,7 +143,8 @@ public sealed class DetourTests : IDisposable
             new KeyReadiness(nodes[1].Server.Member, nodes[1].Server.Primary, () => true) { Tolerance = 2 * Deadline };
         await using var readiness =
             new KeyReadiness(
-                nodes[1].Server.Member, nodes[1].Server.Primary, () => true) { Tolerance = TimeSpan.FromSeconds(1) };
+                nodes[1].Server.Member, nodes[1].Server.Primary, () => true)
+            { Tolerance = TimeSpan.FromSeconds(1) };
         Cut(nodes[1], from: 0);
         nodes[0].Server.Gate.Close();
         readiness.Start();

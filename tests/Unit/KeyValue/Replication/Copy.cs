@@ -10,9 +10,9 @@ using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;
 using Trefoil.Unit.KeyValue.Commands;
-using Trefoil.Unit.KeyValue.Persistence;
+using Trefoil.Unit.KeyValue.Engine.Persistence;
+using Trefoil.Unit.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Server;
-using Trefoil.Unit.KeyValue.Values;
 using Trefoil.Unit.Testing;
 using Xunit;
 

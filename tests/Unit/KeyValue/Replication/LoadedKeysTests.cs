@@ -4,7 +4,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Storage;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Rdb;
 using Xunit;

@@ -156,7 +156,7 @@ public sealed class ServingGateTests
     [InlineData(RespTransport.Kestrel)]
     public async Task Replies_wait_for_acknowledgement_and_a_deposed_node_hangs_up_on_them(RespTransport transport)
     {
-        var disk = new Persistence.GatedDisk();
+        var disk = new Engine.Persistence.GatedDisk();
         var keys = new Keyspace();
         var opened = Trefoil.KeyValue.Persistence.KeyStorage.Open(disk, new() { Follows = true }, keys, new Prng(1), TimeProvider.System);
         using var storage = Assert.IsType<Trefoil.KeyValue.Persistence.KeyStorageResult.Opened>(opened).Storage;

@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Persistence;
 using Trefoil.Primitives;
 using Trefoil.Storage;
-using Trefoil.Unit.KeyValue.Persistence;
+using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Server;

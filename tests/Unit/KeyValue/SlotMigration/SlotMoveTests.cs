@@ -3,8 +3,8 @@ using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage;
+using Trefoil.Unit.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Replication;
-using Trefoil.Unit.KeyValue.Values;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.SlotMigration;

@@ -5,8 +5,8 @@ using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Storage;
 using Trefoil.Unit.KeyValue.Commands;
+using Trefoil.Unit.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Replication;
-using Trefoil.Unit.KeyValue.Values;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Standalone;

@@ -1,5 +1,5 @@
 using Trefoil.Primitives;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;
 using Xunit;

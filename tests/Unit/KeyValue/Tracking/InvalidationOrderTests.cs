@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
-using Trefoil.Unit.KeyValue.Persistence;
+using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
 using Xunit;

@@ -16,7 +16,7 @@ public sealed class SeveralLoopsTests
     [InlineData(2, 1)]
     [InlineData(4, 2)]
     [InlineData(96, 8)]
-    public void The_default_leaves_half_of_the_cores(int cores, int threads) => Assert.Equal(threads, IoThreads.DefaultFor(cores));
+    public void The_default_leaves_half_of_the_cores(int cores, int threads) => Assert.Equal(threads, CommandThreads.DefaultFor(cores));
 
     [Fact]
     public async Task Clients_are_spread_evenly_and_a_newcomer_fills_a_gap()

@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Memory;
+namespace Trefoil.Unit.KeyValue.Engine.Memory;
 
 public sealed class EntryTests
 {

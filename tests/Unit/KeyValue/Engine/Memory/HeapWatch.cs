@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Memory;
+namespace Trefoil.Unit.KeyValue.Engine.Memory;
 
 /// <summary>Counts what this thread holds on the native heap, so a test that uses it may not await.</summary>
 /// <remarks>Meanwhile nothing is freed in the background, and defragmentation moves every block.</remarks>

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Unit.Testing;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Memory;
+namespace Trefoil.Unit.KeyValue.Engine.Memory;
 
 /// <summary>The allocator. Where totals matter or a fault is provoked, a test has a page heap of its own.</summary>
 public sealed unsafe class SlabHeapTests

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Storage;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Persistence;
+namespace Trefoil.Unit.KeyValue.Engine.Persistence;
 
 /// <summary>A cache that starts again still knows what it would evict first.</summary>
 public sealed class AccessSnapshotTests

@@ -5,7 +5,7 @@ using Trefoil.Replication;
 using Trefoil.Storage;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Persistence;
+namespace Trefoil.Unit.KeyValue.Engine.Persistence;
 
 /// <summary>What a start makes of the mark that the last run left.</summary>
 public sealed class AckMarkTests

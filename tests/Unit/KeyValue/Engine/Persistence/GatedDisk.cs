@@ -1,6 +1,6 @@
 using Trefoil.Storage;
 
-namespace Trefoil.Unit.KeyValue.Persistence;
+namespace Trefoil.Unit.KeyValue.Engine.Persistence;
 
 /// <summary>A disk in memory whose syncs wait until the test lets them go on; threads may share it.</summary>
 internal sealed class GatedDisk(MemoryDisk? disk = null) : IDisk

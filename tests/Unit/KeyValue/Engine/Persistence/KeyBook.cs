@@ -7,7 +7,7 @@ using Trefoil.Primitives;
 using Trefoil.Storage;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Persistence;
+namespace Trefoil.Unit.KeyValue.Engine.Persistence;
 
 /// <summary>A store kept on a disk that forgets, and what it held after every record: the judge of recovery.</summary>
 /// <remarks>No thread runs: the test is the log's thread (<see cref="Pump"/>).</remarks>

@@ -7,7 +7,7 @@ using Trefoil.Storage;
 using Trefoil.Unit.Testing;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Persistence;
+namespace Trefoil.Unit.KeyValue.Engine.Persistence;
 
 /// <summary>Random commands, syncs, rolls, snapshots and crashes; after each the store holds what it held after one record, and none released is missing.</summary>
 public class KeyCrashTests

@@ -7,7 +7,7 @@ using Trefoil.Storage;
 using Trefoil.Unit.Testing;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Persistence;
+namespace Trefoil.Unit.KeyValue.Engine.Persistence;
 
 /// <summary>A damaged log or snapshot: a torn tail is cut off and said, corruption is refused and said, and nothing else ever happens.</summary>
 public class KeyDamageTests

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 using Trefoil.Storage;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Persistence;
+namespace Trefoil.Unit.KeyValue.Engine.Persistence;
 
 public class SnapshotsTests
 {

@@ -4,11 +4,11 @@ using FsCheck.Fluent;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Persistence;
+namespace Trefoil.Unit.KeyValue.Engine.Persistence;
 
 public sealed class ValueCodecTests : IDisposable
 {

@@ -8,7 +8,7 @@ using Trefoil.Unit.Testing;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Store;
+namespace Trefoil.Unit.KeyValue.Engine.Store;
 
 /// <summary>What is accounted is what the heap grows by: eviction trusts the first, the machine feels the second.</summary>
 public sealed class AccountingTests

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Store;
+namespace Trefoil.Unit.KeyValue.Engine.Store;
 
 public sealed class ExpiryTests
 {

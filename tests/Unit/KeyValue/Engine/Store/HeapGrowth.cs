@@ -7,7 +7,7 @@ using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Store;
+namespace Trefoil.Unit.KeyValue.Engine.Store;
 
 /// <summary>How much both heaps grew while a keyspace was filled, and what the keyspace accounts for.</summary>
 /// <remarks>Measured in a child process, where no other test allocates or frees memory.</remarks>

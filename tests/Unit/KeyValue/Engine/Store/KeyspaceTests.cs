@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Store;
+namespace Trefoil.Unit.KeyValue.Engine.Store;
 
 public sealed class KeyspaceTests
 {

@@ -1,10 +1,10 @@
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Store;
+namespace Trefoil.Unit.KeyValue.Engine.Store;
 
 /// <summary>Memory that keys no longer need goes back.</summary>
 public sealed class ReclaimTests

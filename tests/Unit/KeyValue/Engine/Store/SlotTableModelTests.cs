@@ -3,10 +3,10 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Store;
+namespace Trefoil.Unit.KeyValue.Engine.Store;
 
 /// <summary>A slot table does what a dictionary with expiries does, whatever the order of operations.</summary>
 public sealed class SlotTableModelTests

@@ -7,10 +7,10 @@ using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Storage;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Store;
+namespace Trefoil.Unit.KeyValue.Engine.Store;
 
 /// <summary>What the log says of lists, sets and sorted sets, applied to an empty store, gives the same contents.</summary>
 public sealed class TypeEffectsTests

@@ -2,7 +2,7 @@ using System.Text;
 using Trefoil.KeyValue.Store;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Store;
+namespace Trefoil.Unit.KeyValue.Engine.Store;
 
 public sealed class TypeMemoryTests
 {

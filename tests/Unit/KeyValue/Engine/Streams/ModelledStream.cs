@@ -6,7 +6,7 @@ using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Streams;
+namespace Trefoil.Unit.KeyValue.Engine.Streams;
 
 /// <summary>Makes each random change both to a stream in a table and to plain collections.</summary>
 internal sealed class ModelledStream(SlotTable table, Prng random, StreamLimits limits, int consumers)

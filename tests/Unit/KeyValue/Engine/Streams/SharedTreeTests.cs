@@ -1,11 +1,11 @@
 using Trefoil.KeyValue.Streams;
 using Trefoil.Primitives;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Wire.Rdb;
 using Xunit;
 using Tree = Trefoil.KeyValue.Streams.SharedTree<Trefoil.Wire.Rdb.StreamId, Trefoil.KeyValue.Streams.PendingId>;
 
-namespace Trefoil.Unit.KeyValue.Streams;
+namespace Trefoil.Unit.KeyValue.Engine.Streams;
 
 public sealed class SharedTreeTests
 {

@@ -2,12 +2,12 @@ using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Streams;
+namespace Trefoil.Unit.KeyValue.Engine.Streams;
 
 /// <summary>The forms of streams that no peer in these tests writes, and malformed ones.</summary>
 public sealed class StreamRdbTests

@@ -2,7 +2,7 @@ using System.Text;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.Unit.KeyValue.Streams;
+namespace Trefoil.Unit.KeyValue.Engine.Streams;
 
 /// <summary>The parts of a stream as lines of text.</summary>
 internal static class StreamText

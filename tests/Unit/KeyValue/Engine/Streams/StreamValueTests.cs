@@ -5,12 +5,12 @@ using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Streams;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Streams;
+namespace Trefoil.Unit.KeyValue.Engine.Streams;
 
 public sealed class StreamValueTests
 {

@@ -2,7 +2,7 @@ using System.Text;
 using Trefoil.KeyValue.Encodings;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Values;
+namespace Trefoil.Unit.KeyValue.Engine.Values;
 
 public sealed class DoubleTextTests
 {

@@ -3,10 +3,10 @@ using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Values;
+namespace Trefoil.Unit.KeyValue.Engine.Values;
 
 /// <summary>Hashes with expiring fields in a table, against dictionaries.</summary>
 public sealed class FieldExpiriesTests

@@ -2,11 +2,11 @@ using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Values;
+namespace Trefoil.Unit.KeyValue.Engine.Values;
 
 public sealed class HashIndexTests
 {

@@ -2,10 +2,10 @@ using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.KeyValue.Values;
-using Trefoil.Unit.KeyValue.Memory;
+using Trefoil.Unit.KeyValue.Engine.Memory;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Values;
+namespace Trefoil.Unit.KeyValue.Engine.Values;
 
 public sealed class HashValueTests
 {

@@ -4,7 +4,7 @@ using FsCheck.Fluent;
 using Trefoil.KeyValue.Values;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Values;
+namespace Trefoil.Unit.KeyValue.Engine.Values;
 
 public sealed class IntegerTextTests
 {

@@ -2,7 +2,7 @@ using System.Text;
 using Trefoil.KeyValue.Encodings;
 using Xunit;
 
-namespace Trefoil.Unit.KeyValue.Values;
+namespace Trefoil.Unit.KeyValue.Engine.Values;
 
 /// <summary>Each sum was asked of Redis 7.0.15 on x86-64 with INCRBYFLOAT.</summary>
 public sealed class LongDoubleTests

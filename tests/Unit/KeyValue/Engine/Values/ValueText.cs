@@ -2,9 +2,9 @@ using System.Text;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
-using Trefoil.Unit.KeyValue.Streams;
+using Trefoil.Unit.KeyValue.Engine.Streams;
 
-namespace Trefoil.Unit.KeyValue.Values;
+namespace Trefoil.Unit.KeyValue.Engine.Values;
 
 /// <summary>A value as text for comparing stores: its digest, and what a digest leaves out of hashes and streams.</summary>
 internal static class ValueText

@@ -1,7 +1,7 @@
 namespace Trefoil.KeyValue.Server;
 
 /// <summary>The threads that run commands, and how many clients each has.</summary>
-internal sealed class IoThreads(int count)
+internal sealed class CommandThreads(int count)
 {
     /// <summary>The most that can be configured.</summary>
     public const int Max = 64;
