@@ -90,7 +90,7 @@ public sealed class GatewayHost : IAsyncDisposable
         catch (IOException error)
         {
             await host.DisposeAsync();
-            return (null, $"port {config.HttpPort} (gateway_port) on {config.Bind} cannot be used: {error.Message}; choose another with --gateway-port");
+            return (null, $"port {config.HttpPort} (gateway_port) on {config.Bind} cannot be used: {error.Message.TrimEnd('.')}; choose another with --gateway-port");
         }
     }
 

@@ -60,7 +60,7 @@ internal static class ExplainText
     private static void Append(StringBuilder text, JsonElement decision, Dictionary<string, string> values)
     {
         var within = decision.Said("within") is { Length: > 0 } tier ? $" within {Screen.Safe(tier)}" : "";
-        text.Append(CultureInfo.InvariantCulture, $"  choice of the {Screen.Safe(decision.Said("about"))}{within}: {Screen.Safe(decision.Said("because"))} (rule {Screen.Safe(decision.Said("rule"))})\n");
+        text.Append(CultureInfo.InvariantCulture, $"  winning {Screen.Safe(decision.Said("about"))}{within}: {Screen.Safe(decision.Said("because"))} (rule {Screen.Safe(decision.Said("rule"))})\n");
         var scores = decision.Each("scores").Select(score => score.GetRawText()).ToList();
         foreach (var (id, index) in decision.Each("ids").Select((id, index) => (id.ToString(), index)))
         {

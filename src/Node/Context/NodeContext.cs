@@ -69,7 +69,8 @@ internal sealed record NodeContext(
     public IPEndPoint Endpoint(int port) => new(IPAddress.Parse(Config.Bind), port);
 
     public StartFailure PortFailure(string setting, int port, IOException error, string? optional = null) =>
-        StartFailure.Failed($"port {port} ({setting}) on {Config.Bind} cannot be used: {error.Message}; choose another"
+        StartFailure.Failed(
+            $"port {port} ({setting}) on {Config.Bind} cannot be used: {error.Message.TrimEnd('.')}; choose another"
             + (optional is null ? "" : $", or start with {optional} = false"));
 
     /// <summary>Ends the process.</summary>

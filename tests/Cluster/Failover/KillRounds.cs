@@ -70,6 +70,12 @@ internal sealed class KillRounds(IFailoverCluster cluster, FailoverLoad load)
             }));
             print(figures[^1].ToString());
             await cluster.ReplicasSyncedAsync();
+
+            // Redis learns of the new replica by gossip, which can be later than its sync.
+            var (former, current) = (figures[^1].Node, cluster.NodeAt(shard.LastAcknowledger!.Value));
+            await Eventually.See(
+                "the new primary lists the former one", "as its replica",
+                () => Task.FromResult(cluster.IsReplicaOf(former, current)), isListed => isListed, Deadline);
         }
 
         return figures;

@@ -86,7 +86,7 @@ public sealed class AssertCommandTests
         Assert.Equal("""
             drug/aspirin treats: "pain"
               lens authority, 2 claims, confidence 0.9, conflict 0.5 (Contested)
-              choice of the claim: its confidence, tier weight and trust have the higher product (rule authority)
+              winning claim: its confidence, tier weight and trust have the higher product (rule authority)
                 winner     IDIDID  0.9  "pain"
                 runner-up  B  0.45
               not counted
