@@ -17,10 +17,6 @@ public sealed class ExampleTests
 
     [Fact]
     [Interop]
-    public Task The_secured_cluster_works_as_shown() => AssertWorkAsync(Example.ReadAll(Read("operating/security.md")));
-
-    [Fact]
-    [Interop]
     public Task A_restore_works_as_shown_on_the_node_of_getting_started() => AssertWorkAsync(
         [.. Example.ReadAll(Read("getting-started.md")).Take(2), .. Example.ReadAll(Read("operating/backup.md"))]);
 
@@ -75,12 +71,12 @@ public sealed class ExampleTests
         }
     }
 
-    private static async Task AssertWorkAsync(List<Example> examples)
+    internal static async Task AssertWorkAsync(List<Example> examples)
     {
         using var shell = new ExampleShell();
         var failure = await shell.FirstFailureAsync(examples);
         Assert.True(failure is null, failure);
     }
 
-    private static string Read(string path) => File.ReadAllText(Path.Combine(Manual, path)).ReplaceLineEndings("\n");
+    internal static string Read(string path) => File.ReadAllText(Path.Combine(Manual, path)).ReplaceLineEndings("\n");
 }

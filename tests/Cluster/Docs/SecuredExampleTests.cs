@@ -1,0 +1,14 @@
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.Docs;
+
+/// <summary>Runs alone: three TLS nodes and their password hashes need both cores to finish in time.</summary>
+[Collection(Exclusive.Name)]
+public sealed class SecuredExampleTests
+{
+    [Fact]
+    [Interop]
+    public Task The_secured_cluster_works_as_shown() =>
+        ExampleTests.AssertWorkAsync(Example.ReadAll(ExampleTests.Read("operating/security.md")));
+}
