@@ -47,6 +47,19 @@ public sealed partial class RaftNode
         }
     }
 
+    /// <summary>A hint that this member's process has ended. If it is the leader, a follower campaigns early.</summary>
+    /// <remarks>Voters take turns in the order of their ids, which avoids a split vote. A wrong hint costs a pre-vote,
+    /// which those who still hear the leader ignore.</remarks>
+    internal void ForgetLeader(TimeSpan now, ulong member)
+    {
+        if (Role == Role.Follower && LeaderId == member && Configuration.IsVoter(Id))
+        {
+            var turn = Configuration.Members().Count(id => id < Id && id != member && Configuration.IsVoter(id));
+            var due = now + (_config.HeartbeatInterval * (0.05 + (0.3 * turn)));
+            (LeaderId, _electionDeadline) = (0, due < _electionDeadline ? due : _electionDeadline);
+        }
+    }
+
     private void StartElection(bool transfer)
     {
         SetTerm(Term + 1, vote: Id);

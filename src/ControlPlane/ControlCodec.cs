@@ -76,6 +76,10 @@ public static class ControlCodec
                 writer.Varint(told.Position.Lsn);
                 writer.Bool(told.Position.IsUsable);
                 break;
+            case ControlMessage.PrimaryMissed missed:
+                writer.Byte(19);
+                writer.Varint(missed.Epoch);
+                break;
             default:
                 WriteJoining(writer, message);
                 break;
@@ -108,6 +112,7 @@ public static class ControlCodec
             16 => new ControlMessage.LeaseGrant(reader.Varint(), reader.Node(), reader.Varint()),
             17 => ReadPosition(ref reader, isIncomplete: false),
             18 => ReadPosition(ref reader, isIncomplete: true),
+            19 => new ControlMessage.PrimaryMissed(reader.Varint()),
             _ => null,
         };
         return reader.Ended ? message : null;

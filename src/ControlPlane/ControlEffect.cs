@@ -37,7 +37,11 @@ public abstract record ControlEffect
     public sealed record Fence(bool On) : ControlEffect;
 
     /// <summary>As the primary of <paramref name="Epoch"/> this node may answer clients until then, on the clock of the inputs.</summary>
-    public sealed record Lease(ulong Epoch, TimeSpan Until) : ControlEffect;
+    public sealed record Lease(ulong Epoch, TimeSpan Until) : ControlEffect
+    {
+        /// <summary>Until then the leader promotes no successor, whatever the replicas have promised.</summary>
+        internal TimeSpan Promised { get; init; }
+    }
 
     /// <summary>SWIM: this id was removed by the topology; ban it until admitted.</summary>
     public sealed record Evict(NodeId Node) : ControlEffect;

@@ -43,6 +43,12 @@ public abstract record ControlInput
     /// <summary>Named primary of <paramref name="Epoch"/>, this node's log will not begin it, or has stopped leading in it: somebody must be elected anew.</summary>
     public sealed record EpochDeclined(ClusterId Cluster, ulong Epoch) : ControlInput;
 
+    /// <summary>This replica's primary in that epoch is silent or refuses connections. Repeated while so.</summary>
+    internal sealed record PrimaryMissed(ClusterId Cluster, ulong Epoch) : ControlInput;
+
+    /// <summary>This primary lacks its replicas' promises, and needs the leader's now.</summary>
+    internal sealed record RenewLease : ControlInput;
+
     /// <summary>This node keeps ranges of a kind, and its store is open; or it does not.</summary>
     public sealed record KeepsRanges(RangeKind Kind, bool Keeps) : ControlInput
     {

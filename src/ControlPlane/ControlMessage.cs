@@ -61,6 +61,9 @@ public abstract record ControlMessage
     /// <summary>A member of an electing shard is fenced by <paramref name="Epoch"/>, and its log ends there.</summary>
     public sealed record ShardPosition(NodeId Shard, ulong Epoch, LogPosition Position) : ControlMessage;
 
+    /// <summary>A replica misses its shard's primary, which has asked it for promises in this epoch.</summary>
+    internal sealed record PrimaryMissed(ulong Epoch) : ControlMessage;
+
     /// <summary>The invitation failed, and why.</summary>
     public sealed record InviteRefused(RequestId Invitation, string Reason) : ControlMessage;
 }

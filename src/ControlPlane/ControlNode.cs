@@ -93,8 +93,8 @@ public sealed class ControlNode
     public RaftNode? Raft => _group.Node;
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
-    public TimeSpan Deadline =>
-        _group.Active is { } raft && raft.Deadline < _nextHousekeeping ? raft.Deadline : _nextHousekeeping;
+    public TimeSpan Deadline => TimeSpan.FromTicks(Math.Min(
+        Math.Min(_nextHousekeeping.Ticks, _elections.Deadline.Ticks), _group.Active?.Deadline.Ticks ?? long.MaxValue));
 
     /// <summary>Takes one input.</summary>
     public void Handle(TimeSpan now, ControlInput input, List<ControlEffect> effects)
@@ -115,6 +115,8 @@ public sealed class ControlNode
             case ControlInput.VersionSeen seen: _deltas.PullIfBehind(seen.Node, seen.Version); break;
             case ControlInput.LogFenced fenced: _shard.TakeFence(fenced); break;
             case ControlInput.EpochDeclined declined: _shard.DeclineEpoch(declined); break;
+            case ControlInput.PrimaryMissed missed: _shard.TakeMissed(missed); break;
+            case ControlInput.RenewLease: _shard.RenewLease(); break;
             case ControlInput.KeepsRanges told: _ranges[(int)told.Kind].Configure(told); break;
             case ControlInput.StepDown: _group.TransferLeadership(); break;
             case ControlInput.DiskStalled disk: _local.IsDiskStalled = disk.IsStalled; break;
@@ -200,6 +202,7 @@ public sealed class ControlNode
             case ControlMessage.LeaseRequest request: _elections.TakeLeaseRequest(from, request); break;
             case ControlMessage.LeaseGrant grant: _shard.TakeLease(grant); break;
             case ControlMessage.ShardPosition told: _elections.TakePosition(from.Node, told); break;
+            case ControlMessage.PrimaryMissed missed: _elections.TakeMissed(from.Node, missed); break;
         }
     }
 
@@ -207,6 +210,7 @@ public sealed class ControlNode
     private void Settle()
     {
         DrainRaft();
+        _shard.ReportMissed();
         _elections.Decide();
         _shard.RequestLease(IsOffered);
         _leases.StartRound();
@@ -273,6 +277,7 @@ public sealed class ControlNode
         if (_wasLeader)
         {
             _termsLed++;
+            _nextHousekeeping = _local.Now;
             _deltas.OnBecameLeader();
             _proposals.ResendAll();
         }

@@ -40,7 +40,7 @@ internal static class ElectionRules
     /// <summary>The outcome; null while it is too early.</summary>
     /// <param name="shard">As committed, electing.</param>
     /// <param name="votes">What was said in its epoch.</param>
-    /// <param name="isLeaseOver">Whether the old primary's lease has run out.</param>
+    /// <param name="isLeaseOver">Whether the old primary's lease has run out, or is of no use without promises.</param>
     /// <param name="isAlive">Whether a member seems alive.</param>
     /// <param name="now">The time.</param>
     /// <param name="isVacant">
@@ -48,9 +48,10 @@ internal static class ElectionRules
     /// lets go of it as it begins.
     /// </param>
     /// <param name="members">All members of the shard; null: only those of the replica set.</param>
+    /// <param name="rankOf">Decides between equal logs, lowest first; null: all are equal.</param>
     public static ElectionOutcome? Decide(
         ShardRecord shard, ShardVotes votes, bool isLeaseOver, Func<NodeId, bool> isAlive, TimeSpan now, bool isVacant = false,
-        IEnumerable<NodeId>? members = null)
+        IEnumerable<NodeId>? members = null, Func<NodeId, long>? rankOf = null)
     {
         // Fenced itself, the old primary answers nobody any more: then its lease does not matter.
         if (!isLeaseOver && !votes.Positions.ContainsKey(shard.Primary))
@@ -103,7 +104,7 @@ internal static class ElectionRules
 
         var winner = answered
             .Where(member => votes.Positions[member].CompareTo(best) == 0 && (votes.Positions[member].IsUsable || isVacant))
-            .OrderBy(member => member == shard.Candidate ? 0 : member == shard.Primary ? 1 : 2)
+            .OrderBy(member => (member != shard.Candidate, rankOf?.Invoke(member) ?? 0, member != shard.Primary))
             .Cast<NodeId?>()
             .FirstOrDefault();
         return winner is { } chosen ? Outcome(shard, votes, chosen, best) with { LacksWitnesses = lacksWitnesses } : null;

@@ -8,7 +8,7 @@ namespace Trefoil.ControlPlane;
 /// <remarks>
 /// The holder counts from its request. The leader counts from its answer and a tenth longer, and answers only after a
 /// heartbeat round that began after the request, so a deposed leader grants nothing (dissertation, 6.4). A lease
-/// therefore ends at its holder before it ends in the leader's record.
+/// therefore ends at its holder before it ends in the leader's record. A grant is also a promise, as a replica's is.
 /// </remarks>
 internal sealed class LeaseGranter(LocalMember local, RaftGroup group)
 {
@@ -32,15 +32,16 @@ internal sealed class LeaseGranter(LocalMember local, RaftGroup group)
     public void Enqueue(PeerIdentity from, ControlMessage.LeaseRequest request) => _waiting.Add(new(from, request));
 
     /// <summary>
-    /// One heartbeat round serves all waiting requests. If all have more than half of a lease left, it is the next
-    /// regular round, so leases cost no messages between voters. Otherwise a round starts at once.
+    /// One heartbeat round serves all waiting requests. If all have more than half of a lease left and ask at the usual
+    /// interval, it is the next regular round, so leases cost no messages between voters. Otherwise one starts at once.
     /// </summary>
     public void StartRound()
     {
         if (_waiting.Count > 0)
         {
             var isPatient = _waiting.TrueForAll(each => _granted.TryGetValue(each.Request.Shard, out var lease)
-                && lease.Epoch == each.Request.Epoch && lease.Until - local.Now > Lease / 2);
+                && lease.Epoch == each.Request.Epoch && lease.Until - local.Now > Lease / 2
+                && local.Now - (lease.Until - LeaderLease) >= FailoverTimes.Promise);
             if (group.Node!.ReadIndex(++_roundToken, isPatient) == ReadIndexResult.Accepted)
             {
                 _rounds.Add(_roundToken, _waiting);
@@ -85,18 +86,16 @@ internal sealed class LeaseGranter(LocalMember local, RaftGroup group)
     public bool IsOver(NodeId shard) => local.Now >= _leaderSince + LeaderLease
         && (!_granted.TryGetValue(shard, out var lease) || local.Now >= lease.Until);
 
-    /// <summary>True once the lease is over and the primary was silent for its replicas' longest timeout.</summary>
-    /// <remarks>The timeout only postpones the election. The lease keeps its length, so safety is unaffected.</remarks>
+    /// <summary>When the promise in the last grant ends, whether from this leader or an earlier one.</summary>
+    public TimeSpan PromisedUntil(NodeId shard) => GrantedAt(shard) + FailoverTimes.PromiseKept;
+
+    /// <summary>True once the primary was silent for a <c>lease_ms</c> above the default, and for its replicas'
+    /// longest <c>cluster-node-timeout</c>. These only postpone an election, so safety is unaffected.</summary>
     public bool HasTimedOut(ShardRecord shard)
     {
-        if (!IsOver(shard.Id))
-        {
-            return false;
-        }
-
-        var heard = _granted.TryGetValue(shard.Id, out var lease) ? lease.Until - LeaderLease : _leaderSince;
         var ms = shard.ReplicaSet.Max(node => NodeSettings.NumberOf(local.Topology, NodeSettings.NodeTimeout, node));
-        return local.Now - heard >= TimeSpan.FromMilliseconds(ms ?? 0);
+        return local.Now - GrantedAt(shard.Id) >= TimeSpan.FromMilliseconds(ms ?? 0)
+            && (ClusterLease.MsIn(local.Topology) is not > ClusterLease.DefaultMs || IsOver(shard.Id));
     }
 
     /// <summary>A slot is taken from its owner without consent only after that owner's lease is over.</summary>
@@ -120,6 +119,9 @@ internal sealed class LeaseGranter(LocalMember local, RaftGroup group)
         _confirmed.Clear();
         (_waiting, _leaderSince) = ([], local.Now);
     }
+
+    private TimeSpan GrantedAt(NodeId shard) =>
+        _granted.TryGetValue(shard, out var lease) ? lease.Until - LeaderLease : _leaderSince;
 
     private readonly record struct Waiting(PeerIdentity From, ControlMessage.LeaseRequest Request);
 }

@@ -16,6 +16,9 @@ internal sealed class MemberDirectory(LocalMember local)
     // that it was last heard from is used until the topology has caught up.
     private readonly SortedDictionary<NodeId, (HostPort Recorded, HostPort Heard)> _moved = [];
 
+    // When each member's last message arrived. A failed connection removes its entry.
+    private readonly SortedDictionary<NodeId, TimeSpan> _heardAt = [];
+
     public IEnumerable<NodeRecord> Others => local.Topology.Nodes.Where(node => node.Id != local.Id);
 
     public static HostPort ControlAddress(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.RpcPort);
@@ -25,7 +28,13 @@ internal sealed class MemberDirectory(LocalMember local)
 
     public void Heard(NodeId member, HostPort address)
     {
-        if (local.Topology.Find(member) is { } node && ControlAddress(node) is var recorded && recorded != address)
+        var node = local.Topology.Find(member);
+        if (node is not null)
+        {
+            _heardAt[member] = local.Now;
+        }
+
+        if (node is not null && ControlAddress(node) is var recorded && recorded != address)
         {
             _moved[member] = (recorded, address);
         }
@@ -34,6 +43,12 @@ internal sealed class MemberDirectory(LocalMember local)
             _moved.Remove(member);
         }
     }
+
+    public void Refused(NodeId member) => _heardAt.Remove(member);
+
+    /// <summary>Whether a member is silent, or a connection to it has failed since its last message.</summary>
+    public bool IsMissed(NodeId member) =>
+        member != local.Id && (!_heardAt.TryGetValue(member, out var at) || local.Now - at >= FailoverTimes.Silence);
 
     public HostPort AddressOf(NodeRecord node)
     {
@@ -80,6 +95,7 @@ internal sealed class MemberDirectory(LocalMember local)
     public void Forget(NodeId node)
     {
         _health.Remove(node);
+        _heardAt.Remove(node);
         _unheard.Remove(node);
     }
 

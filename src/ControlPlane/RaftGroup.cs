@@ -100,9 +100,17 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
 
     public void ReportUnreachable(HostPort address)
     {
-        foreach (var node in local.Topology.Nodes.Where(node => members.AddressOf(node) == address && IsLeader))
+        foreach (var node in local.Topology.Nodes.Where(node => members.AddressOf(node) == address))
         {
-            Node!.ReportUnreachable(node.MemberId);
+            members.Refused(node.Id);
+            if (IsLeader)
+            {
+                Node!.ReportUnreachable(node.MemberId);
+            }
+            else
+            {
+                Active?.ForgetLeader(local.Now, node.MemberId);
+            }
         }
     }
 

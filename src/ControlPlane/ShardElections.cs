@@ -4,13 +4,29 @@ using Trefoil.Sharding;
 namespace Trefoil.ControlPlane;
 
 /// <summary>
-/// The leader's side of failover. When a lease runs out it commits a new epoch. The shard's members fence their logs
-/// and report their positions, and the best is promoted.
+/// The leader's side of failover. When a primary is missed or its lease runs out, it commits a new epoch. The shard's
+/// members fence their logs and report their positions, and the best is promoted.
 /// </summary>
 internal sealed class ShardElections(
     LocalMember local, MemberDirectory members, RaftGroup group, LeaseGranter leases, Proposals proposals)
 {
     private readonly SortedDictionary<NodeId, ShardVotes> _votes = [];
+    private readonly MissedPrimaries _missed = new(local, members);
+
+    // Each shard's last election that this leader began on its replicas' reports. Its old primary relies on promises.
+    private readonly SortedDictionary<NodeId, ulong> _early = [];
+
+    /// <summary>When this leader's own promise ends, if an election waits for that.</summary>
+    public TimeSpan Deadline { get; private set; } = TimeSpan.MaxValue;
+
+    public void TakeMissed(NodeId from, ControlMessage.PrimaryMissed missed)
+    {
+        if (group.IsLeader && local.Topology.ShardOf(from) is { IsElecting: false } shard && shard.Epoch == missed.Epoch)
+        {
+            _missed.Take(from, missed.Epoch);
+            ReplaceIfSilent(shard);
+        }
+    }
 
     public void TakeLeaseRequest(PeerIdentity from, ControlMessage.LeaseRequest request)
     {
@@ -48,21 +64,20 @@ internal sealed class ShardElections(
     /// <summary>Ends the elections that can be decided.</summary>
     public void Decide()
     {
+        Deadline = TimeSpan.MaxValue;
         if (!group.IsLeader || _votes.Count == 0)
         {
             return;
         }
 
-        var (map, now) = (local.Topology, local.Now);
+        var map = local.Topology;
         foreach (var (id, votes) in _votes.ToArray())
         {
             if (map.FindShard(id) is not { IsElecting: true } shard || shard.Epoch != votes.Epoch)
             {
                 _votes.Remove(id);
             }
-            else if (ElectionRules.Decide(
-                shard, votes, leases.IsOver(id), members.IsAlive, now, map.IsVacant(shard),
-                map.MembersOf(shard).Select(member => member.Id)) is { } won
+            else if (OutcomeOf(shard, votes) is { } won
                 && !proposals.Has<TopologyCommand.Promote>(promote => promote.Shard == id))
             {
                 Promote(shard, won);
@@ -70,19 +85,48 @@ internal sealed class ShardElections(
         }
     }
 
-    /// <summary>Begins an election wherever a primary's lease has run out and a replica could serve.</summary>
     public void ReplaceSilentPrimaries()
     {
         foreach (var shard in group.IsLeader ? local.Topology.Shards : [])
         {
-            if (!shard.IsElecting && shard.ReplicaSet.Count > 1 && leases.HasTimedOut(shard))
-            {
-                Begin(shard);
-            }
+            ReplaceIfSilent(shard);
+        }
+
+        if (_missed.Any)
+        {
+            _missed.DropOld();
         }
     }
 
-    public void OnLeadershipChanged() => _votes.Clear();
+    public void OnLeadershipChanged()
+    {
+        _votes.Clear();
+        _early.Clear();
+    }
+
+    /// <summary>Begins an election if the primary is gone or its lease has run out, and a replica could serve.</summary>
+    private void ReplaceIfSilent(ShardRecord shard)
+    {
+        var isGone = _missed.Any && shard.Mode != ReplicationMode.Asynchronous && _missed.IsGone(shard);
+        if (!shard.IsElecting && shard.ReplicaSet.Count > 1 && (isGone || leases.IsOver(shard.Id))
+            && leases.HasTimedOut(shard))
+        {
+            Begin(shard, isEarly: isGone);
+        }
+    }
+
+    private ElectionOutcome? OutcomeOf(ShardRecord shard, ShardVotes votes)
+    {
+        // Members keep their promises only while the election has no candidate, so its record must be as it began.
+        var isEarly = _early.GetValueOrDefault(shard.Id) == shard.Epoch && shard.ConfigVersion == shard.Epoch
+            && shard.Mode != ReplicationMode.Asynchronous;
+        var (map, promised) = (local.Topology, leases.PromisedUntil(shard.Id));
+        Deadline = isEarly && promised > local.Now && promised < Deadline ? promised : Deadline;
+        return ElectionRules.Decide(
+            shard, votes, leases.IsOver(shard.Id) || (isEarly && local.Now >= promised),
+            member => members.IsAlive(member) && !(isEarly && member == shard.Primary), local.Now, map.IsVacant(shard),
+            map.MembersOf(shard).Select(member => member.Id), member => PrimaryPreference.RankOf(map, member));
+    }
 
     /// <summary>A possible loss is committed first, so that no primary serves before it is on record.</summary>
     private void Promote(ShardRecord shard, ElectionOutcome won)
@@ -99,13 +143,15 @@ internal sealed class ShardElections(
             new TopologyCommand.Promote(local.NextRequest(), shard.Id, shard.Epoch, won.Winner, won.ReplicaSet));
     }
 
-    private void Begin(ShardRecord shard)
+    private void Begin(ShardRecord shard, bool isEarly = false)
     {
         if (!proposals.IsFull && !proposals.Has<TopologyCommand.BeginElection>(begin => begin.Shard == shard.Id))
         {
             local.Note(ControlEvent.ElectionBegins, $"shard {shard.Id} after epoch {shard.Epoch} of {shard.Primary}");
-            proposals.Propose(new TopologyCommand.BeginElection(
-                local.NextRequest(), shard.Id, shard.Epoch, NodeId.None, IsForced: false));
+            proposals.Propose(
+                new TopologyCommand.BeginElection(
+                    local.NextRequest(), shard.Id, shard.Epoch, NodeId.None, IsForced: false),
+                then: result => _early[shard.Id] = isEarly && result is CommandResult.Done done ? done.Value : 0);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.ControlPlane;
@@ -20,6 +21,9 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
     private ulong _reportedEpoch;
     private TimeSpan _nextReport;
     private ulong _savedEpoch;
+
+    // This replica's last report of a missed primary, and who got it.
+    private (ulong Epoch, TimeSpan At, NodeId Leader) _missed;
 
     private ShardRecord? Shard => local.Cluster.IsNone ? null : local.Topology.ShardOf(local.Id);
 
@@ -67,7 +71,32 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
         group.NoteLeaderHeard();
         if (_requests.Remove(grant.Token, out var sent) && LedShard?.Epoch == grant.Epoch)
         {
-            local.Emit(new ControlEffect.Lease(grant.Epoch, sent + Lease));
+            local.Emit(new ControlEffect.Lease(grant.Epoch, sent + Lease) { Promised = sent + FailoverTimes.Promise });
+        }
+    }
+
+    public void RenewLease() => _nextRequest = local.Now;
+
+    public void TakeMissed(ControlInput.PrimaryMissed missed) =>
+        _missed = missed.Cluster == local.Cluster ? (missed.Epoch, local.Now, NodeId.None) : default;
+
+    /// <summary>Passes the report on, again if the leader changes: the primary may have been the leader too.</summary>
+    public void ReportMissed()
+    {
+        if (_missed.Epoch == 0 || local.Now - _missed.At > FailoverTimes.Report || group.Leader() == _missed.Leader)
+        {
+            return;
+        }
+
+        _missed.Leader = group.Leader();
+        var message = new ControlMessage.PrimaryMissed(_missed.Epoch);
+        if (group.IsLeader)
+        {
+            elections.TakeMissed(local.Id, message);
+        }
+        else
+        {
+            group.SendToLeader(message);
         }
     }
 
@@ -116,7 +145,8 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
     }
 
     /// <summary>Epochs are numbers of one cluster: the next may come to the same ones.</summary>
-    public void ForgetCluster() => (_position, _reportedEpoch, _savedEpoch, _requestedEpoch) = (null, 0, 0, 0);
+    public void ForgetCluster() =>
+        (_position, _reportedEpoch, _savedEpoch, _requestedEpoch, _missed) = (null, 0, 0, 0, default);
 
     /// <summary>Saves the topology first, so that this node refuses older epochs even after a restart.</summary>
     private void Report(ShardRecord shard, LogPosition position)

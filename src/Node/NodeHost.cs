@@ -69,7 +69,8 @@ public sealed class NodeHost : IAsyncDisposable
             config = routable;
         }
 
-        if ((config.PlacementProblem ?? Timing.Problem(config) ?? MemberProblem(config)) is { } problem)
+        if ((config.PlacementProblem ?? Timing.Problem(config) ?? SentinelSettings.Problem(config)
+            ?? MemberProblem(config)) is { } problem)
         {
             return (null, StartFailure.Configuration(problem));
         }

@@ -46,6 +46,9 @@ internal sealed class Follower(NodeId id, TimeSpan now)
 
     public TimeSpan? RefusedAt { get; set; }
 
+    /// <summary>The end of its newest promise, on the primary's clock.</summary>
+    public TimeSpan PromisedUntil { get; set; }
+
     /// <summary>Nothing came back: one message at a time until something does.</summary>
     public bool Probing { get; set; }
 
@@ -54,6 +57,9 @@ internal sealed class Follower(NodeId id, TimeSpan now)
     public long PartsSent { get; set; }
 
     public long PartsAcked { get; set; }
+
+    /// <summary>In this epoch it has been outside the replica set, or has restarted.</summary>
+    public bool HasReturned { get; set; }
 
     public int Removals { get; set; }
 

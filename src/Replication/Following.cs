@@ -30,6 +30,14 @@ internal sealed class Following(NodeId primary, ulong epoch)
 
     public bool AckDue { get; set; }
 
+    /// <summary>The heartbeat's stamp that the next acknowledgement returns as a promise; 0 for none.</summary>
+    public ulong Stamp { get; set; }
+
+    public bool HasPromised { get; set; }
+
+    /// <summary>A connection to the primary has failed since it was last heard.</summary>
+    public bool IsRefused { get; set; }
+
     /// <summary>The last LSN said to be held.</summary>
     public ulong ToldHeld { get; set; }
 

@@ -62,6 +62,9 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn)
     /// <summary>The last Acked effect; null before the first.</summary>
     public ulong? ToldAcked { get; set; }
 
+    /// <summary>The last Promised effect; null before the first.</summary>
+    public TimeSpan? ToldPromised { get; set; }
+
     public bool Serving { get; set; }
 
     public List<Proposal> Proposals { get; } = [];
@@ -71,6 +74,9 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn)
     public HandOver? HandOver { get; set; }
 
     public TimeSpan StepDownAfter { get; set; }
+
+    /// <summary>The epoch began with a hand-over, which the preferences of that time must not undo.</summary>
+    public bool WasHandedOver { get; set; }
 
     public List<SnapshotTransfer> Transfers { get; } = [];
 

@@ -18,6 +18,8 @@ public static class ReplicaCodec
     private const byte Refused = 0x86;
     private const byte HandOverRequest = 0x87;
     private const byte HandOverAnswer = 0x88;
+    private const byte StampedHeartbeat = 0x89;
+    private const byte StampedAck = 0x8A;
 
     /// <summary>Appends the message.</summary>
     public static void Write(ByteWriter writer, ReplicaMessage message)
@@ -35,11 +37,14 @@ public static class ReplicaCodec
                 writer.Raw(m.Bytes.Span);
                 break;
             case ReplicaMessage.Heartbeat m:
-                Varints(writer, Heartbeat, m.Epoch, m.Session, m.LastLsn, m.AckedLsn);
+                Varints(writer, m.Stamp == 0 ? Heartbeat : StampedHeartbeat, m.Epoch, m.Session, m.LastLsn, m.AckedLsn);
+                WriteStamp(writer, m.Stamp);
                 break;
             case ReplicaMessage.Ack m:
                 Varints(
-                    writer, Ack, m.Epoch, m.Session, m.Next.Lsn, (ulong)m.Next.Offset, m.ReceivedLsn, m.DurableLsn, m.ConsistentLsn);
+                    writer, m.Stamp == 0 ? Ack : StampedAck, m.Epoch, m.Session, m.Next.Lsn, (ulong)m.Next.Offset,
+                    m.ReceivedLsn, m.DurableLsn, m.ConsistentLsn);
+                WriteStamp(writer, m.Stamp);
                 break;
             case ReplicaMessage.SnapshotPart m:
                 Varints(writer, SnapshotPart, m.Epoch, m.Session, m.Transfer, (ulong)m.Length, m.Shared, (ulong)m.Offset);
@@ -68,14 +73,18 @@ public static class ReplicaCodec
     public static ReplicaMessage? Read(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes.Span);
-        ReplicaMessage? message = reader.Byte() switch
+        var kind = reader.Byte();
+        ReplicaMessage? message = kind switch
         {
             Hello => new ReplicaMessage.Hello(
                 reader.Varint(), reader.Varint(), reader.Varint(), reader.Varint(), EpochHistory.Read(ref reader)),
             Records => new ReplicaMessage.Records(reader.Varint(), reader.Varint(), Cursor(ref reader), Rest(ref reader, bytes)),
-            Heartbeat => new ReplicaMessage.Heartbeat(reader.Varint(), reader.Varint(), reader.Varint(), reader.Varint()),
-            Ack => new ReplicaMessage.Ack(
-                reader.Varint(), reader.Varint(), Cursor(ref reader), reader.Varint(), reader.Varint(), reader.Varint()),
+            Heartbeat or StampedHeartbeat => new ReplicaMessage.Heartbeat(
+                reader.Varint(), reader.Varint(), reader.Varint(), reader.Varint())
+            { Stamp = kind == Heartbeat ? 0 : ReadStamp(ref reader) },
+            Ack or StampedAck => new ReplicaMessage.Ack(
+                reader.Varint(), reader.Varint(), Cursor(ref reader), reader.Varint(), reader.Varint(), reader.Varint())
+            { Stamp = kind == Ack ? 0 : ReadStamp(ref reader) },
             SnapshotPart => new ReplicaMessage.SnapshotPart(
                 reader.Varint(), reader.Varint(), reader.Varint(), Offset(ref reader), reader.Varint(), Offset(ref reader), Rest(ref reader, bytes)),
             SnapshotAck => new ReplicaMessage.SnapshotAck(reader.Varint(), reader.Varint(), reader.Varint(), Offset(ref reader)),
@@ -94,6 +103,25 @@ public static class ReplicaCodec
         {
             writer.Varint(value);
         }
+    }
+
+    private static void WriteStamp(ByteWriter writer, ulong stamp)
+    {
+        if (stamp != 0)
+        {
+            writer.Varint(stamp);
+        }
+    }
+
+    private static ulong ReadStamp(ref ByteReader reader)
+    {
+        var stamp = reader.Varint();
+        if (stamp == 0)
+        {
+            reader.Fail();
+        }
+
+        return stamp;
     }
 
     private static LogCursor Cursor(ref ByteReader reader) => new(reader.Varint(), reader.Count(int.MaxValue));

@@ -20,6 +20,18 @@ public abstract record ReplicaEffect
     /// <summary>Open or close the gate: this node is the primary of this epoch, which its set has acknowledged. The lease is another matter.</summary>
     public sealed record Serve(bool On, ulong Epoch) : ReplicaEffect;
 
+    /// <summary>Replies that are made before this time are fresh. It may be earlier than the last one.</summary>
+    internal sealed record Promised(TimeSpan Until) : ReplicaEffect;
+
+    /// <summary>Too few promises hold, so the leader's must take their place. Repeated while that is so.</summary>
+    internal sealed record Unpromised : ReplicaEffect;
+
+    /// <summary>The primary of this epoch is silent or refuses connections. Repeated while that is so.</summary>
+    internal sealed record Missed(ulong Epoch) : ReplicaEffect;
+
+    /// <summary>All that ran before the hand-over's pause is acknowledged: its replies may outlive the epoch.</summary>
+    internal sealed record Drained : ReplicaEffect;
+
     /// <summary>This node led and does so no longer: close the connections whose replies are held, since nobody knows what becomes of their writes.</summary>
     public sealed record Deposed(string Reason) : ReplicaEffect;
 

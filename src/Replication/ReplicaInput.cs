@@ -55,10 +55,14 @@ public abstract record ReplicaInput
         /// <summary>The cluster's feature level lets members record that they acknowledge unsynced records.</summary>
         internal bool KeepsMark { get; init; }
 
+        /// <summary>The cluster's feature level has promises.</summary>
+        internal bool HasPromises { get; init; }
+
         internal static Settings Of(Topology topology) =>
             new(topology.SettingOf(PortableSettings.AckKey) == "durable" ? AckKind.Durable : AckKind.Received)
             {
                 KeepsMark = FeatureLevel.Of(topology) >= FeatureLevel.Witnesses,
+                HasPromises = FeatureLevel.Of(topology) >= FeatureLevel.Promises,
             };
     }
 }

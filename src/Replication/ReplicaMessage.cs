@@ -15,11 +15,19 @@ public abstract record ReplicaMessage(ulong Epoch)
     public sealed record Records(ulong Epoch, ulong Session, LogCursor From, ReadOnlyMemory<byte> Bytes) : ReplicaMessage(Epoch);
 
     /// <summary>Primary: I live, this is my end, and this is what is acknowledged. Answered with where the follower stands.</summary>
-    public sealed record Heartbeat(ulong Epoch, ulong Session, ulong LastLsn, ulong AckedLsn) : ReplicaMessage(Epoch);
+    public sealed record Heartbeat(ulong Epoch, ulong Session, ulong LastLsn, ulong AckedLsn) : ReplicaMessage(Epoch)
+    {
+        /// <summary>Asks for a promise: the time of sending on the primary's clock. 0 asks for none.</summary>
+        internal ulong Stamp { get; init; }
+    }
 
     /// <summary>Follower: send me what is at <paramref name="Next"/>; I hold this much, and it is a consistent state from there on.</summary>
     public sealed record Ack(ulong Epoch, ulong Session, LogCursor Next, ulong ReceivedLsn, ulong DurableLsn, ulong ConsistentLsn)
-        : ReplicaMessage(Epoch);
+        : ReplicaMessage(Epoch)
+    {
+        /// <summary>A promise: the stamp of the heartbeat that asked for it. 0 gives none.</summary>
+        internal ulong Stamp { get; init; }
+    }
 
     /// <summary>Primary: a part of a snapshot. Every part says enough to begin with it.</summary>
     /// <param name="Epoch">The primary's epoch.</param>

@@ -60,12 +60,13 @@ public sealed partial class ReplicaNode
             return;
         }
 
-        (follow.Linked, follow.LastHeard) = (true, _now);
+        (follow.Linked, follow.LastHeard, follow.IsRefused) = (true, _now, false);
         switch (message)
         {
             case ReplicaMessage.Heartbeat heartbeat:
                 (follow.PrimaryLsn, follow.AckedLsn) = (heartbeat.LastLsn, heartbeat.AckedLsn);
                 _own.HeardPrimary(follow.Session, heartbeat.LastLsn);
+                _promises.Give(follow, heartbeat.Stamp, _now);
                 follow.AckDue = true;
                 break;
             case ReplicaMessage.Records records when follow.Receiving is null && _installing is null && _log.HasRoom:
@@ -251,6 +252,11 @@ public sealed partial class ReplicaNode
     private void SettleFollowing(Following follow, bool due, List<ReplicaEffect> effects)
     {
         CommitReceived();
+        if (due)
+        {
+            ReportIfMissed(follow, effects);
+        }
+
         if (_stuck || _installing is not null)
         {
             if (follow.AckDue)
@@ -274,6 +280,14 @@ public sealed partial class ReplicaNode
             || (follow.Receiving is null && (_own.Position > follow.ToldHeld || _log.DurableLsn > follow.ToldDurable)))
         {
             Acknowledge(follow, effects);
+        }
+    }
+
+    private void ReportIfMissed(Following follow, List<ReplicaEffect> effects)
+    {
+        if (Promises.IsMissed(follow, _now))
+        {
+            effects.Add(new ReplicaEffect.Missed(follow.Epoch));
         }
     }
 
@@ -306,6 +320,8 @@ public sealed partial class ReplicaNode
             follow.Primary,
             new ReplicaMessage.Ack(
                 follow.Epoch, follow.Session, next, Math.Min(follow.ToldHeld, follow.NextLsn - 1), follow.ToldDurable,
-                _log.ConsistentLsn)));
+                _log.ConsistentLsn)
+            { Stamp = follow.Stamp }));
+        follow.Stamp = 0;
     }
 }

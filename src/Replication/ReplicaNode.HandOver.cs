@@ -50,19 +50,23 @@ public sealed partial class ReplicaNode
         StartHandOver(lead, new HandOver(request.Token, from, isRemote: true, _now), effects);
     }
 
-    /// <summary>A primary that is marked as a standby hands over to an in-sync replica by itself.</summary>
-    private void StepDownAsStandby(Leadership lead, List<ReplicaEffect> effects)
+    /// <summary>A standby hands over to any in-sync replica by itself, and any primary to a preferred one.</summary>
+    private void StepDown(Leadership lead, List<ReplicaEffect> effects)
     {
-        if (_view!.Standbys.Contains(Self) && _now >= lead.StepDownAfter
-            && lead.Followers.Find(IsSuccessor) is { } successor)
+        var (view, isStandby) = (_view!, _view!.Standbys.Contains(Self));
+        if ((isStandby || view.Preferred.Count > 0) && _now >= lead.StepDownAfter
+            && view.Preferred.Concat(isStandby ? view.Members : []).Select(lead.Find).FirstOrDefault(IsSuccessor)
+                is { } successor)
         {
             // A hand-over pauses clients, so one that fails is not retried at once. No caller waits for token 0.
             lead.StepDownAfter = _now + (3 * _config.HandOverTimeout);
             StartHandOver(lead, new HandOver(token: 0, successor.Id, isRemote: false, _now), effects);
         }
 
-        bool IsSuccessor(Follower each) =>
-            !_view.Standbys.Contains(each.Id) && MayEnter(each) && RefusalOf(lead, each.Id) is null;
+        // A member that has stayed in the set since a hand-over may be stopping, or was passed over on purpose.
+        bool IsSuccessor(Follower? each) => each is not null && !view.Standbys.Contains(each.Id)
+            && (isStandby || !lead.WasHandedOver || each.HasReturned)
+            && MayEnter(each) && RefusalOf(lead, each.Id) is null;
     }
 
     private string? RefusalOf(Leadership lead, NodeId to) =>
@@ -106,8 +110,14 @@ public sealed partial class ReplicaNode
         {
             GiveUpHandOver(lead, going, error, effects);
         }
-        else if (lead.Find(going.To)!.Received == _log.LastLsn && _now - going.StableSince >= _config.HandOverSettle)
+        else if (lead.Find(going.To)!.Received == _log.LastLsn && AckedOf(lead) >= _log.LastLsn
+            && _now - going.StableSince >= _config.HandOverSettle)
         {
+            if (_config.UsesPromises)
+            {
+                effects.Add(new ReplicaEffect.Drained());
+            }
+
             (going.Proposed, going.ProposalToken, going.Since) = (true, NextNumber(), _now);
             SetServing(lead, false, effects);
             if (going.IsRemote)

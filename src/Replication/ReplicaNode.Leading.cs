@@ -18,6 +18,7 @@ public sealed partial class ReplicaNode
         if (_lead is { } lead && lead.Epoch == view.Epoch)
         {
             ResolveProposals(lead, before!, view, effects);
+            lead.WasHandedOver &= before!.Preferred.SequenceEqual(view.Preferred);
             UpdateFollowers(lead, view);
             return;
         }
@@ -40,7 +41,7 @@ public sealed partial class ReplicaNode
 
         var first = _log.BeginEpoch(_cluster, view.Epoch);
         _floor = view.Epoch; // Never again.
-        _lead = new Leadership(view.Epoch, first);
+        _lead = new Leadership(view.Epoch, first) { WasHandedOver = before is { HasCandidate: true } };
         UpdateFollowers(_lead, view);
         foreach (var follower in _lead.Followers)
         {
@@ -93,6 +94,7 @@ public sealed partial class ReplicaNode
             }
         }
 
+        lead.Followers.ForEach(follower => follower.HasReturned |= !view.ReplicaSet.Contains(follower.Id));
         lead.Followers.Sort((left, right) => left.Id.CompareTo(right.Id));
     }
 
@@ -138,6 +140,7 @@ public sealed partial class ReplicaNode
             // What it would continue from is not its log's end but the end of what its state already contains.
             var position = Math.Max(hello.LastLsn, hello.ConsistentLsn);
             var shared = _log.History.CommonPrefix(hello.History, _log.LastLsn, position);
+            follower.HasReturned |= follower.Session != 0 && follower.Session >> 32 != hello.Session >> 32;
             follower.Session = hello.Session;
             if (follower.Transfer is { Ready: true } had && follower.PartsAcked == had.Length && hello.LastLsn < had.CoveredLsn)
             {
@@ -163,6 +166,7 @@ public sealed partial class ReplicaNode
     private void TakeAck(Follower follower, ReplicaMessage.Ack ack)
     {
         follower.Heard(_now);
+        Promises.Take(follower, ack.Stamp, _now);
         if (follower.State != FollowerState.Online || ack.Next.Lsn > _log.LastLsn + 1)
         {
             return;
@@ -216,7 +220,11 @@ public sealed partial class ReplicaNode
         if (due && _lead is not null)
         {
             TendSet(lead, effects);
-            StepDownAsStandby(lead, effects);
+            StepDown(lead, effects);
+            if (lead.Serving && lead.ToldPromised <= _now)
+            {
+                effects.Add(new ReplicaEffect.Unpromised());
+            }
         }
     }
 
@@ -313,16 +321,21 @@ public sealed partial class ReplicaNode
     private bool Reaches(ulong lsn) => lsn >= _log.FirstLsn && lsn <= _log.LastLsn + 1;
 
     private ReplicaMessage.Heartbeat HeartbeatFor(Leadership lead, Follower follower) =>
-        new(lead.Epoch, follower.Session, _log.LastLsn, AckedOf(lead));
+        new(lead.Epoch, follower.Session, _log.LastLsn, AckedOf(lead)) { Stamp = _promises.Stamp(_now) };
 
     /// <summary>Where nothing needs to be acknowledged, everything is.</summary>
     private ulong AckedOf(Leadership lead) => lead.ToldAcked == ulong.MaxValue ? _log.LastLsn : lead.Acked;
 
-    private void ReportUnreachable(NodeId node)
+    private void ReportUnreachable(NodeId node, List<ReplicaEffect> effects)
     {
         if (_lead?.Find(node) is { } follower)
         {
             follower.RefusedAt ??= _now;
+        }
+        else if (_follow is { IsRefused: false } follow && follow.Primary == node)
+        {
+            follow.IsRefused = true;
+            ReportIfMissed(follow, effects);
         }
     }
 }

@@ -14,6 +14,7 @@ public sealed partial class ReplicaNode
     /// </summary>
     private void Acknowledge(Leadership lead, List<ReplicaEffect> effects)
     {
+        CountPromises(lead, effects);
         if (lead.HandOver is { Proposed: true })
         {
             return; // The successor has what was acknowledged; whatever follows it may not have.
@@ -38,6 +39,15 @@ public sealed partial class ReplicaNode
         }
 
         SetServing(lead, told >= lead.EpochLsn, effects);
+    }
+
+    private void CountPromises(Leadership lead, List<ReplicaEffect> effects)
+    {
+        if (_config.UsesPromises && _promises.Until(lead, _view!) is var until && until != lead.ToldPromised)
+        {
+            lead.ToldPromised = until;
+            effects.Add(new ReplicaEffect.Promised(until));
+        }
     }
 
     private static void SetServing(Leadership lead, bool on, List<ReplicaEffect> effects)
@@ -155,6 +165,7 @@ public sealed partial class ReplicaNode
 
     private void Propose(Proposal proposal, List<ReplicaEffect> effects)
     {
+        CountPromises(_lead!, effects); // The new set may have promised less, and can be committed from now on.
         (proposal.Token, proposal.SentAt, proposal.Times) = (NextNumber(), _now, proposal.Times + 1);
         effects.Add(new ReplicaEffect.Propose(proposal.Token, _view!.ConfigVersion, proposal.Set, proposal.Mode));
     }

@@ -16,6 +16,7 @@ public sealed partial class ReplicaNode
     private readonly ReplicationConfig _config;
     private readonly IReplicatedLog _log;
     private readonly OwnCopy _own;
+    private readonly Promises _promises;
     private ByteWriter _writer = new(4096);
     private TimeSpan _now;
     private TimeSpan _nextHousekeeping;
@@ -41,6 +42,7 @@ public sealed partial class ReplicaNode
         ArgumentNullException.ThrowIfNull(log);
         (Self, _config, _log, _now) = (self, config, log, now);
         _own = new OwnCopy(log, config.Ack);
+        _promises = new Promises(self, now);
         _log.Follow();
     }
 
@@ -50,6 +52,8 @@ public sealed partial class ReplicaNode
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
     public TimeSpan Deadline =>
         _view is null ? TimeSpan.MaxValue
+        : _view.IsElecting && _promises.Bind(_view, _now) && _promises.KeptUntil < _nextHousekeeping
+            ? _promises.KeptUntil
         : _lead?.HandOver is { Proposed: false } going && going.StableSince + _config.HandOverSettle < _nextHousekeeping
             ? Later(going.StableSince + _config.HandOverSettle, _now + TimeSpan.FromMilliseconds(1))
         : _nextHousekeeping;
@@ -97,7 +101,7 @@ public sealed partial class ReplicaNode
                 FinishInstall(installed, effects);
                 break;
             case ReplicaInput.Unreachable gone:
-                ReportUnreachable(gone.Node);
+                ReportUnreachable(gone.Node, effects);
                 break;
             case ReplicaInput.ProposalRefused refused:
                 TakeRefusal(refused, effects);
@@ -107,6 +111,7 @@ public sealed partial class ReplicaNode
                 break;
             case ReplicaInput.Settings settings:
                 (_own.Ack, _own.KeepsMark) = (settings.Ack, settings.KeepsMark);
+                _promises.AreOn = settings.HasPromises && _config.UsesPromises;
                 SettleOwnCopy();
                 break;
         }
@@ -126,7 +131,7 @@ public sealed partial class ReplicaNode
 
         if (_view is { IsElecting: true })
         {
-            _fenced = _installing is null && _log.MakeDurable();
+            _fenced = _installing is null && _log.MakeDurable() && !_promises.Bind(_view, _now);
         }
 
         if (_lead is { } lead)

@@ -80,4 +80,17 @@ public sealed record ReplicationConfig
 
     /// <summary>The winner of an election stays fenced until <see cref="ReplicaInput.Leased"/> arrives.</summary>
     internal bool BeginsUnderLease { get; init; }
+
+    /// <summary>The driver performs <see cref="ReplicaEffect.Promised"/>, so promises may be asked for.</summary>
+    internal bool UsesPromises { get; init; }
+
+    /// <summary>These settings for a node's driver, whose pause returns only when running commands have ended.</summary>
+    internal ReplicationConfig ForNode(uint incarnation) => this with
+    {
+        Incarnation = incarnation,
+        HandOverSettle = TimeSpan.Zero,
+        ReusesBuffer = true,
+        BeginsUnderLease = true,
+        UsesPromises = true,
+    };
 }

@@ -31,6 +31,12 @@ public sealed record ShardView(
     /// <summary>Members that are in the replica set only if it would be too small without them.</summary>
     internal IReadOnlyList<NodeId> Standbys { get; init; } = [];
 
+    /// <summary>Members that should be primary rather than this node, best first.</summary>
+    internal IReadOnlyList<NodeId> Preferred { get; init; } = [];
+
+    /// <summary>The election is a hand-over, or forced.</summary>
+    internal bool HasCandidate { get; init; }
+
     internal static ShardView? Of(Topology topology, NodeId self)
     {
         if (topology.ShardOf(self) is not { } shard)
@@ -46,6 +52,8 @@ public sealed record ShardView(
             IsVacant = topology.IsVacant(shard),
             MinCopies = topology.MinCopies(shard),
             Standbys = [.. members.Where(topology.IsStandby)],
+            Preferred = PrimaryPreference.Above(topology, members, self),
+            HasCandidate = !shard.Candidate.IsNone,
         };
     }
 
@@ -53,12 +61,13 @@ public sealed record ShardView(
     internal static bool Same(ShardView? one, ShardView? other) => one is null || other is null
         ? ReferenceEquals(one, other)
         : one.ReplicaSet.SequenceEqual(other.ReplicaSet) && one.Members.SequenceEqual(other.Members)
-            && one.Standbys.SequenceEqual(other.Standbys)
+            && one.Standbys.SequenceEqual(other.Standbys) && one.Preferred.SequenceEqual(other.Preferred)
             && other == one with
             {
                 ReplicaSet = other.ReplicaSet,
                 Members = other.Members,
                 Standbys = other.Standbys,
+                Preferred = other.Preferred,
                 IsVacant = other.IsVacant,
             };
 }

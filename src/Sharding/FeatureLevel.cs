@@ -64,6 +64,12 @@ internal static class FeatureLevel
     /// <summary>A forwarded HTTP request may say that its password has been checked.</summary>
     public const int Vouchers = 3;
 
+    /// <summary>Promises in heartbeats and acknowledgements, and reports of a missed primary.</summary>
+    public const int Promises = 3;
+
+    /// <summary>Checkpoints on relayed connections, and the preamble that moves a session to the next primary.</summary>
+    public const int KeptConnections = 3;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 3;
 

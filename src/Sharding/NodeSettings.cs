@@ -15,9 +15,14 @@ internal static class NodeSettings
     public const string NodeTimeout = "cluster-node-timeout";
     public const string MigrationBarrier = "cluster-migration-barrier";
     public const string AllowsMigration = "cluster-allow-replica-migration";
+    public const string ReplicaPriority = "replica-priority";
+
+    /// <summary>Set by the node's Sentinel listener, not by CONFIG, as is the next.</summary>
+    public const string SentinelPort = "sentinel-port";
+    public const string ReplicaPort = "replica-port";
 
     public static IReadOnlyList<string> Names { get; } =
-        [Ip, Port, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration];
+        [Ip, Port, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration, ReplicaPriority, SentinelPort, ReplicaPort];
 
     public static string KeyOf(string name, NodeId node) => $"{name}.{node}";
 

@@ -11,7 +11,7 @@ internal sealed class CopyOracle(Simulation world)
     /// <summary>Checks that no two nodes serve the same shard or execute commands on the same slot.</summary>
     public void CheckServers()
     {
-        var serving = world.Nodes.Where(node => node.Keys.Answers).ToList();
+        var serving = world.Nodes.Where(node => node.Keys.Answers && node.Keys.IsFresh).ToList();
         for (var i = 0; i < serving.Count; i++)
         {
             for (var j = i + 1; j < serving.Count; j++)

@@ -5,6 +5,7 @@ using Trefoil.Simulator.Nodes;
 namespace Trefoil.Simulator;
 
 /// <summary>Checks that two nodes never believe they serve the same shard at once (correctness.md, 3).</summary>
+/// <remarks>A node believes that while it has a lease and, if it relies on promises, while those hold.</remarks>
 internal sealed class LeaseOracle(Simulation world)
 {
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), List<Belief>> _beliefs = [];
@@ -40,7 +41,6 @@ internal sealed class LeaseOracle(Simulation world)
     }
 
     /// <summary>Records that the node may serve its shard until <paramref name="until"/>.</summary>
-    /// <exception cref="OracleViolation">Another node may serve it too.</exception>
     public void Given(SimulatedNode node, ulong epoch, TimeSpan until, TimeSpan now)
     {
         if (until <= now)
@@ -61,14 +61,34 @@ internal sealed class LeaseOracle(Simulation world)
         }
 
         beliefs.RemoveAll(belief => belief.Until <= now || (belief.Node == node.Index && belief.Life == node.Life));
-        if (beliefs.Find(belief => belief.Node != node.Index && belief.Until > now) is { } other)
+        beliefs.Add(new Belief(node.Index, node.Life, epoch, until));
+    }
+
+    /// <summary>Called when the node has got a lease or a promise.</summary>
+    /// <exception cref="OracleViolation">Another node may serve its shard too.</exception>
+    public void CheckPromised(SimulatedNode node)
+    {
+        foreach (var ((_, shard), beliefs) in _beliefs)
         {
-            throw new OracleViolation(
-                $"n{node.Index} may answer for shard {Narrator.Short(shard.Id)} in epoch {epoch} until {until.TotalSeconds:F4} s, and so may n{other.Node} "
-                + $"in epoch {other.Epoch} until {other.Until.TotalSeconds:F4} s");
+            if (beliefs.Count < 2 || beliefs.Find(belief => belief.Node == node.Index) is not { } own || !Holds(own))
+            {
+                continue;
+            }
+
+            if (beliefs.Find(belief => belief != own && Holds(belief)) is { } other)
+            {
+                throw new OracleViolation(
+                    $"n{node.Index} may answer for shard {Narrator.Short(shard)} in epoch {own.Epoch} until "
+                    + $"{own.Until.TotalSeconds:F4} s, and so may n{other.Node} in epoch {other.Epoch} until "
+                    + $"{other.Until.TotalSeconds:F4} s");
+            }
+
+            var isEarly = beliefs.Exists(belief => belief.Epoch < own.Epoch && belief.Until > world.Now);
+            world.Counts.Add(SimulationCounts.Progress.ServedBesideALease, isEarly ? 1 : 0);
         }
 
-        beliefs.Add(new Belief(node.Index, node.Life, epoch, until));
+        bool Holds(Belief belief) =>
+            belief.Until > world.Now && (!world.Options.Shards || world.Nodes[belief.Node].Keys.IsFresh);
     }
 
     /// <summary>Drops the node's lease if its topology has another epoch or the node is no longer primary.</summary>

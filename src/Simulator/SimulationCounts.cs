@@ -17,7 +17,7 @@ public sealed class SimulationCounts
         Progress.Founded, Progress.Elections, Progress.Commits, Progress.Joins, Progress.Crossings, Progress.Withdrawn,
         Progress.Removals, Progress.Resets, Progress.VoterChanges, Progress.SnapshotsInstalled, Progress.Compactions,
         Progress.EpochsJudged, Progress.RecordsJudged, Progress.AcknowledgementsJudged, Progress.PromotionsJudged, Progress.CopiesCompared, Progress.RecoveriesJudged, Progress.BeliefsJudged, Progress.CommitsJudged, Progress.BallotsJudged, Progress.LeasesJudged,
-        Progress.Proposals, Progress.ProposalsDone, Progress.Converged,
+        Progress.ServedBesideALease, Progress.Proposals, Progress.ProposalsDone, Progress.Converged,
         Progress.Served, Progress.Dropped, Progress.HandedOver,
         Progress.SlotsFrozen, Progress.SlotsCleared, Progress.Flushed,
         Progress.MovesCompleted, Progress.MovesAborted, Progress.MovesRestarted,
@@ -117,6 +117,7 @@ public sealed class SimulationCounts
         public const string BeliefsJudged = "swim: beliefs judged";
         public const string CommitsJudged = "commit indexes judged as they rose";
         public const string BallotsJudged = "starts judged by the votes given before";
+        public const string ServedBesideALease = "shards: promises to a primary whose predecessor still had a lease";
         public const string LeasesJudged = "leases judged by when they were asked for";
         public const string Dropped = "shards: logs that gave up what nobody acknowledged";
         public const string HandedOver = "shards: handed over";

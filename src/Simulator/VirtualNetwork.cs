@@ -153,7 +153,15 @@ internal sealed class VirtualNetwork
     public bool IsCut(int from, int to) => _links[from, to].Cuts > 0;
 
     /// <summary>Cuts one direction. What is on its way still arrives. A link that is cut twice is mended twice.</summary>
-    public void Cut(int from, int to) => _links[from, to].Cuts++;
+    /// <remarks>With every other seed it is a firewall that refuses, so that a live node is taken for dead.</remarks>
+    public void Cut(int from, int to)
+    {
+        _links[from, to].Cuts++;
+        if (_world.Options.Seed % 2 == 0 && Math.Max(from, to) < _world.Nodes.Count)
+        {
+            _world.Queue.At(_world.Now, () => _world.Nodes[from].RefusedBy(_world.Nodes[to]));
+        }
+    }
 
     /// <summary>Takes one cut away.</summary>
     public void Mend(int from, int to)

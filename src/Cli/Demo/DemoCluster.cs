@@ -1,3 +1,4 @@
+using System.Globalization;
 using Trefoil.Cli.Local;
 using Trefoil.Cli.Output;
 using Trefoil.Primitives;
@@ -12,7 +13,9 @@ internal static class DemoCluster
     public static (LocalDirectory? Directory, CliFailure? Failure) Create(
         string path, int nodes, TimeProvider time, bool mayTakeDefaultPorts = true)
     {
-        int? basePort = mayTakeDefaultPorts && FreePorts.FirstTaken(NodePorts.Defaults, nodes) is null ? NodePorts.Defaults : null;
+        int? basePort = mayTakeDefaultPorts && FreePorts.FirstTaken(NodePorts.Defaults, nodes, withSentinel: true) is null
+            ? NodePorts.Defaults
+            : null;
         var created = LocalDirectory.Create(path, new ShardPlan(nodes, Replicas: 0), basePort, alone: false, [], time);
         var all = created.Directory?.NodeDirectories ?? [];
         var seeds = all.Take(PlacementSettings.Copies).Select(node => TomlText.Quote($"{LocalCluster.RespOf(node)}"));
@@ -30,6 +33,7 @@ internal static class DemoCluster
                 // A data model that cannot start is an error here, not a warning in a log.
                 ("assertions", "true"),
                 ("timeseries", "true"),
+                ("sentinel_port", node.Ports.Sentinel.ToString(CultureInfo.InvariantCulture)),
             ]);
         }
 

@@ -117,6 +117,7 @@ internal static class DemoRun
         await output.WriteLineAsync();
         await output.WriteLineAsync("try, in another terminal:");
         await output.WriteLineAsync($"  redis-cli -p {port} hgetall user:1");
+        await output.WriteLineAsync($"  redis-cli -p {ports.Sentinel} sentinel get-master-addr-by-name mymaster");
         await output.WriteLineAsync($"  redis-benchmark -p {port} -t set,get -n 100000 -q");
         await output.WriteLineAsync($"  ./trefoil cluster status --node 127.0.0.1:{port}");
         await output.WriteLineAsync($"  ./trefoil assert explain --subject drug/aspirin --lens authority --url http://127.0.0.1:{ports.Api}");

@@ -10,7 +10,7 @@ internal static class FreePorts
     // Below 32768, where Linux begins to hand out ports for outgoing connections: such a connection could otherwise
     // take a node's port while the node is down.
     private const int LowestBase = 10000;
-    private const int HighestBase = 32768 - 700;
+    private const int HighestBase = 32768 - 800;
     private const int Step = 100;
     private const int Attempts = 400;
 
@@ -21,7 +21,7 @@ internal static class FreePorts
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
             var candidate = LowestBase + (random.Below((HighestBase - LowestBase) / Step) * Step);
-            if (FirstTaken(candidate, nodes) is null)
+            if (FirstTaken(candidate, nodes, withSentinel: true) is null)
             {
                 return candidate;
             }
@@ -31,11 +31,12 @@ internal static class FreePorts
     }
 
     /// <summary>The first port of these nodes that somebody has, with its configuration key; null if all are free.</summary>
-    public static (int Node, string Key, int Port)? FirstTaken(int basePort, int nodes)
+    public static (int Node, string Key, int Port)? FirstTaken(int basePort, int nodes, bool withSentinel = false)
     {
         for (var index = 1; index <= nodes; index++)
         {
-            foreach (var (key, port) in new NodePorts(basePort, index).All)
+            var ports = new NodePorts(basePort, index);
+            foreach (var (key, port) in ports.All.Concat(withSentinel ? ports.OfSentinel : []))
             {
                 if (!IsFree(port, SocketType.Stream) || (key == "swim_port" && !IsFree(port, SocketType.Dgram)))
                 {

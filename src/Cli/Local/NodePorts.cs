@@ -2,7 +2,7 @@ using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary>The six ports of node <paramref name="Index"/> (from 1) of a local cluster with base port <paramref name="Base"/>.</summary>
+/// <summary>The ports of node <paramref name="Index"/> (from 1) of a local cluster with base port <paramref name="Base"/>.</summary>
 internal readonly record struct NodePorts(int Base, int Index)
 {
     /// <summary>The kinds of port lie 100 apart, so a local cluster has room for 99 nodes.</summary>
@@ -16,6 +16,7 @@ internal readonly record struct NodePorts(int Base, int Index)
 
     /// <summary>The four default ports other than RESP and line protocol are adjacent.</summary>
     private const int BlockStep = 10;
+    private const int DefaultSentinel = 26379;
 
     private static readonly NodeConfig Default = new();
 
@@ -31,7 +32,13 @@ internal readonly record struct NodePorts(int Base, int Index)
 
     public int LineProtocol => At(500, Default.LineProtocolPort, step: 1);
 
-    /// <summary>The configuration key of each port, and the port.</summary>
+    /// <summary>Only the demo opens it, and the replica port that follows from it.</summary>
+    public int Sentinel => At(600, DefaultSentinel, step: 1);
+
+    public IReadOnlyList<(string Key, int Port)> OfSentinel =>
+        [("sentinel_port", Sentinel), ("sentinel_replica_port", Sentinel + SentinelSettings.ReplicaPortOffset)];
+
+    /// <summary>The configuration key of each port that every node has, and the port.</summary>
     public IReadOnlyList<(string Key, int Port)> All =>
     [
         ("resp_port", Resp), ("api_port", Api), ("gateway_port", Gateway),

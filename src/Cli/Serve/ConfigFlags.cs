@@ -14,6 +14,7 @@ internal sealed class ConfigFlags
     [
         "data_dir", "log_level", "bind", "resp_port", "api_port", "gateway_port", "line_protocol_port", "announce_host",
         "seeds", "secret", "zone", "sharded", "insecure", "requirepass_file", "password", "certs_dir", "maxmemory",
+        "sentinel_port",
     ];
 
     private readonly IReadOnlyList<ConfigKey> _keys;

@@ -21,6 +21,9 @@ public sealed record ControlCallbacks
     /// <summary>A lease: its epoch, and until when it holds, as a timestamp of the driver's clock.</summary>
     public required Action<ulong, long> Leased { get; init; }
 
+    /// <summary>The end of the promise in a lease, as such a timestamp. Called before <see cref="Leased"/>.</summary>
+    internal Action<long> Promised { get; init; } = static _ => { };
+
     /// <summary>An event for the log.</summary>
     public required Action<ControlEvent, string> Note { get; init; }
 
@@ -155,6 +158,8 @@ public sealed class ControlDriver : IDisposable
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
+    private long TimestampOf(TimeSpan time) => _start + (long)(time.TotalSeconds * _time.TimestampFrequency);
+
     private void Run()
     {
         var batch = new List<ControlInput>(MaxBatch);
@@ -236,7 +241,8 @@ public sealed class ControlDriver : IDisposable
 
                     break;
                 case ControlEffect.Lease lease:
-                    _callbacks.Leased(lease.Epoch, _start + (long)(lease.Until.TotalSeconds * _time.TimestampFrequency));
+                    _callbacks.Promised(TimestampOf(lease.Promised));
+                    _callbacks.Leased(lease.Epoch, TimestampOf(lease.Until));
                     break;
                 case ControlEffect.Note note:
                     _callbacks.Note(note.Event, note.Detail);

@@ -16,6 +16,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     private const int MaxQueuedBytes = 32 << 20;
     private const int ConnectTimeoutMs = 2000;
     private const int WriteTimeoutMs = 5000;
+    private const int ProbeAttempts = 3;
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
@@ -62,6 +63,27 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
 
             Enqueue(frame);
             StartWork();
+        }
+    }
+
+    /// <summary>Dials once more after the peer has closed a connection, and reports it if that fails. Blocks.</summary>
+    public void Probe()
+    {
+        try
+        {
+            // A dying process closes its sockets one by one, so its listener may still accept, and then resets.
+            for (var attempt = 0; attempt < ProbeAttempts; attempt++)
+            {
+                using var socket = Connect();
+                if (!socket.Poll(Backoff, SelectMode.SelectRead))
+                {
+                    return;
+                }
+            }
+        }
+        catch (SocketException)
+        {
+            unreachable(address);
         }
     }
 

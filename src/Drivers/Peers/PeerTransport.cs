@@ -243,7 +243,7 @@ public sealed class PeerTransport : IDisposable
 
     private void Read(Socket socket)
     {
-        var isOurs = true;
+        var (isOurs, sender) = (true, (HostPort?)null);
         try
         {
             socket.NoDelay = true;
@@ -267,7 +267,7 @@ public sealed class PeerTransport : IDisposable
 
             PeerSockets.FailWhenSilent(socket);
             using var tls = isTls ? PeerTls.Accept(socket, _security) : null;
-            ReadFrames(socket, tls);
+            ReadFrames(socket, tls, ref sender);
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException or IOException)
         {
@@ -280,6 +280,13 @@ public sealed class PeerTransport : IDisposable
             {
                 socket.Dispose();
             }
+        }
+
+        // Only a peer that this node sends to is dialed, not any address that a frame names.
+        if (!_stopped && sender is { } address
+            && (_links.TryGetValue(address, out var link) || _bulkLinks.TryGetValue(address, out link)))
+        {
+            link.Probe();
         }
     }
 
@@ -296,11 +303,10 @@ public sealed class PeerTransport : IDisposable
         return false;
     }
 
-    private void ReadFrames(Socket socket, PeerTls? tls)
+    private void ReadFrames(Socket socket, PeerTls? tls, ref HostPort? sender)
     {
         var buffer = new FrameBuffer();
         var batch = new List<(PeerIdentity, ReplicaMessage)>();
-        var first = true;
         while (!_stopped && buffer.Fill(socket, tls))
         {
             while (buffer.TryTake(out var frame))
@@ -312,9 +318,9 @@ public sealed class PeerTransport : IDisposable
                     return;
                 }
 
-                if (first)
+                if (sender is null && _seal.TryOpen(frame.Span, out var body))
                 {
-                    first = false;
+                    sender = PeerEnvelope.Read(body, out _)!.ReplyTo;
                     socket.ReceiveTimeout = 0; // A peer that has shown itself may be silent for as long as it likes.
                 }
             }

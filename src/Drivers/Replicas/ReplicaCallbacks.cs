@@ -16,6 +16,12 @@ public sealed record ReplicaCallbacks
     /// <summary>Replies up to this LSN may leave; <see cref="ulong.MaxValue"/>: all.</summary>
     public required Action<ulong> Acked { get; init; }
 
+    /// <summary>Replies made before this timestamp of the driver's clock are fresh; the maximum: all.</summary>
+    internal Action<long> Promised { get; init; } = static _ => { };
+
+    /// <summary>The replies made so far may leave even after <see cref="Deposed"/>.</summary>
+    internal Action Drained { get; init; } = static () => { };
+
     /// <summary>Commands may run, in this epoch.</summary>
     public required Action<ulong> Opened { get; init; }
 

@@ -355,6 +355,20 @@ public sealed class ReplicaDriver : IDisposable
             case ReplicaEffect.Acked acked:
                 _callbacks.Acked(acked.Lsn);
                 break;
+            case ReplicaEffect.Promised promised:
+                _callbacks.Promised(promised.Until == TimeSpan.MaxValue
+                    ? long.MaxValue
+                    : _start + (long)(promised.Until.TotalSeconds * _time.TimestampFrequency));
+                break;
+            case ReplicaEffect.Unpromised:
+                _callbacks.Control(new ControlInput.RenewLease());
+                break;
+            case ReplicaEffect.Missed missed:
+                _callbacks.Control(new ControlInput.PrimaryMissed(_view!.Cluster, missed.Epoch));
+                break;
+            case ReplicaEffect.Drained:
+                _callbacks.Drained();
+                break;
             case ReplicaEffect.Serve { On: true } serve:
                 _callbacks.Opened(serve.Epoch);
                 break;

@@ -4,6 +4,7 @@ using System.Text;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Diagnostics;
 using Trefoil.KeyValue.PubSub;
 using Trefoil.Security;
@@ -95,12 +96,13 @@ internal sealed class Guard(
     /// <remarks>A token identifies its own user, so it may be sent as the default user's password.</remarks>
     public void LogIn(CommandContext context, string name, ReadOnlySpan<byte> secret, Action<string?> answer)
     {
-        var client = context.Client;
+        var (client, given) = (context.Client, new Credentials(name, secret.ToArray()));
         var isForPort = name == User.DefaultName && PortPassword.Length > 0;
         var isThrottled = isForPort && _throttle.IsThrottled(client.Ip, name);
         if (isForPort && !isThrottled && IsPortPassword(secret))
         {
             client.LogIn(null, gavePortPassword: true);
+            client.Credentials = given;
             answer(null);
             return;
         }
@@ -132,6 +134,7 @@ internal sealed class Guard(
             if (login.Caller is not null)
             {
                 client.LogIn(login.Caller);
+                client.Credentials = given;
             }
             else if (login.IsEarly)
             {

@@ -48,7 +48,7 @@ internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
                 continue;
             }
 
-            if (blocked.Client.Route.IsAtPrimary)
+            if (blocked.Client.Route.IsAtPrimary || blocked.Client.SeesReplica)
             {
                 blocked.Abandon();
             }

@@ -26,7 +26,7 @@ internal abstract class BlockedOnKeys(Connection client, BlockedCommands all, by
     public virtual bool EndsOnDeletion => false;
 
     /// <summary>Whether this node is a replica that may serve the command.</summary>
-    public bool MayReadReplica => !Writes && Client.ReadOnly && Member.View is var view
+    public bool MayReadReplica => !Writes && (Client.ReadOnly || Client.SeesReplica) && Member.View is var view
         && view.Topology.OwnerOf(HashSlot.Of(keys[0])) is { } owner && Member.HasCopyOf(owner, view);
 
     /// <summary>Whether the command can be served now that this key has changed. The key may be gone.</summary>

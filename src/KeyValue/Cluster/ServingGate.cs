@@ -7,9 +7,9 @@ namespace Trefoil.KeyValue.Replication;
 /// its lease is valid. Thread-safe.</summary>
 /// <remarks>While the gate is closed, commands on this node's slots are parked as if not yet sent
 /// (<see cref="ParkedCommands"/>). Commands that already ran stay applied, and their replies wait. A reply is sent only
-/// under a valid lease, whether or not the gate is open: a handover closes the gate but still sends acknowledged
-/// replies. <see cref="Depose"/> starts a new term, and replies from earlier terms are never sent (correctness.md, 2
-/// and 3). A command checks one flag; the clock is read when replies are sent.</remarks>
+/// under a valid lease, and if it was made while promises held, whether or not the gate is open. <see cref="Depose"/>
+/// starts a new term, and replies from earlier terms are never sent, unless a handover has drained them
+/// (correctness.md, 2 and 3). A command checks one flag; the clock is read when replies are sent.</remarks>
 public sealed class ServingGate
 {
     private const long Forever = long.MaxValue;
@@ -18,6 +18,9 @@ public sealed class ServingGate
     private readonly ParkedCommands _parked = new();
     private TaskCompletionSource _changed = NewSource();
     private long _leaseUntil;
+    private long _replicasPromise = Forever;
+    private long _leaderPromise;
+    private volatile int _drainedTerm;
     private bool _open;
     private bool _lapsed = true;
     private volatile bool _mayRun;
@@ -64,14 +67,19 @@ public sealed class ServingGate
     internal Action Woken { get; set; } = () => { };
 
     /// <summary>Whether the lease is valid now. Reads the clock unless the lease is infinite.</summary>
-    internal bool HoldsLease
-    {
-        get
-        {
-            var until = Volatile.Read(ref _leaseUntil);
-            return until == Forever || _clock() < until || !Lapse();
-        }
-    }
+    internal bool HoldsLease => HoldsLeaseAt(Now);
+
+    /// <summary>The lease clock; 0 if the lease is infinite.</summary>
+    internal long Now => Volatile.Read(ref _leaseUntil) == Forever ? 0 : _clock();
+
+    /// <summary>No successor was promoted before this time, if the lease is valid. Earlier replies are fresh.</summary>
+    internal long FreshUntil => Math.Max(Volatile.Read(ref _replicasPromise), Volatile.Read(ref _leaderPromise));
+
+    /// <summary>Whether promises hold now.</summary>
+    internal bool IsFresh => Now < FreshUntil;
+
+    /// <summary>The term whose replies were all fresh and acknowledged when it was handed over; 0 if none.</summary>
+    internal int DrainedTerm => _drainedTerm;
 
     /// <summary>Creates a permanently open gate, for a node whose slots no other node can own.</summary>
     public static ServingGate AlwaysOpen()
@@ -92,7 +100,7 @@ public sealed class ServingGate
     {
         lock (_lock)
         {
-            Epoch = epoch;
+            (Epoch, _drainedTerm) = (epoch, 0);
             Volatile.Write(ref _open, true);
             Settle();
         }
@@ -138,6 +146,7 @@ public sealed class ServingGate
         lock (_lock)
         {
             Volatile.Write(ref _leaseUntil, 0);
+            Volatile.Write(ref _leaderPromise, 0);
             _lapsed = true;
             Volatile.Write(ref _open, false);
             Settle();
@@ -148,6 +157,16 @@ public sealed class ServingGate
 
         WakeWaiters();
     }
+
+    internal bool HoldsLeaseAt(long now) => now < Volatile.Read(ref _leaseUntil) || !Lapse();
+
+    /// <summary>Sets the end of the replicas' promises. This can also shorten it.</summary>
+    internal void PromisedByReplicas(long untilBootTicks) => Promise(ref _replicasPromise, untilBootTicks);
+
+    internal void PromisedByLeader(long untilBootTicks) => Promise(ref _leaderPromise, untilBootTicks);
+
+    /// <summary>Called while the gate is closed, no command runs and every record is acknowledged.</summary>
+    internal void Drain() => _drainedTerm = HoldsLease && IsFresh ? _term : 0;
 
     /// <summary>Retries all parked commands after the slot map has changed.</summary>
     internal void Recheck() => WakeWaiters();
@@ -175,6 +194,16 @@ public sealed class ServingGate
             var opened = _parked.Park(client, time);
             isOver = opened is null;
             return opened;
+        }
+    }
+
+    private void Promise(ref long promise, long until)
+    {
+        var before = FreshUntil;
+        Interlocked.Exchange(ref promise, until);
+        if (before <= _clock() && until > before)
+        {
+            WakeWaiters();
         }
     }
 

@@ -2,14 +2,14 @@ using Trefoil.KeyValue.Cluster;
 
 namespace Trefoil.KeyValue.Connections;
 
-/// <summary>Holds replies until the WAL records they depend on are released and their lease is valid.</summary>
+/// <summary>Holds replies until the WAL records they depend on are released and they are known to be fresh.</summary>
 public sealed partial class Connection
 {
     /// <summary>Result of <see cref="Sendable"/> if the node was deposed after a command ran, so the reply must never
     /// be sent.</summary>
     internal const int Deposed = -1;
 
-    private (int Bytes, ulong Lsn) _held;
+    private (int Bytes, ulong Lsn, long MadeAt) _held;
     private (long Since, int Replies) _wait; // of the held batch
     private int _laterReplies;
     private ulong _needed;
@@ -43,15 +43,17 @@ public sealed partial class Connection
     internal int Sendable()
     {
         // Read before the term: a deposed node ends its term first, and then stops holding records back.
-        var releasedLsn = _member.Store.ReleasedLsn;
-        if (_term != 0)
+        var (releasedLsn, gate) = (_member.Store.ReleasedLsn, _member.Gate);
+        var (now, freshUntil) = (0L, long.MaxValue);
+        if (_term != 0 && _term != gate.DrainedTerm)
         {
-            if (_term != _member.Gate.Term)
+            (now, freshUntil) = (gate.Now, gate.FreshUntil);
+            if (_term != gate.Term)
             {
                 return Output.Length == 0 ? 0 : Deposed;
             }
 
-            if (!_member.Gate.HoldsLease)
+            if (!gate.HoldsLeaseAt(now))
             {
                 return 0;
             }
@@ -70,7 +72,7 @@ public sealed partial class Connection
             _wait = default;
         }
 
-        if (_needed <= releasedLsn)
+        if (_needed <= releasedLsn && now < freshUntil)
         {
             (_held, _laterReplies) = (default, 0);
             return Output.Length;
@@ -78,11 +80,11 @@ public sealed partial class Connection
 
         if (_held.Bytes == 0)
         {
-            _held = (Output.Length, _needed);
+            _held = (Output.Length, _needed, now);
             (_wait, _laterReplies) = ((_member.Time.GetTimestamp(), _laterReplies), 0);
         }
 
-        return _held.Lsn <= releasedLsn ? _held.Bytes : 0;
+        return _held.Lsn <= releasedLsn && _held.MadeAt < freshUntil ? _held.Bytes : 0;
     }
 
     /// <summary>Removes this many sent bytes from the output.</summary>

@@ -57,11 +57,19 @@ public sealed partial class Connection
     /// <summary>The client's login; null if it gave no credentials or used the port password.</summary>
     internal Caller? Caller { get; private set; }
 
+    /// <summary>What the client logged in with, to log it in again at the next primary; null if it did not.</summary>
+    internal Credentials? Credentials { get; set; }
+
+    /// <summary>How many of the next commands rebuild a moved session. They get no reply, and an error closes it.</summary>
+    internal int SilentCommands { get; set; }
+
     internal bool GavePortPassword { get; private set; }
 
     internal string UserName => Caller?.Name ?? User.DefaultName;
 
     internal IPAddress? Ip => IPEndPoint.TryParse(Address, out var endpoint) ? endpoint.Address : null;
+
+    internal int LocalPort => IPEndPoint.TryParse(LocalAddress, out var endpoint) ? endpoint.Port : 0;
 
     /// <summary>Cached permissions, valid while <c>Users</c> is the current user table.</summary>
     internal (UserTable? Users, object? Permissions) Granted { get; set; }
@@ -78,6 +86,9 @@ public sealed partial class Connection
 
     /// <summary>The client sees a standalone Redis server.</summary>
     internal bool SeesStandalone => !IsLocal && _member.View.IsStandalone;
+
+    /// <summary>The client sees a replica of that server, even if this node is the primary.</summary>
+    internal bool SeesReplica { get; set; }
 
     /// <summary>The client sent READONLY, so replicas may serve its reads.</summary>
     public bool ReadOnly { get; internal set; }
@@ -162,7 +173,7 @@ public sealed partial class Connection
         (ScriptCaller, ScriptMicros, Output.Protocol) = (caller, nowMicros, 2);
         (Caller, GavePortPassword, Authenticated) = (caller.Caller, caller.GavePortPassword, caller.Authenticated);
         (Database, ReadOnly, Asking, NoTouch) = (caller.Database, caller.ReadOnly, caller.Asking, caller.NoTouch);
-        (Granted, WrittenLsn) = (caller.Granted, caller.WrittenLsn);
+        (Granted, WrittenLsn, SeesReplica) = (caller.Granted, caller.WrittenLsn, caller.SeesReplica);
     }
 
     /// <summary>Closes the connection without sending pending output. Safe from any thread at any time.</summary>
@@ -179,7 +190,7 @@ public sealed partial class Connection
     internal void Reset(bool authenticated)
     {
         _clients.Forget(this);
-        (Name, Database) = ("", 0);
+        (Name, Database, Credentials) = ("", 0, null);
         Output.Protocol = 2;
         ReadOnly = Asking = NoEvict = NoTouch = IsImportSource = false;
         Replies = ReplyMode.On;
@@ -202,6 +213,9 @@ public sealed partial class Connection
         return nowMs - _overSoftSinceMs > limit.SoftSeconds * 1000L;
     }
 }
+
+/// <summary>A user name, and its password or token.</summary>
+internal sealed record Credentials(string Name, byte[] Secret);
 
 /// <summary>CLIENT REPLY.</summary>
 public enum ReplyMode

@@ -15,6 +15,9 @@ internal enum RouteState
     /// <summary>On this node, while the cluster is not standalone.</summary>
     Cluster,
 
+    /// <summary>On this node and read-only, because the client came to the port that Sentinel names for replicas.</summary>
+    Replica,
+
     /// <summary>Nowhere yet: the connection is waiting for a primary.</summary>
     Waiting,
 
@@ -42,6 +45,6 @@ internal class ConnectionRoute
 
     public virtual void Close() { }
 
-    /// <summary>Called each tick. Closes a misrouted connection after its replies, or at once if overdue.</summary>
+    /// <summary>Called each tick. Moves or closes a misrouted connection, at once if it is overdue.</summary>
     public virtual void Sweep(bool isOverdue) { }
 }

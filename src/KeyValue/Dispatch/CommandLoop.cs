@@ -22,7 +22,8 @@ internal sealed class CommandLoop(
     /// <summary>The most that fits in one array, leaving room for another read.</summary>
     public const int MaxHeldBytes = 2000 << 20;
 
-    private readonly CommandParser _parser = new();
+    private CommandParser _parser = new();
+    private int _moves;
     private bool _parked;
     private bool _resumed;
 
@@ -50,12 +51,41 @@ internal sealed class CommandLoop(
     /// <remarks>Returns <see cref="LoopState.Full"/> after <paramref name="slice"/> bytes, for fairness.</remarks>
     public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
-        if (route.Run(buffer, ref start, end) is { } routed)
+        var routed = route.Run(buffer, ref start, end);
+        if (_moves != route.Moves)
         {
-            _parked = routed == LoopState.Deferred;
-            return _parked ? Wait(new ValueTask(route.Work)) : routed;
+            (_moves, _parser) = (route.Moves, new());
         }
 
+        if (routed is not null)
+        {
+            _parked = routed == LoopState.Deferred;
+            return _parked ? Wait(new ValueTask(route.Work)) : routed.Value;
+        }
+
+        while (route.Backlog is { } backlog)
+        {
+            var early = RunHere(backlog.Bytes, ref backlog.Start, backlog.Bytes.Length, slice);
+            if (early != LoopState.Hungry || (!backlog.Rest.IsEmpty && start == end))
+            {
+                return early;
+            }
+
+            // The backlog may end inside a command, which the buffer continues.
+            var count = backlog.Rest.IsEmpty ? 0 : end - start;
+            backlog.Append(buffer.AsSpan(start, count));
+            start += count;
+            route.Backlog = count == 0 ? null : backlog;
+        }
+
+        var first = start;
+        var state = RunHere(buffer, ref start, end, slice);
+        route.Ran(start - first, state is LoopState.Hungry or LoopState.Full || _parked);
+        return state;
+    }
+
+    private LoopState RunHere(byte[] buffer, ref int start, int end, int slice)
+    {
         if (monitors.Any)
         {
             // Monitors must see commands in execution order.
@@ -331,6 +361,13 @@ internal sealed class CommandLoop(
     private void AfterReply(int mark)
     {
         ((Tracker?)client.Tracker)?.EndCommand(client.Transaction is not null);
+        if (client.SilentCommands > 0)
+        {
+            client.SilentCommands--;
+            client.CloseAfterReply |= client.Output.Written[mark..] is [(byte)'-', ..];
+            client.Output.Truncate(mark);
+        }
+
         switch (client.Replies)
         {
             case ReplyMode.On:

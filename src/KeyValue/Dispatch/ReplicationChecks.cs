@@ -10,13 +10,13 @@ internal sealed class ReplicationChecks(ShardMember member)
     public const string MasterDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 
     private const string NoReplicas = "NOREPLICAS Not enough good replicas to write.";
-    private const string ReadOnly = "READONLY You can't write against a read only replica.";
+    public const string ReadOnly = "READONLY You can't write against a read only replica.";
 
     /// <summary>True if this replica has lost its primary and may not serve stale data.</summary>
     public bool IsStale => !member.Settings.ServesStaleData && member.Replication.Status is { LinkUp: false };
 
     /// <summary>The error for a script's write, or null.</summary>
-    public string? WriteRefusal(ClusterView view) => view.IsReplica ? ReadOnly
+    public string? WriteRefusal(ClusterView view, Connection client) => view.IsReplica || client.SeesReplica ? ReadOnly
         : member.Replication.Status is { LacksCopies: true } || !IsCovered(member.Settings) ? NoReplicas
         : null;
 
@@ -28,7 +28,7 @@ internal sealed class ReplicationChecks(ShardMember member)
     /// <summary>True if an error was written or the command was parked.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec, ClusterView view)
     {
-        if (!view.IsReplica)
+        if (!view.IsReplica && !context.Client.SeesReplica)
         {
             var lacksCopies = member.Replication.Status is { LacksCopies: true };
             if ((!lacksCopies && IsCovered(member.Settings)) || !Writes(context, spec, view))
@@ -51,7 +51,7 @@ internal sealed class ReplicationChecks(ShardMember member)
             return true;
         }
 
-        if (!IsStale || spec.Has(CommandFlags.Stale))
+        if (!view.IsReplica || !IsStale || spec.Has(CommandFlags.Stale))
         {
             return false;
         }

@@ -289,17 +289,32 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
             return slot;
         }
 
+        if (context.Client.SeesReplica)
+        {
+            context.Reply.Error((flags & (CommandFlags.Write | CommandFlags.PubSub)) != 0
+                ? ReplicationChecks.ReadOnly
+                : "LOADING This replica is catching up with its primary");
+            return Refused;
+        }
+
+        if (context.Client is { Route.IsAtPrimary: true, Running: null } && view.IsStandalone && !view.Owns(0))
+        {
+            // The primary has changed during this batch. The command has not run, and moves with its connection.
+            context.Parked = Task.CompletedTask;
+            return Refused;
+        }
+
         return !view.Owns(slot) && holds.IsParked(context, slot) ? Refused : RedirectTo("MOVED", context, slot, owner);
     }
 
     /// <summary>Requires READONLY. Shard channel subscribers must use the owner, where messages arrive.</summary>
     private static bool MayReadCopy(CommandContext context, CommandFlags flags, NodeRecord owner, ClusterView view) =>
-        context.Client.ReadOnly && (flags & (CommandFlags.Write | CommandFlags.PubSub)) == 0
-        && context.Member.HasCopyOf(owner, view);
+        (context.Client.ReadOnly || context.Client.SeesReplica)
+        && (flags & (CommandFlags.Write | CommandFlags.PubSub)) == 0 && context.Member.HasCopyOf(owner, view);
 
     private static int RedirectTo(string kind, CommandContext context, int slot, NodeRecord node)
     {
-        // A standalone client cannot follow redirects. It gets here only if the primary changed during its batch.
+        // A standalone client cannot follow redirects. It gets here only if the cluster changed during its batch.
         var isPlain = context.Client.Route.IsAtPrimary;
         context.Client.CloseAfterReply |= isPlain;
         context.Reply.Error(

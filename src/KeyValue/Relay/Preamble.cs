@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text;
 using Trefoil.KeyValue.Acl;
@@ -12,31 +13,44 @@ namespace Trefoil.KeyValue.Relay;
 /// <param name="Client">The client's address.</param>
 /// <param name="Dialed">The address that the client connected to.</param>
 /// <param name="IsDetour">Whether a receiver that is not the primary should forward the connection.</param>
-internal sealed record Preamble(NodeId Receiver, string Proof, string Client, string Dialed, bool IsDetour)
+/// <param name="Keep">Asks for checkpoints; null if the connection ends with this primary.</param>
+internal sealed record Preamble(
+    NodeId Receiver, string Proof, string Client, string Dialed, bool IsDetour, KeepRequest? Keep = null)
 {
     public const string Name = "TREFOIL.RELAY";
-    public const int MaxBytes = 256;
+    public const int MaxBytes = 384;
 
     /// <summary>The only reply after which the sender retries.</summary>
     public const string NotPrimary = "TRYAGAIN this node is not serving as the primary";
 
+    /// <summary>The receiver is the primary that closed this client's last link, so the client is closed too.</summary>
+    public const string Closed = "CLOSED the primary has closed this connection";
+
     private const string NoProof = "-";
     private const string Detour = "DETOUR";
+    private const string KeepWord = "KEEP";
 
     public static Preamble For(AccessControl access, Hop hop, string client, string dialed) => new(
         hop.Node.Id, access.NodePassword is null ? NoProof : access.ForwardProof, client, dialed, hop.IsDetour);
 
     /// <summary>Null if the line is malformed.</summary>
-    public static Preamble? Parse(ReadOnlySpan<byte> line) =>
-        Encoding.Latin1.GetString(line.TrimEnd("\r\n"u8)).Split(' ')
-            is [_, var id, var proof, var client, var dialed, .. ([] or [Detour]) and var rest]
-        && NodeId.TryParse(id, out var receiver)
-        && IPEndPoint.TryParse(client, out var from) && IPEndPoint.TryParse(dialed, out var to)
-            ? new(receiver, proof, from.ToString(), to.ToString(), IsDetour: rest is [Detour])
+    public static Preamble? Parse(ReadOnlySpan<byte> line)
+    {
+        var words = Encoding.Latin1.GetString(line.TrimEnd("\r\n"u8)).Split(' ');
+        var keep = words is [.., KeepWord, var token, var silent, var after]
+            ? KeepRequest.Parse(token, silent, after)
             : null;
+        return words[..^(keep is null ? 0 : 4)]
+                is [_, var id, var proof, var client, var dialed, .. ([] or [Detour]) and var rest]
+            && NodeId.TryParse(id, out var receiver)
+            && IPEndPoint.TryParse(client, out var from) && IPEndPoint.TryParse(dialed, out var to)
+                ? new(receiver, proof, from.ToString(), to.ToString(), IsDetour: rest is [Detour], keep)
+                : null;
+    }
 
-    public byte[] Encode() =>
-        Encoding.ASCII.GetBytes($"{Name} {Receiver} {Proof} {Client} {Dialed}{(IsDetour ? $" {Detour}" : "")}\r\n");
+    public byte[] Encode() => Encoding.ASCII.GetBytes(
+        $"{Name} {Receiver} {Proof} {Client} {Dialed}{(IsDetour ? $" {Detour}" : "")}"
+        + $"{(Keep is null ? "" : $" {KeepWord} {Keep.Text}")}\r\n");
 
     public bool IsForged(Guard guard) =>
         Proof != NoProof && guard.Access is { NodePassword: not null } access && !access.IsForwardProof(Proof);
@@ -45,4 +59,20 @@ internal sealed record Preamble(NodeId Receiver, string Proof, string Client, st
     public bool IsBelieved(Guard guard) => guard.Access is { NodePassword: not null } access
         ? access.IsForwardProof(Proof)
         : !guard.NeedsLogin && guard.Access.Users.Stored.Count == 0;
+}
+
+/// <summary>The part of a preamble that lets a connection outlive its primary.</summary>
+/// <param name="Token">Marks the checkpoints.</param>
+/// <param name="Silent">The number of commands at the start that rebuild a session, and get no reply.</param>
+/// <param name="After">An epoch whose primary ended the last link without a reason; 0 if there is none.</param>
+internal sealed record KeepRequest(byte[] Token, int Silent, ulong After)
+{
+    public string Text => string.Create(CultureInfo.InvariantCulture, $"{Convert.ToHexString(Token)} {Silent} {After}");
+
+    public static KeepRequest? Parse(string token, string silent, string after) =>
+        token.Length == 2 * Checkpoint.TokenBytes && token.All(char.IsAsciiHexDigit)
+        && int.TryParse(silent, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+        && ulong.TryParse(after, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
+            ? new(Convert.FromHexString(token), count, epoch)
+            : null;
 }

@@ -7,7 +7,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Waits for a primary for a new connection. It sends no client bytes, so it can retry.</summary>
+/// <summary>Waits for a primary for a new or moving connection. It sends no client bytes, so it can retry.</summary>
 /// <remarks><paramref name="closed"/> cancels the search and closes the socket that it found.</remarks>
 internal sealed class PrimarySearch(
     ShardMember member, ServerStatistics statistics, PrimaryWatch watch, AccessControl access, string client,
@@ -24,6 +24,11 @@ internal sealed class PrimarySearch(
 
     /// <summary>This node is the intermediate node of a detour, so it takes no detour itself.</summary>
     public bool IsForNode { get; init; }
+
+    public KeepRequest? Keep { get; init; }
+
+    /// <summary>The primary's reply to the preamble: OK, and its epoch if it was asked for checkpoints.</summary>
+    public string Acceptance { get; private set; } = "";
 
     /// <summary>The connection on which the primary has accepted the client.</summary>
     public (Hop Hop, RespSocket Socket)? Found { get; private set; }
@@ -84,7 +89,8 @@ internal sealed class PrimarySearch(
         var address = new HostPort(hop.Node.Endpoints.Host, hop.Node.Endpoints.RespPort);
         var socket = new RespSocket(member.Time, member.Tls?.Dialer) { ConnectTimeout = ConnectTimeout };
         using var abandon = new CancellationTokenSource();
-        var asking = AskAsync(socket, address, Preamble.For(access, hop, client, dialed), abandon.Token);
+        var preamble = Preamble.For(access, hop, client, dialed) with { Keep = Keep };
+        var asking = AskAsync(socket, address, preamble, abandon.Token);
         var (began, dialedAt) = (_began, member.Time.GetTimestamp());
         while (await Task.WhenAny(asking, watch.Changed) != asking && !watch.Paths.IsBroken(hop))
         {
@@ -108,7 +114,7 @@ internal sealed class PrimarySearch(
         if (reply is { IsError: false })
         {
             closed.UnsafeRegister(static socket => ((RespSocket)socket!).Dispose(), socket);
-            Found = (hop, socket);
+            (Found, Acceptance) = ((hop, socket), reply.Text ?? "");
             return;
         }
 

@@ -6,7 +6,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Tracks where ordinary connections belong, and closes those routed elsewhere. Thread-safe.</summary>
+/// <summary>Tracks where ordinary connections belong, and moves or closes those routed elsewhere. Thread-safe.</summary>
 internal sealed class PrimaryWatch
 {
     /// <summary>How long a connection that must close may wait for its pending replies.</summary>
@@ -38,6 +38,9 @@ internal sealed class PrimaryWatch
 
     /// <summary>False for a server without a listener, as in the simulator, which relays nothing.</summary>
     public bool HasPort { get; set; }
+
+    /// <summary>The port whose clients stay on this node and see it as a replica; 0 if there is none.</summary>
+    public int ReplicaPort { get; set; }
 
     /// <summary>How long a new connection waits for a primary.</summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(10);
@@ -83,8 +86,25 @@ internal sealed class PrimaryWatch
         && (topology.OwnerOf(0)?.Id != primary.Id || topology.IsRemoved()
             || (primary.Id != _member.Cluster.Self && _member.Cluster.HealthOf(primary.Id).State == NodeLiveness.Dead));
 
-    public PrimarySearch Search(string client, string dialed, bool isForNode, CancellationToken closed) =>
-        new(_member, _statistics, this, _access, client, dialed, closed) { IsForNode = isForNode };
+    /// <summary>Whether a connection that has lost its primary may wait here for the next one.</summary>
+    public bool KeepsConnections => _member.View is { IsStandalone: true } view
+        && view.Supports(FeatureLevel.KeptConnections) && !view.Topology.IsRemoved()
+        && !(_isCutOff && view.Owns(0));
+
+    public PrimarySearch Search(
+        string client, string dialed, bool isForNode, CancellationToken closed, KeepRequest? keep = null) =>
+        new(_member, _statistics, this, _access, client, dialed, closed) { IsForNode = isForNode, Keep = keep };
+
+    /// <summary>Before a former primary stops: waits briefly until the relays have taken their clients back.</summary>
+    public async ValueTask AwaitRelaysAsync()
+    {
+        var began = _member.Time.GetTimestamp();
+        while (KeepsConnections && !_member.View.Owns(0) && Count(RouteState.Incoming) > 0
+            && _member.Time.GetElapsedTime(began) < 10 * Poll)
+        {
+            await Task.Delay(Poll / 10, _member.Time);
+        }
+    }
 
     public int Count(RouteState state) => _clients.All.Count(client => client.Route.State == state);
 

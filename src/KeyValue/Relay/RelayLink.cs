@@ -18,19 +18,42 @@ internal sealed class RelayLink
 
     private readonly Connection _client;
     private readonly RespSocket _socket;
-    private readonly CancellationToken _closed;
+    private readonly CancellationTokenSource _closed;
+    private readonly CheckpointReader? _checkpoints;
+    private readonly SentInput? _sent;
     private volatile TaskCompletionSource? _room;
     private int _unsent;
     private bool _isShut;
 
     /// <summary>Owns the socket, which <paramref name="closed"/> disposes unless the other end closes first.</summary>
-    public RelayLink(Connection client, Hop hop, RespSocket socket, CancellationToken closed) =>
-        (_client, Hop, _socket, _closed) = (client, hop, socket, closed);
+    /// <remarks>With a <paramref name="token"/> it follows the primary's checkpoints, so that the client can move.</remarks>
+    public RelayLink(Connection client, Hop hop, RespSocket socket, CancellationTokenSource closed, byte[]? token)
+    {
+        (_client, Hop, _socket, _closed, _unsent) = (client, hop, socket, closed, (int)client.Pending);
+        if (token is not null)
+        {
+            (_checkpoints, _sent) = (new(token), new());
+        }
+    }
 
     public Hop Hop { get; }
 
     /// <summary>Completes once the primary's last bytes are in the client's inbox.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
+
+    /// <summary>After the end: whether the primary closed the link without handing the client back.</summary>
+    public bool WasDropped => !_closed.IsCancellationRequested && _checkpoints?.Last?.Kind != CheckpointKind.Final;
+
+    /// <summary>After the end: what the next primary must run first. Null if an outcome is unknown or state is lost.</summary>
+    public Replay? ToReplay() =>
+        _checkpoints?.Last is { Kind: not CheckpointKind.Pinned } last
+        && (last.Kind == CheckpointKind.Final || last.Answered == _sent!.Length)
+        && _sent!.From(last.Answered) is { } unanswered
+            ? new([.. _checkpoints.Script, .. unanswered], last.Silent)
+            : null;
+
+    /// <summary>Ends the link. Any thread.</summary>
+    public void Stop() => _closed.Cancel();
 
     public void Start()
     {
@@ -41,9 +64,9 @@ internal sealed class RelayLink
     /// <summary>Copies the bytes before returning. Drops them on failure, which the receive task reports.</summary>
     public Task SendAsync(ReadOnlySpan<byte> bytes)
     {
-        var copy = ArrayPool<byte>.Shared.Rent(bytes.Length);
-        bytes.CopyTo(copy);
-        return SendAsync(copy, bytes.Length);
+        var copy = bytes.ToArray();
+        _sent?.Add(copy);
+        return WriteAsync(copy);
     }
 
     /// <summary>Half-closes the socket to the primary after the client's input has ended.</summary>
@@ -66,23 +89,21 @@ internal sealed class RelayLink
     }
 
     private static bool IsEnd(Exception error) =>
-        error is SocketException or ObjectDisposedException or OperationCanceledException;
+        error is SocketException or ObjectDisposedException or OperationCanceledException or InvalidDataException;
 
-    private async Task SendAsync(byte[] bytes, int length)
+    private async Task WriteAsync(byte[] bytes)
     {
         try
         {
-            for (var sent = 0; sent < length && !_isShut;)
+            for (var sent = 0; sent < bytes.Length && !_isShut;)
             {
-                sent += await _socket.WriteAsync(bytes.AsMemory(sent, length - sent));
+                sent += await _socket.WriteAsync(bytes.AsMemory(sent));
             }
         }
         catch (Exception error) when (IsEnd(error))
         {
             _isShut = true;
         }
-
-        ArrayPool<byte>.Shared.Return(bytes);
     }
 
     private async Task ReceiveAsync()
@@ -90,11 +111,11 @@ internal sealed class RelayLink
         var small = new byte[SmallBytes];
         try
         {
-            for (var count = 0; ;)
+            for (var count = 0; _checkpoints?.Last?.Kind != CheckpointKind.Final;)
             {
                 var large = count >= SmallBytes ? ArrayPool<byte>.Shared.Rent(ChunkBytes) : null;
                 count = await _socket.ReadAsync(large ?? small);
-                var bytes = (large ?? small)[..count];
+                var bytes = _checkpoints?.Take((large ?? small).AsSpan(0, count)) ?? (large ?? small)[..count];
                 if (large is not null)
                 {
                     ArrayPool<byte>.Shared.Return(large);
@@ -102,11 +123,12 @@ internal sealed class RelayLink
 
                 if (count == 0)
                 {
+                    Post(_checkpoints?.Finish() ?? []);
                     return;
                 }
 
-                Interlocked.Add(ref _unsent, count);
-                _client.Post(bytes);
+                Post(bytes);
+                _sent?.DropBefore(_checkpoints!.Answered);
                 while (Volatile.Read(ref _unsent) >= WindowBytes)
                 {
                     await RoomAsync();
@@ -115,7 +137,7 @@ internal sealed class RelayLink
         }
         catch (Exception error) when (IsEnd(error))
         {
-            // Treated as a normal end: the client sees its connection close.
+            // Treated as a normal end: the client moves, or sees its connection close.
         }
         finally
         {
@@ -123,10 +145,19 @@ internal sealed class RelayLink
         }
     }
 
+    private void Post(byte[] bytes)
+    {
+        if (bytes.Length > 0)
+        {
+            Interlocked.Add(ref _unsent, bytes.Length);
+            _client.Post(bytes);
+        }
+    }
+
     private Task RoomAsync()
     {
         var room = _room = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.MemoryBarrier();
-        return Volatile.Read(ref _unsent) < WindowBytes ? Task.CompletedTask : room.Task.WaitAsync(_closed);
+        return Volatile.Read(ref _unsent) < WindowBytes ? Task.CompletedTask : room.Task.WaitAsync(_closed.Token);
     }
 }

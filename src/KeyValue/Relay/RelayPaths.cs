@@ -58,6 +58,10 @@ internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
         ? StateOf(hop.Node) == NodeLiveness.Dead || member.View.Topology.IsRemoved()
         : watch.IsLost(hop.Node));
 
+    /// <summary>Whether a replaced primary is in sync with its successor, and so will end its links itself.</summary>
+    public bool IsHandingOver(Hop hop) => !hop.IsDetour && !IsCutOff(hop.Node) && member.View.Topology is var topology
+        && !topology.Owns(hop.Node.Id, 0) && topology.ShardOf(hop.Node.Id)?.ReplicaSet.Contains(hop.Node.Id) == true;
+
     private bool IsCutOff(NodeRecord node) => member.Cluster.HealthOf(node.Id).IsCutOff;
 
     private NodeLiveness StateOf(NodeRecord node) => member.Cluster.HealthOf(node.Id).State;

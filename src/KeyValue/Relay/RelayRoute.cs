@@ -1,10 +1,11 @@
+using System.Globalization;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Decides where a connection's commands run, and closes it when that route becomes invalid.</summary>
+/// <summary>Decides where a connection's commands run, and moves or closes it when that route ends.</summary>
 /// <remarks>Used only on the connection's event loop, except <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
 #pragma warning disable CA1001 // A token source without a timer holds nothing, and other threads may still cancel it.
 internal sealed class RelayRoute(
@@ -14,17 +15,26 @@ internal sealed class RelayRoute(
     /// <summary>How long a preamble waits on a node that may be about to learn that it is the primary.</summary>
     private static readonly TimeSpan PreambleWait = TimeSpan.FromSeconds(1);
 
-    private volatile bool _isDismissed;
     private CancellationTokenSource? _closed;
     private PrimarySearch? _search;
-    private RelayLink? _link;
+    private volatile RelayLink? _link;
+    private CheckpointWriter? _checkpoints;
+    private KeepRequest? _keep;
+    private ulong _linkEpoch;
+    private bool _isReleased;
     private long? _preambleAt;
     private int _preambleBytes; // of a detour: they stay in the buffer until it is accepted
     private bool _inputEnded;
     private int _term;
 
     /// <summary>Whether the route must run when woken, even without new input.</summary>
-    public bool WantsTurn => _isDismissed || _link is { Ended.IsCompleted: true };
+    public bool WantsTurn => _link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
+
+    /// <summary>Input from before the last move; null once it is used up.</summary>
+    public Backlog? Backlog { get; set; }
+
+    /// <summary>How often the connection has moved. Input that was parsed in part must then be parsed again.</summary>
+    public int Moves { get; private set; }
 
     /// <summary>What <see cref="LoopState.Deferred"/> waits for.</summary>
     public Task Work { get; private set; } = Task.CompletedTask;
@@ -33,6 +43,7 @@ internal sealed class RelayRoute(
     {
         RouteState.Direct or RouteState.Incoming => !watch.StillServes(_term),
         RouteState.Cluster => member.View.IsStandalone,
+        RouteState.Replica => !member.View.IsStandalone,
         _ => false,
     };
 
@@ -42,8 +53,11 @@ internal sealed class RelayRoute(
         RouteState.New => Open(buffer, ref start, end),
         RouteState.Waiting => EndSearch(buffer, ref start, end),
         RouteState.Outgoing => Forward(_link!, buffer, ref start, end),
-        _ => (_isDismissed || IsMisplaced) && client.Running is null ? LoopState.Closing : null,
+        _ => (_isReleased || IsMisplaced) && client.Running is null ? Leave(ref start, end) : null,
     };
+
+    /// <summary>Reports input that has run here, and whether all of it has its replies.</summary>
+    public void Ran(int bytes, bool isAnswered) => _checkpoints?.Ran(bytes, isAnswered);
 
     /// <summary>Marks the end of input. True if replies may still come, so the connection must stay open.</summary>
     public bool OutlivesInput()
@@ -59,13 +73,9 @@ internal sealed class RelayRoute(
 
     public override void Sweep(bool isOverdue)
     {
-        if (State == RouteState.Outgoing)
-        {
-            // When standalone mode ends, the primary closes first, after replying to the command that ended it.
-            _isDismissed |= member.View.IsStandalone ? watch.Paths.IsBroken(_link!.Hop) : isOverdue;
-        }
-
-        if (!(_isDismissed |= IsMisplaced))
+        // When standalone mode ends, the primary closes first, after replying to the command that ended it.
+        var link = _link;
+        if (link is null ? !IsMisplaced : member.View.IsStandalone ? !watch.Paths.IsBroken(link.Hop) : !isOverdue)
         {
             return;
         }
@@ -74,16 +84,25 @@ internal sealed class RelayRoute(
         {
             client.Abort();
         }
-        else
+        else if (link is null)
         {
-            Close();
             client.Blocked?.Abandon();
             client.Wake();
+        }
+        else if (!watch.Paths.IsHandingOver(link.Hop))
+        {
+            link.Stop();
         }
     }
 
     private LoopState? Open(byte[] buffer, ref int start, int end)
     {
+        if (watch.ReplicaPort != 0 && client.LocalPort == watch.ReplicaPort)
+        {
+            (State, client.SeesReplica) = (RouteState.Replica, true);
+            return IsMisplaced ? Refuse("ERR sentinel_replica_port serves only a standalone cluster") : null;
+        }
+
         switch (FirstCommand.Read(buffer.AsSpan(start, end - start)))
         {
             case Opening.Unknown:
@@ -101,22 +120,70 @@ internal sealed class RelayRoute(
         }
     }
 
+    /// <summary>This node no longer serves the connection. What it has not consumed has not run.</summary>
+    private LoopState? Leave(ref int start, int end)
+    {
+        if (!_isReleased)
+        {
+            if (!IsAtPrimary || !watch.KeepsConnections || Session.Of(client, guard) is not { } session)
+            {
+                return LoopState.Closing;
+            }
+
+            if (State == RouteState.Direct)
+            {
+                var script = session.ToReplay(client.Transaction);
+                return Move(script with { Silent = script.Silent + client.SilentCommands }, after: 0);
+            }
+
+            if (_checkpoints is null)
+            {
+                return LoopState.Closing;
+            }
+
+            _checkpoints.Release(session);
+            _isReleased = true;
+        }
+
+        // Closing with unread input would reset the link and could destroy the checkpoint, so the relay closes it.
+        start = end;
+        return LoopState.Hungry;
+    }
+
+    /// <summary>Begins again as a new connection whose first input is the replay.</summary>
+    private LoopState? Move(Replay replay, ulong after)
+    {
+        (_link, _closed) = (null, null);
+        client.Reset(authenticated: !guard.NeedsLogin);
+        Backlog = new([.. replay.Input, .. Backlog is null ? [] : Backlog.Rest]);
+        _keep = new(Checkpoint.NewToken(), replay.Silent, after);
+        Moves++;
+        return Place();
+    }
+
     private LoopState? Place()
     {
         _term = member.Gate.Term; // before the gate is asked
+        if (!watch.IsStandalone && Moves > 0)
+        {
+            return LoopState.Closing;
+        }
+
         if (!watch.IsStandalone || watch.IsServing)
         {
             State = watch.IsStandalone ? RouteState.Direct : RouteState.Cluster;
+            client.SilentCommands = _keep?.Silent ?? 0;
             return null;
         }
 
+        _keep ??= watch.KeepsConnections ? new(Checkpoint.NewToken(), Silent: 0, After: 0) : null;
         return Search();
     }
 
     private LoopState Search()
     {
         _closed ??= new();
-        _search = watch.Search(client.Address, client.LocalAddress, isForNode: _preambleBytes > 0, _closed.Token);
+        _search = watch.Search(client.Address, client.LocalAddress, _preambleBytes > 0, _closed.Token, _keep);
         State = RouteState.Waiting;
         return Wait(_search.RunAsync());
     }
@@ -125,8 +192,10 @@ internal sealed class RelayRoute(
     {
         if (_search!.Refusal is { } refusal)
         {
+            // A client that has moved may have asked nothing.
+            var isSilent = Moves > 0 && (refusal == Preamble.Closed || start == end);
             start = end;
-            return Refuse(refusal);
+            return isSilent ? LoopState.Closing : Refuse(refusal);
         }
 
         // The primary may have changed since it replied. Nothing has been sent to it yet.
@@ -140,28 +209,53 @@ internal sealed class RelayRoute(
         if (_preambleBytes > 0)
         {
             start += _preambleBytes;
-            client.Output.Ok();
+            client.Output.Simple(_search.Acceptance);
         }
 
         // The primary handles logins, so this node must not close the connection when its own users change.
         client.Authenticated = false;
-        var link = new RelayLink(client, hop, socket, _closed!.Token);
+        _ = ulong.TryParse(_search.Acceptance.Split(' ')[^1], CultureInfo.InvariantCulture, out _linkEpoch);
+        var link = new RelayLink(client, hop, socket, _closed!, _preambleBytes > 0 ? null : _keep?.Token);
         link.Start();
         (_link, _search) = (link, null);
         State = RouteState.Outgoing;
         return Forward(link, buffer, ref start, end);
     }
 
-    private LoopState Forward(RelayLink link, byte[] buffer, ref int start, int end)
+    private LoopState? Forward(RelayLink link, byte[] buffer, ref int start, int end)
     {
         var hasEnded = link.Ended.IsCompleted;
         client.LastInteractionMs = member.NowMs;
         client.TakeMail();
         if (hasEnded)
         {
-            return LoopState.Closing;
+            return !client.IsClosing && watch.KeepsConnections && link.ToReplay() is { } replay
+                ? Move(replay, after: link.WasDropped ? _linkEpoch : 0)
+                : LoopState.Closing;
         }
 
+        if (Backlog is { } backlog && Send(link, backlog.Bytes, ref backlog.Start, backlog.Bytes.Length) is { } wait)
+        {
+            return wait;
+        }
+
+        Backlog = null;
+        if (Send(link, buffer, ref start, end) is { } waiting)
+        {
+            return waiting;
+        }
+
+        if (_inputEnded)
+        {
+            link.EndInput();
+        }
+
+        return _inputEnded ? Wait(link.Ended) : LoopState.Hungry;
+    }
+
+    /// <summary>Null once everything is sent.</summary>
+    private LoopState? Send(RelayLink link, byte[] buffer, ref int start, int end)
+    {
         while (start < end)
         {
             var count = Math.Min(end - start, RelayLink.ChunkBytes);
@@ -173,7 +267,7 @@ internal sealed class RelayRoute(
             }
         }
 
-        return _inputEnded ? Wait(link.Ended) : LoopState.Hungry;
+        return null;
     }
 
     /// <summary>Answers a preamble. Only a detour is forwarded, and never as a detour, so no loops form.</summary>
@@ -209,12 +303,22 @@ internal sealed class RelayRoute(
 
         if (!isServing)
         {
-            _preambleBytes = length;
+            (_preambleBytes, _keep) = (length, preamble.Keep);
             return Search();
         }
 
         start += length;
-        client.Output.Ok();
+        if (preamble.Keep is { } keep)
+        {
+            if (keep.After > 0 && keep.After >= member.Gate.Epoch)
+            {
+                return Refuse(Preamble.Closed);
+            }
+
+            (_checkpoints, client.SilentCommands) = (new(client, guard, keep.Token), keep.Silent);
+        }
+
+        client.Output.Simple(preamble.Keep is null ? "OK" : $"OK {member.Gate.Epoch}");
         State = RouteState.Incoming;
         return null;
     }

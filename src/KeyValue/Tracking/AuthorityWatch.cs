@@ -7,6 +7,9 @@ namespace Trefoil.KeyValue.Tracking;
 /// <summary>Flushes client caches when this node may no longer see all changes to keys that it served.</summary>
 internal sealed class AuthorityWatch(ShardMember member)
 {
+    /// <summary>Without promises for this long, a successor may be near. Shorter lapses are ordinary pauses.</summary>
+    private static readonly TimeSpan Doubt = FailoverTimes.Silence / 2;
+
     private (int Term, bool MayRun, Task? Changed) _gate = (1, true, null);
 
     /// <summary>Called after the new view takes effect, so no read under the old one follows the flush.</summary>
@@ -22,7 +25,8 @@ internal sealed class AuthorityWatch(ShardMember member)
     public void Tick()
     {
         var before = _gate;
-        _gate = (member.Gate.Term, member.Gate.MayRun, member.Gate.Changed);
+        var isInDoubt = member.Gate.Now - Doubt.Ticks >= member.Gate.FreshUntil;
+        _gate = (member.Gate.Term, member.Gate.MayRun && !isInDoubt, member.Gate.Changed);
         if (member.Store.Tracking is not TrackingTable table)
         {
             return;
@@ -35,7 +39,7 @@ internal sealed class AuthorityWatch(ShardMember member)
             table.Flush();
         }
 
-        if (!member.Gate.HoldsLease)
+        if (!member.Gate.HoldsLease || isInDoubt)
         {
             // The flush would queue behind replies that cannot be sent, while another node may accept writes.
             foreach (var tracker in table.Trackers.Where(tracker => tracker.Client.NeedsLease))

@@ -5,21 +5,21 @@ using Trefoil.KeyValue.Server;
 namespace Trefoil.KeyValue.Transport;
 
 /// <summary>Accepts clients and hands each to a loop for good. Only the first loop calls it, so maxclients is exact.</summary>
-internal sealed unsafe class EpollAcceptor(KeyValueServer server, int listening, IReadOnlyList<EpollLoop> loops)
+internal sealed unsafe class EpollAcceptor(KeyValueServer server, int[] listening, IReadOnlyList<EpollLoop> loops)
 {
     /// <summary>Connections accepted per round, so that a storm of them does not starve the others.</summary>
     private const int MaxAccepts = 1000;
 
-    public int Descriptor => listening;
+    public int[] Listeners => listening;
 
     /// <summary>False if descriptors or memory ran out: the queue then stays readable.</summary>
-    public bool AcceptAll()
+    public bool AcceptAll(int listener)
     {
         var address = stackalloc byte[SocketAddresses.MaxBytes];
         for (var i = 0; i < MaxAccepts; i++)
         {
             var length = SocketAddresses.MaxBytes;
-            var descriptor = LibC.Accept(Descriptor, address, &length, LibC.SocketNonBlocking | LibC.SocketCloseOnExec);
+            var descriptor = LibC.Accept(listener, address, &length, LibC.SocketNonBlocking | LibC.SocketCloseOnExec);
             if (descriptor < 0)
             {
                 return Marshal.GetLastPInvokeError() is LibC.WouldBlock or LibC.Interrupted or LibC.ConnectionAborted;

@@ -47,9 +47,9 @@ internal sealed class EpollLoop : IDisposable
     public EpollLoop(KeyValueServer server, int index, LoopLock? shared, EpollAcceptor? acceptor)
     {
         (_server, _index, Lock, _acceptor) = (server, index, shared, acceptor);
-        if (acceptor is not null)
+        foreach (var listener in acceptor?.Listeners ?? [])
         {
-            _epoll.Add(acceptor.Descriptor, LibC.EpollIn);
+            _epoll.Add(listener, LibC.EpollIn);
         }
     }
 
@@ -241,9 +241,9 @@ internal sealed class EpollLoop : IDisposable
         for (var i = 0; i < _ready; i++)
         {
             var (descriptor, events) = _epoll.Event(i);
-            if (descriptor == _acceptor?.Descriptor)
+            if (_acceptor?.Listeners.Contains(descriptor) == true)
             {
-                Accept(_acceptor);
+                Accept(_acceptor, descriptor);
             }
             else if (!_epoll.IsWake(descriptor) && _connections[descriptor] is { } connection)
             {
@@ -273,20 +273,21 @@ internal sealed class EpollLoop : IDisposable
         return ready;
     }
 
-    private void Accept(EpollAcceptor acceptor)
+    private void Accept(EpollAcceptor acceptor, int listener)
     {
         if (Loan.IsBorrowed)
         {
-            acceptor.AcceptAll();
+            acceptor.AcceptAll(listener);
             return;
         }
 
         EnterLock();
-        _accepting = acceptor.AcceptAll();
+        var isAccepting = acceptor.AcceptAll(listener);
         Lock?.Exit();
-        if (!_accepting)
+        if (!isAccepting)
         {
-            _epoll.Modify(acceptor.Descriptor, 0); // until the next tick
+            _accepting = false;
+            _epoll.Modify(listener, 0); // until the next tick
         }
     }
 
@@ -303,7 +304,7 @@ internal sealed class EpollLoop : IDisposable
             if (!_accepting)
             {
                 _accepting = true;
-                _epoll.Modify(_acceptor.Descriptor, LibC.EpollIn);
+                Array.ForEach(_acceptor.Listeners, listener => _epoll.Modify(listener, LibC.EpollIn));
             }
         }
 

@@ -7,17 +7,18 @@ namespace Trefoil.KeyValue.Transport;
 /// <summary>The RESP port on Linux: starts and stops its event loops.</summary>
 internal sealed class EpollTransport : IDisposable
 {
-    private readonly Socket _listener;
+    private readonly Socket[] _listeners;
     private readonly EpollLoop[] _loops;
     private readonly BusyScripts _busy;
 
-    public EpollTransport(KeyValueServer server, Socket listener)
+    public EpollTransport(KeyValueServer server, Socket[] listeners)
     {
-        (_listener, _busy) = (listener, server.Busy);
+        (_listeners, _busy) = (listeners, server.Busy);
         _loops = new EpollLoop[server.Settings.IoThreads];
         server.Threads = new CommandThreads(_loops.Length);
         var shared = _loops.Length > 1 ? new LoopLock() : null;
-        var acceptor = new EpollAcceptor(server, (int)listener.SafeHandle.DangerousGetHandle(), _loops);
+        var acceptor = new EpollAcceptor(
+            server, Array.ConvertAll(listeners, static each => (int)each.SafeHandle.DangerousGetHandle()), _loops);
         for (var i = 0; i < _loops.Length; i++)
         {
             _loops[i] = new EpollLoop(server, i, shared, i == 0 ? acceptor : null);
@@ -35,7 +36,7 @@ internal sealed class EpollTransport : IDisposable
     {
         _busy.TryStop();
         Array.ForEach(_loops, loop => loop.Dispose());
-        _listener.Dispose();
+        Array.ForEach(_listeners, listener => listener.Dispose());
     }
 
     private void OnReleased() => Array.ForEach(_loops, static loop => loop.OnReleased());

@@ -10,20 +10,36 @@ namespace Trefoil.KeyValue.Transport;
 /// <summary>The RESP port: a Kestrel host of its own, apart from HTTP's, with everything scheduled inline on one I/O thread.</summary>
 internal sealed class KestrelTransport : IAsyncDisposable
 {
-    private readonly HttpHost _host;
+    private readonly HttpHost[] _hosts;
     private readonly KeyValueServer _server;
     private readonly ITimer _timer;
     private int _isTicking;
 
-    private KestrelTransport(HttpHost host, KeyValueServer server)
+    private KestrelTransport(HttpHost[] hosts, KeyValueServer server)
     {
-        (_host, _server) = (host, server);
+        (_hosts, _server) = (hosts, server);
         _timer = server.Time.CreateTimer(_ => Tick(), null, TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(100));
     }
 
     /// <summary>Listens on <paramref name="endpoint"/>.</summary>
     /// <exception cref="IOException">The address is in use or not ours.</exception>
     public static async Task<KestrelTransport> StartAsync(KeyValueServer server, IPEndPoint endpoint, CancellationToken cancellation)
+    {
+        var host = await ListenAsync(server, endpoint, cancellation);
+        try
+        {
+            return server.Primary.ReplicaPort is > 0 and var port
+                ? new([host, await ListenAsync(server, new(endpoint.Address, port), cancellation)], server)
+                : new([host], server);
+        }
+        catch (IOException error)
+        {
+            await host.DisposeAsync();
+            throw new ReplicaPortException(error);
+        }
+    }
+
+    private static Task<HttpHost> ListenAsync(KeyValueServer server, IPEndPoint endpoint, CancellationToken cancellation)
     {
         var sockets = new SocketConnectionFactoryOptions { IOQueueCount = 0, UnsafePreferInlineScheduling = true };
         var listener = new ClientListener(sockets, ClientListener.RespRefusal, int.MaxValue)
@@ -37,7 +53,7 @@ internal sealed class KestrelTransport : IAsyncDisposable
             Tls = TlsGate.ForResp(server.Tls),
             StopDeadline = Timeout.InfiniteTimeSpan,
         };
-        return new KestrelTransport(await HttpHost.StartAsync(host, cancellation), server);
+        return HttpHost.StartAsync(host, cancellation);
     }
 
     /// <inheritdoc/>
@@ -51,7 +67,10 @@ internal sealed class KestrelTransport : IAsyncDisposable
             client.Abort();
         }
 
-        await _host.DisposeAsync();
+        foreach (var host in _hosts)
+        {
+            await host.DisposeAsync();
+        }
     }
 
     /// <summary>One at a time: ticks that wait for a script's locks would take all threads of the pool.</summary>

@@ -59,7 +59,7 @@ public sealed class RespListener : IAsyncDisposable
 
         server.Transport = "epoll";
         var listener = Listen(endpoint);
-        var epoll = new EpollTransport(server, listener);
+        var epoll = new EpollTransport(server, [listener, .. ListenAsReplica(server, listener)]);
         return new RespListener(
             () =>
             {
@@ -71,6 +71,21 @@ public sealed class RespListener : IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _stop();
+
+    private static Socket[] ListenAsReplica(KeyValueServer server, Socket listener)
+    {
+        try
+        {
+            return server.Primary.ReplicaPort is > 0 and var port
+                ? [Listen(new(((IPEndPoint)listener.LocalEndPoint!).Address, port))]
+                : [];
+        }
+        catch (IOException error)
+        {
+            listener.Dispose();
+            throw new ReplicaPortException(error);
+        }
+    }
 
     private static Socket Listen(IPEndPoint endpoint)
     {
@@ -90,3 +105,6 @@ public sealed class RespListener : IAsyncDisposable
         }
     }
 }
+
+/// <summary>It is the replica port, not the RESP port, that cannot be bound.</summary>
+internal sealed class ReplicaPortException(IOException cause) : IOException(cause.Message, cause);

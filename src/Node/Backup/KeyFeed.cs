@@ -44,6 +44,7 @@ internal sealed class KeyFeed : IDisposable
         var (place, lost) = Locate(asked, term);
         if (place is not null && Read(place, term, maxBytes) is var (next, record, hasMore))
         {
+            await term.AwaitHeldAsync(0, cancellation); // The reply claims that nothing else was written until now.
             return Answer(next, "", hasMore, record);
         }
 

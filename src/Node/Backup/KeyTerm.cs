@@ -55,9 +55,11 @@ internal sealed class KeyTerm
         }
     }
 
+    /// <summary>Also waits for promises that show that this node had no successor when it was called.</summary>
     public async Task<bool> TryAwaitHeldAsync(ulong lsn, TimeSpan patience, CancellationToken cancellation)
     {
-        for (var began = _server.Time.GetTimestamp(); HeldLsn < lsn;)
+        var calledAt = _server.Gate.Now;
+        for (var began = _server.Time.GetTimestamp(); Waits();)
         {
             if (_server.Time.GetElapsedTime(began) > patience)
             {
@@ -71,12 +73,14 @@ internal sealed class KeyTerm
                 _server.Store.Log!.MakeDurable();
             }
 
-            if (HeldLsn < lsn)
+            if (Waits())
             {
                 await Task.Delay(Look, _server.Time, cancellation);
             }
         }
 
         return true;
+
+        bool Waits() => HeldLsn < lsn || calledAt >= _server.Gate.FreshUntil;
     }
 }

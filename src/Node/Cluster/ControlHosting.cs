@@ -221,6 +221,7 @@ internal sealed class ControlHosting(
         },
         Fence = Source.Fence,
         Gossip = gossip.Perform,
+        Promised = Gate.PromisedByLeader,
         Leased = (epoch, until) =>
         {
             Gate.Lease(until);

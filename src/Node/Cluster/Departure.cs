@@ -20,7 +20,9 @@ internal sealed class Departure(ConsensusClusterSource source, ControlDriver con
     public async Task RunAsync()
     {
         var began = time.GetTimestamp();
-        foreach (var replica in source.Topology.ShardOf(source.Self)?.ReplicaSet ?? [])
+        var topology = source.Topology;
+        var replicas = topology.ShardOf(source.Self)?.ReplicaSet ?? [];
+        foreach (var replica in replicas.OrderBy(node => PrimaryPreference.RankOf(topology, node)))
         {
             if (IsPrimary && IsOtherAndUp(replica) && HandOverShard?.Invoke(replica) is { } asked)
             {

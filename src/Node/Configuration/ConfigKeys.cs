@@ -95,6 +95,12 @@ public static class ConfigKeys
         Port("swim", "SWIM gossip between nodes (UDP and TCP)", c => c.SwimPort, (c, v) => c with { SwimPort = v }),
         Port("line_protocol", "InfluxDB 1.x clients, if timeseries is on",
             c => c.LineProtocolPort, (c, v) => c with { LineProtocolPort = v }),
+        new Number("sentinel_port", "Port for Redis Sentinel clients of a standalone cluster (0 = off).",
+            0, 65535, c => c.SentinelPort, (c, v) => c with { SentinelPort = v }),
+        new Number("sentinel_replica_port", "Read-only port that Sentinel names for this node as a replica "
+            + "(0 = sentinel_port + 100).", 0, 65535, c => c.SentinelReplicaPort, (c, v) => c with { SentinelReplicaPort = v }),
+        new Text("sentinel_name", "Name under which Sentinel clients ask for the primary. Use the same on all nodes.",
+            c => c.SentinelName, (c, v) => c with { SentinelName = v }),
         new Text("announce_host", "Address advertised to clients and nodes (empty = bind, or a local address if that is 0.0.0.0).",
             c => c.AnnounceHost, (c, v) => c with { AnnounceHost = v }),
         new Text("announce_hostname", "Host name shown beside the address in CLUSTER NODES and CLUSTER SLOTS.",

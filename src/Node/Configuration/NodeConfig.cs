@@ -120,6 +120,15 @@ public sealed record NodeConfig
     /// setting of that name.</summary>
     public IReadOnlyList<Setting> RangeSettings { get; init; } = [];
 
+    /// <summary>Where this node answers the Redis Sentinel protocol; 0 for nowhere.</summary>
+    public int SentinelPort { get; init; }
+
+    /// <summary>The port that Sentinel names for this node as a replica; 0 for <see cref="SentinelPort"/> + 100.</summary>
+    public int SentinelReplicaPort { get; init; }
+
+    /// <summary>The name under which Sentinel's clients ask for the primary.</summary>
+    public string SentinelName { get; init; } = "mymaster";
+
     /// <summary>Whether this node also runs a gateway, on <see cref="GatewayPort"/>.</summary>
     public bool Gateway { get; init; }
 

@@ -11,6 +11,7 @@ using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Security;
+using Trefoil.Sentinel;
 using Trefoil.Storage;
 
 namespace Trefoil.Node.Keys;
@@ -63,6 +64,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         };
         server.Member.HasSystemTimestamps = SteadyClock.WallOf(time) == TimeProvider.System;
         server.Primary.ExpectsStandalone = config.MustJoin && !config.Sharded;
+        server.Primary.ReplicaPort = SentinelSettings.ReplicaPort(config);
         server.Scripts.Log.Sink = (level, line) => KeyNotices.FromScript(log, level, line);
         server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
         stops.Push(Shutdown.Step(server.Dispose));
@@ -90,13 +92,31 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         {
             var listener = await RespListener.StartAsync(server, node.Endpoint(config.RespPort), cancellation);
             stops.Push(listener.DisposeAsync);
+            stops.Push(server.Primary.AwaitRelaysAsync);
             KeyRoutes.Add(node);
             node.Api.NodeRoutes["/primary"] = exchange => PrimaryRoute.AnswerAsync(exchange, server);
+        }
+        catch (IOException error)
+        {
+            return error is ReplicaPortException
+                ? node.PortFailure("sentinel_replica_port", server.Primary.ReplicaPort, error)
+                : node.PortFailure("resp_port", config.RespPort, error);
+        }
+
+        return config.SentinelPort == 0 ? null : await StartSentinelAsync(server, cancellation);
+    }
+
+    private async Task<StartFailure?> StartSentinelAsync(KeyValueServer server, CancellationToken cancellation)
+    {
+        var (port, name) = (node.Config.SentinelPort, node.Config.SentinelName);
+        try
+        {
+            node.Stops.Push((await SentinelListener.StartAsync(server, node.Endpoint(port), name, cancellation)).DisposeAsync);
             return null;
         }
         catch (IOException error)
         {
-            return node.PortFailure("resp_port", config.RespPort, error);
+            return node.PortFailure("sentinel_port", port, error);
         }
     }
 

@@ -52,6 +52,8 @@ internal sealed class ShardReplication : IDisposable
                 sync.See(status);
             },
             Acked = replica.Acked,
+            Promised = server.Gate.PromisedByReplicas,
+            Drained = server.Gate.Drain,
             Opened = server.Gate.Open,
             Closed = server.Gate.Close,
             Paused = replica.Pause,
@@ -61,9 +63,9 @@ internal sealed class ShardReplication : IDisposable
             Note = (what, detail) => NodeLog.Replica(log, what.ToString(), detail),
             Fatal = fatal,
         };
-        var config = new ReplicationConfig { Incarnation = start.Boot, ReusesBuffer = true, BeginsUnderLease = true };
+        var config = new ReplicationConfig().ForNode(start.Boot);
         var core = new ReplicaNode(start.Self, config, replica, TimeSpan.Zero);
-        driver = new ReplicaDriver(core, transport, clusterName, self, start.First, callbacks, server.Time);
+        driver = new ReplicaDriver(core, transport, clusterName, self, start.First, callbacks, new BootTime());
         var replication = new ShardReplication(replica, driver, source, log) { FirstSync = sync };
         replica.OnAppended(() =>
         {

@@ -63,6 +63,9 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
     /// <summary>True if the gate is open and the lease is valid now.</summary>
     public bool Answers => node.Up && !node.IsPaused && _server is { Gate.IsServing: true };
 
+    /// <summary>Whether promises hold by its own clock, even if it is paused.</summary>
+    public bool IsFresh => _server is { Gate.IsFresh: true };
+
     public ulong NextToken() => ++_lastToken;
 
     /// <summary>Recovers from the disk at process start.</summary>

@@ -83,6 +83,7 @@ internal sealed partial class SimulatedNode
                 _world.Oracles.Leases.CheckBegin(this, lease.Until);
                 _world.Oracles.Leases.Given(this, lease.Epoch, Clock.WorldAt(lease.Until), _world.Now);
                 LeaseKeys(lease);
+                _world.Oracles.Leases.CheckPromised(this);
                 break;
             case ControlEffect.Note note:
                 _world.Note("note", Index, -1, (ulong)note.Event, note);

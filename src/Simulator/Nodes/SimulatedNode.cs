@@ -1,6 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.Membership;
 using Trefoil.Primitives;
+using Trefoil.Replication;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Simulator.Clients;
@@ -204,6 +205,23 @@ internal sealed partial class SimulatedNode
         Claims.Crash(mode);
         Points.Crash(mode);
         _world.Oracles.Crashed(this);
+        foreach (var peer in _world.Nodes.Where(peer => peer != this))
+        {
+            _world.Network.Send(_world.Now, Index, peer.Index, () => peer.RefusedBy(this, isRefused: !Up));
+        }
+    }
+
+    /// <summary>A connection from the peer has closed, and this node has dialed it again.</summary>
+    public void RefusedBy(SimulatedNode peer, bool isRefused = true)
+    {
+        if (isRefused && Up)
+        {
+            Post(new ControlInput.Unreachable(peer.ControlAddress));
+            if (_world.Options.Shards)
+            {
+                Replica.Post(new ReplicaInput.Unreachable(peer.Identity.Node));
+            }
+        }
     }
 
     /// <summary>Crashes after this many more effects, of any kind.</summary>

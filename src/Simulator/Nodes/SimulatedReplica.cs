@@ -84,6 +84,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
 
     public void Lease(ControlEffect.Lease lease)
     {
+        Gate.PromisedByLeader(lease.Promised.Ticks);
         Gate.Lease(lease.Until.Ticks);
         if (node.Clock.Now < lease.Until && Core.Status().NeedsLease(lease.Epoch))
         {
@@ -130,12 +131,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     private ReplicaNode Create()
     {
         var log = world.Sabotage.Log(node, world.Oracles.Shards.Watch(node, node.Keys.Replica));
-        var config = world.Plan.Replication with
-        {
-            Incarnation = node.Identity.BootEpoch,
-            ReusesBuffer = true,
-            BeginsUnderLease = true,
-        };
+        var config = world.Plan.Replication.ForNode(node.Identity.BootEpoch);
         return new ReplicaNode(node.Identity.Node, config, log, node.Clock.Now);
     }
 
@@ -259,6 +255,20 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
             case ReplicaEffect.Acked acked:
                 world.Oracles.Shards.Acknowledged(node, _core!.Status().Epoch, acked.Lsn);
                 node.Keys.Replica.Acked(acked.Lsn);
+                break;
+            case ReplicaEffect.Promised promised:
+                Gate.PromisedByReplicas(promised.Until.Ticks);
+                world.Oracles.Leases.CheckPromised(node);
+                break;
+            case ReplicaEffect.Unpromised:
+                Later(() => node.Post(new ControlInput.RenewLease()));
+                break;
+            case ReplicaEffect.Missed missed:
+                var report = new ControlInput.PrimaryMissed(_view!.Cluster, missed.Epoch);
+                Later(() => node.Post(report));
+                break;
+            case ReplicaEffect.Drained:
+                Gate.Drain();
                 break;
             case ReplicaEffect.Serve { On: true } serve:
                 world.Counts.Add(SimulationCounts.Progress.Served);

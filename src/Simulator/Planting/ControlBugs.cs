@@ -45,6 +45,13 @@ internal static class ControlBugs
             effect is ControlEffect.Lease lease ? lease with { Until = lease.Until + TimeSpan.FromSeconds(3) } : effect);
     }
 
+    /// <summary>A holder takes the whole lease for the leader's promise.</summary>
+    internal sealed class LeaseAsPromise : Sabotage
+    {
+        public override void Wanted(SimulatedNode node, List<ControlEffect> effects) => Replace(effects, effect =>
+            effect is ControlEffect.Lease lease ? lease with { Promised = lease.Until } : effect);
+    }
+
     /// <summary>A leader grants a lease without confirming its leadership with a majority.</summary>
     internal sealed class LeaseUnconfirmed : Sabotage
     {

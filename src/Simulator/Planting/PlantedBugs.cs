@@ -118,6 +118,24 @@ public static class PlantedBugs
             Plant = _ => new ControlBugs.HangIgnored(),
             Scenario = "outages",
         },
+        new("promise-broken", "a replica reports to an election while its promise holds",
+            "replica driver, in scenario `partitions`", "`LeaseOracle`", 60, 2)
+        {
+            Plant = _ => new ReplicationBugs.PromiseBroken(),
+            Scenario = "partitions",
+        },
+        new("promises-ignored", "a primary answers reads after its replicas' promises have ended",
+            "replica driver, in scenario `partitions`", "`LeaseOracle`", 60, 2)
+        {
+            Plant = _ => new ReplicationBugs.PromisesIgnored(),
+            Scenario = "partitions",
+        },
+        new("lease-as-promise", "the leader's promise is believed for as long as its lease",
+            "control driver, in scenario `partitions`", "`LeaseOracle`", 60, 2)
+        {
+            Plant = _ => new ControlBugs.LeaseAsPromise(),
+            Scenario = "partitions",
+        },
         new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 42) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 

@@ -140,6 +140,22 @@ internal static class ReplicationBugs
         }
     }
 
+    /// <summary>A replica reports to an election at once, as if the election were a hand-over.</summary>
+    internal sealed class PromiseBroken : Sabotage
+    {
+        public override ReplicaInput? Told(SimulatedNode node, ReplicaInput input) =>
+            input is ReplicaInput.ShardChanged { Shard: { IsElecting: true } shard } changed
+                ? changed with { Shard = shard with { HasCandidate = true } }
+                : input;
+    }
+
+    /// <summary>A primary answers reads under its lease alone, although it asks for promises.</summary>
+    internal sealed class PromisesIgnored : Sabotage
+    {
+        public override void Wanted(SimulatedNode node, List<ReplicaEffect> effects) => Replace(effects, effect =>
+            effect is ReplicaEffect.Promised ? new ReplicaEffect.Promised(TimeSpan.MaxValue) : effect);
+    }
+
     /// <summary>The last part of a snapshot is truncated but reported as complete.</summary>
     internal sealed class SnapshotCutShort : Sabotage
     {

@@ -67,9 +67,16 @@ spec:
                 secretKeyRef: {name: {{ include "trefoil.authSecret" . }}, key: password}
             # For the trefoil command under kubectl exec.
             - {name: TREFOILCLI_AUTH, value: $(TREFOIL_REQUIREPASS)}
+            {{- if ne (toString .Values.settings.sharded) "true" }}
+            - {name: TREFOIL_SENTINEL_PORT, value: "26379"}
+            {{- end }}
             {{- include "trefoil.env" (list . .Values.settings) | nindent 12 }}
           ports:
             - {name: redis, containerPort: 6379}
+            {{- if ne (toString .Values.settings.sharded) "true" }}
+            - {name: sentinel, containerPort: 26379}
+            - {name: replica-reads, containerPort: 26479}
+            {{- end }}
             - {name: influx, containerPort: 8086}
             - {name: http, containerPort: 18180}
             - {name: rpc, containerPort: 18182}

@@ -67,15 +67,8 @@ internal static class ConfigEffects
 
     public static string LeaseMs(KeyValueServer server) => server.Cluster.Topology.SettingOf("lease_ms") ?? DefaultLeaseMs;
 
-    public static void SetNodeTimeout(KeyValueServer server, string value)
-    {
+    public static void SetNodeTimeout(KeyValueServer server, string value) =>
         server.Member.Published.Set(NodeSettings.NodeTimeout, value);
-        if (ToNumber(value) < ToNumber(LeaseMs(server)))
-        {
-            server.Warn($"cluster-node-timeout {value} has no effect: a failover always waits for the lease of "
-                + $"{LeaseMs(server)} ms. Only lease_ms, when a cluster is founded, makes that shorter");
-        }
-    }
 
     /// <summary>Without a WAL nothing becomes durable, so no write would be acknowledged.</summary>
     public static string? AckConflict(KeyValueServer server, string value) =>

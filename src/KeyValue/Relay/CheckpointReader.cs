@@ -1,0 +1,97 @@
+using System.Buffers;
+
+namespace Trefoil.KeyValue.Relay;
+
+/// <summary>Separates a primary's checkpoints from its replies, however the stream is cut into reads.</summary>
+/// <remarks>One thread calls <see cref="Take"/>. Others may read <see cref="Answered"/> meanwhile.</remarks>
+internal sealed class CheckpointReader(byte[] token)
+{
+    private readonly ArrayBufferWriter<byte> _partial = new();
+    private long _answered;
+    private byte[] _script = [];
+
+    /// <summary>The number of input bytes whose replies have all arrived.</summary>
+    public long Answered => Volatile.Read(ref _answered);
+
+    /// <summary>The last checkpoint; null if replies have followed it.</summary>
+    public Checkpoint? Last { get; private set; } = new(CheckpointKind.Movable, 0, 0, 0);
+
+    /// <summary>The commands that rebuild the session as of <see cref="Last"/>.</summary>
+    public ReadOnlySpan<byte> Script => _script;
+
+    /// <summary>Returns the replies among these bytes. What may begin a checkpoint is kept for the next call.</summary>
+    /// <exception cref="InvalidDataException">A checkpoint is malformed.</exception>
+    public byte[] Take(ReadOnlySpan<byte> bytes)
+    {
+        var wasPartial = _partial.WrittenCount > 0;
+        if (wasPartial)
+        {
+            _partial.Write(bytes);
+            bytes = _partial.WrittenSpan;
+        }
+
+        var (replies, length) = (Array.Empty<byte>(), bytes.Length);
+        for (var more = true; more && !bytes.IsEmpty;)
+        {
+            var count = bytes.IndexOf(token) is var at and >= 0 ? at : bytes.Length - TokenPrefixAtEnd(bytes);
+            if (count > 0)
+            {
+                replies = replies.Length == 0 ? bytes[..count].ToArray() : [.. replies, .. bytes[..count]];
+                Last = null;
+                bytes = bytes[count..];
+            }
+
+            more = TryRead(ref bytes);
+        }
+
+        if (!wasPartial || bytes.Length < length)
+        {
+            var rest = wasPartial ? bytes.ToArray() : bytes;
+            _partial.ResetWrittenCount();
+            _partial.Write(rest);
+        }
+
+        return replies;
+    }
+
+    /// <summary>At the end of the stream: the bytes of a binary reply that looked like the start of a token.</summary>
+    public byte[] Finish() =>
+        Last is null && _partial.WrittenCount < token.Length ? _partial.WrittenSpan.ToArray() : [];
+
+    private bool TryRead(ref ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length < Checkpoint.HeaderBytes)
+        {
+            return false;
+        }
+
+        var next = Checkpoint.Read(bytes);
+        if (next is not { Kind: <= CheckpointKind.Final, Silent: >= 0, ScriptBytes: >= -1 } || next.Answered < _answered)
+        {
+            throw new InvalidDataException("The primary sent a malformed checkpoint.");
+        }
+
+        var rest = bytes[Checkpoint.HeaderBytes..];
+        if (rest.Length < next.ScriptBytes)
+        {
+            return false;
+        }
+
+        _script = next.ScriptBytes < 0 ? _script : rest[..next.ScriptBytes].ToArray();
+        bytes = rest[Math.Max(0, next.ScriptBytes)..];
+        Last = next;
+        Volatile.Write(ref _answered, next.Answered);
+        return true;
+    }
+
+    private int TokenPrefixAtEnd(ReadOnlySpan<byte> bytes)
+    {
+        var length = Math.Min(token.Length - 1, bytes.Length);
+        while (length > 0 && !bytes.EndsWith(token.AsSpan(0, length)))
+        {
+            length--;
+        }
+
+        return length;
+    }
+}

@@ -1,0 +1,26 @@
+using System.Net;
+
+namespace Trefoil.Node.Configuration;
+
+/// <summary>Completes and checks the settings of the Sentinel port.</summary>
+internal static class SentinelSettings
+{
+    public const int ReplicaPortOffset = 100;
+
+    /// <summary>0 if Sentinel is off.</summary>
+    public static int ReplicaPort(NodeConfig config) => config.SentinelPort == 0 ? 0
+        : config.SentinelReplicaPort > 0 ? config.SentinelReplicaPort
+        : config.SentinelPort + ReplicaPortOffset;
+
+    /// <summary>Why the settings do not fit together; null if they do.</summary>
+    public static string? Problem(NodeConfig config) =>
+        config.SentinelPort == 0
+            ? ConfigKeys.FirstChanged(config, "sentinel_", "") is { } key ? $"{key} needs sentinel_port, such as 26379" : null
+        : config.ClusterFile.Length > 0 ? "remove sentinel_port: a node with cluster_file never fails over"
+        : config.Sharded ? "remove sentinel_port: clients of a sharded cluster use the Redis Cluster protocol"
+        : ReplicaPort(config) > IPEndPoint.MaxPort
+            ? $"set sentinel_replica_port: sentinel_port + {ReplicaPortOffset} is not a port"
+        : config.SentinelName.Length is 0 or > 128 || config.SentinelName.AsSpan().ContainsAnyExceptInRange('!', '~')
+            ? "sentinel_name must be 1 to 128 printable ASCII characters, without spaces"
+        : null;
+}
