@@ -21,6 +21,7 @@ usage: ./build.sh COMMAND
   tools                 installs now what 'check' and 'interop' would install, and builds the last release
   format                puts the formatting right
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
+  model                 checks the fence and promise rules with spin; part of 'soak'
   fuzz [SECONDS]        every parser for so long (10), guided by coverage, under a memory cap of 1 GiB
   bench [NAME] [ARG]... a benchmark of bench/ ('kv', ...); without NAME, lists them
   soak [MINUTES]        all parts of the soak (every test in its full form), then fresh simulator seeds for so long (60)
@@ -35,7 +36,7 @@ usage: ./build.sh COMMAND
 'interop' and 'soak' also need helm, docker-compose, actionlint, weed and valkey-server 9.1, which micromamba installs if they are not on PATH.
 'interop' and 'soak' build releases from the git history, for the rolling upgrades.
 'soak' installs Redis 8.8 too, unless TREFOIL_TEST_REDIS8 names its redis-server.
-'bench kv' installs Valkey and Redis with micromamba, and Garnet as a .NET tool, in artifacts/peers.
+'bench kv' installs Valkey and Redis with micromamba, and Garnet as a .NET tool, in artifacts/peers; 'bench failover' etcd.
 'pack' and 'dist' need npm, for the dashboard.
 Exit codes: 0 ok, 1 failed, 2 usage, or something is not installed.
 EOF
@@ -62,7 +63,7 @@ missing_packages() {
     local package
     for package in "$@"; do
         case $package in
-            python3 | curl | shellcheck | flake8 | mypy | victoria-metrics) command -v "$package" ;;
+            python3 | curl | shellcheck | flake8 | mypy | victoria-metrics | spin | gcc) command -v "$package" ;;
             redis-server) command -v redis-server ;;
             redis-tools) command -v redis-cli && command -v redis-benchmark ;;
             nodejs) command -v node ;;
@@ -77,6 +78,7 @@ missing_packages() {
             python3-celery) /usr/bin/python3 -c 'import celery' ;;
             python3-django-redis) /usr/bin/python3 -c 'import django_redis' ;;
             python3-rq) /usr/bin/python3 -c 'import rq.results' ;;
+            ruby-sidekiq) ruby -e 'require "sidekiq"' ;;
             influxdb) command -v influxd ;;
             influxdb-client) command -v influx ;;
             librocksdb7.8) PATH=$PATH:/usr/sbin:/sbin ldconfig -p | grep -F librocksdb.so.7.8 ;;
@@ -323,6 +325,7 @@ soak_tests() {
         need_packages "${interop_packages[@]}" shellcheck flake8 mypy librocksdb7.8 # release 0.1.0 loads that RocksDB
         need_deploy_tools
         if [[ $prefixes == *" Compatibility."* ]]; then build_releases +1; fi
+        if [[ $prefixes == *" Failover.Clients."* ]]; then need_packages ruby-sidekiq; fi
         if [[ $prefixes == *" Import."* ]]; then need_redis8; fi
         use_launcher
     fi
@@ -344,6 +347,7 @@ soak_part() {
     say "soak part $1: ${part[*]}"
     case ${part[0]} in
         seeds) count_as_test ./trefoil sim --seed "${part[1]}" --seeds "${part[2]}" ;;
+        model) count_as_test ./build.sh model ;;
         install) count_as_test ./build.sh check-install ;;
         *) soak_tests "$1" "${part[@]}" ;;
     esac
@@ -415,6 +419,7 @@ bench() {
     fi
     need_sdk
     need_packages python3 redis-server redis-tools influxdb victoria-metrics iproute2
+    if [[ $name == failover ]]; then need_packages python3-redis nodejs npm ruby-sidekiq && need_deploy_tools; fi
     shift
     "bench/$name.sh" "$@"
 }
@@ -491,6 +496,7 @@ case $command in
     tools) need_sdk && tools ;;
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && simulate "$@" ;;
+    model) need_packages spin gcc && build/model.sh ;;
     fuzz) need_sdk && fuzz "$@" ;;
     soak) soak "$@" ;;
     pack) need_sdk && pack ;;

@@ -1,14 +1,28 @@
 #!/usr/bin/env bash
-# Outage and loss when a primary is killed or cut off, Redis Cluster and Trefoil side by side; see bench/README.md.
-# Usage: bench/failover.sh [ROUNDS]
+# How long writes pause when a primary is lost, beside Valkey with Sentinel, etcd and Redis Cluster; see bench/README.md.
+# Usage: bench/failover.sh [ROUNDS] [standalone|sharded|peers|clients|steady|cluster]...
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 table=bench/results/failover-$(date +%Y%m%d-%H%M%S).md
-export TREFOIL_BENCH_ROUNDS=${1:-6} TREFOIL_BENCH_OUT=$PWD/$table
+export TREFOIL_BENCH_ROUNDS=20 TREFOIL_BENCH_OUT=$PWD/$table
+if [[ ${1:-} =~ ^[0-9]+$ ]]; then TREFOIL_BENCH_ROUNDS=$1 && shift; fi
+if (($# == 0)); then set -- standalone sharded peers clients steady cluster; fi
+filter=()
+for part in "$@"; do
+    case $part in
+        standalone | sharded | peers | clients | steady) filter+=(-method "*.PauseBench.${part^}*") ;;
+        cluster) filter+=(-method '*.FailoverBench.*') ;;
+        *) echo "no part '$part'; see the usage in $0" >&2 && exit 2 ;;
+    esac
+done
+PATH=$PATH:$PWD/artifacts/peers/etcd/bin:$PWD/artifacts/deploy-tools/bin
+if [[ " $* " == *" peers "* ]] && ! command -v etcd >/dev/null; then
+    micromamba create --yes --quiet --prefix "$PWD/artifacts/peers/etcd" --channel conda-forge etcd >&2
+fi
 ./trefoil --version >/dev/null # builds it as it is shipped, if need be
 export TREFOIL_PROGRAM=$PWD/artifacts/launcher/current/trefoil
-dotnet build tests/Cluster --verbosity quiet --nologo
+dotnet build tests/Cluster --verbosity quiet --nologo -p:Optimize=true -p:RunAnalyzers=false
 code=0
-artifacts/bin/Cluster/debug/Trefoil.Cluster -noLogo -noColor -explicit only -class '*.FailoverBench' || code=$?
+artifacts/bin/Cluster/debug/Trefoil.Cluster -noLogo -noColor -explicit only -parallel none "${filter[@]}" || code=$?
 cat "$table"
 exit "$code"

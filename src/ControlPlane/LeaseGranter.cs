@@ -87,7 +87,7 @@ internal sealed class LeaseGranter(LocalMember local, RaftGroup group)
         && (!_granted.TryGetValue(shard, out var lease) || local.Now >= lease.Until);
 
     /// <summary>When the promise in the last grant ends, whether from this leader or an earlier one.</summary>
-    public TimeSpan PromisedUntil(NodeId shard) => GrantedAt(shard) + FailoverTimes.PromiseKept;
+    public TimeSpan PromisedUntil(NodeId shard) => GrantedAt(shard) + FailoverTimes.LeaderPromiseKept;
 
     /// <summary>True once the primary was silent for a <c>lease_ms</c> above the default, and for its replicas'
     /// longest <c>cluster-node-timeout</c>. These only postpone an election, so safety is unaffected.</summary>

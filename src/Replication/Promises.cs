@@ -8,7 +8,7 @@ namespace Trefoil.Replication;
 /// quorum meets every election, so no successor exists while a quorum's promises hold.</remarks>
 internal sealed class Promises(NodeId self, TimeSpan start)
 {
-    private readonly List<TimeSpan> _ends = [];
+    private readonly List<long> _ends = [];
 
     /// <summary>False below <see cref="FeatureLevel.Promises"/>: the lease alone keeps reads fresh.</summary>
     public bool AreOn { get; set; }
@@ -69,10 +69,10 @@ internal sealed class Promises(NodeId self, TimeSpan start)
         _ends.Clear();
         for (var i = 0; i < set.Count; i++)
         {
-            _ends.Add(set[i] == self ? TimeSpan.MaxValue : lead.Find(set[i])?.PromisedUntil ?? TimeSpan.Zero);
+            _ends.Add(set[i] == self ? long.MaxValue : lead.Find(set[i])?.PromisedUntil.Ticks ?? 0);
         }
 
         _ends.Sort();
-        return _ends[^required];
+        return TimeSpan.FromTicks(_ends[^required]);
     }
 }

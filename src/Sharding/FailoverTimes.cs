@@ -10,6 +10,11 @@ internal static class FailoverTimes
     /// <summary>How long a promise is kept, from when it was given. The extra tenth covers clock drift.</summary>
     public static readonly TimeSpan PromiseKept = Promise * 1.1;
 
+    /// <summary>The promise in a lease. Shorter, because a new Raft leader waits it out before it promotes.</summary>
+    public static readonly TimeSpan LeaderPromise = TimeSpan.FromMilliseconds(100);
+
+    public static readonly TimeSpan LeaderPromiseKept = LeaderPromise * 1.1;
+
     /// <summary>A primary that is silent for this long is missed.</summary>
     public static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(900);
 

@@ -87,8 +87,8 @@ public sealed partial class Connection
     /// <summary>The client sees a standalone Redis server.</summary>
     internal bool SeesStandalone => !IsLocal && _member.View.IsStandalone;
 
-    /// <summary>The client sees a replica of that server, even if this node is the primary.</summary>
-    internal bool SeesReplica { get; set; }
+    /// <summary>The client sees a replica of that server.</summary>
+    internal bool SeesReplica => (ScriptCaller ?? this).Route.State == RouteState.Replica;
 
     /// <summary>The client sent READONLY, so replicas may serve its reads.</summary>
     public bool ReadOnly { get; internal set; }
@@ -173,7 +173,7 @@ public sealed partial class Connection
         (ScriptCaller, ScriptMicros, Output.Protocol) = (caller, nowMicros, 2);
         (Caller, GavePortPassword, Authenticated) = (caller.Caller, caller.GavePortPassword, caller.Authenticated);
         (Database, ReadOnly, Asking, NoTouch) = (caller.Database, caller.ReadOnly, caller.Asking, caller.NoTouch);
-        (Granted, WrittenLsn, SeesReplica) = (caller.Granted, caller.WrittenLsn, caller.SeesReplica);
+        (Granted, WrittenLsn) = (caller.Granted, caller.WrittenLsn);
     }
 
     /// <summary>Closes the connection without sending pending output. Safe from any thread at any time.</summary>

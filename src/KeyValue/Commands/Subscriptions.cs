@@ -34,6 +34,9 @@ internal sealed class Subscriptions
     /// <summary>May be read without the hub's lock.</summary>
     public bool IsEmpty => Volatile.Read(ref _total) == 0;
 
+    /// <summary>The client's own flow may call it without the hub's lock, since no other changes its channels.</summary>
+    public bool IsOnly(byte[] channel) => Volatile.Read(ref _total) == 1 && _names[0].Contains(channel);
+
     public IReadOnlySet<byte[]> Of(SubscriptionKind kind) => _names[(int)kind];
 
     /// <summary>The count in a reply about <paramref name="kind"/>. Shard channels are counted separately.</summary>

@@ -16,7 +16,7 @@ internal sealed class ReplicationChecks(ShardMember member)
     public bool IsStale => !member.Settings.ServesStaleData && member.Replication.Status is { LinkUp: false };
 
     /// <summary>The error for a script's write, or null.</summary>
-    public string? WriteRefusal(ClusterView view, Connection client) => view.IsReplica || client.SeesReplica ? ReadOnly
+    public string? WriteRefusal(ClusterView view) => view.IsReplica ? ReadOnly
         : member.Replication.Status is { LacksCopies: true } || !IsCovered(member.Settings) ? NoReplicas
         : null;
 
@@ -28,7 +28,7 @@ internal sealed class ReplicationChecks(ShardMember member)
     /// <summary>True if an error was written or the command was parked.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec, ClusterView view)
     {
-        if (!view.IsReplica && !context.Client.SeesReplica)
+        if (!view.IsReplica)
         {
             var lacksCopies = member.Replication.Status is { LacksCopies: true };
             if ((!lacksCopies && IsCovered(member.Settings)) || !Writes(context, spec, view))
@@ -51,7 +51,7 @@ internal sealed class ReplicationChecks(ShardMember member)
             return true;
         }
 
-        if (!view.IsReplica || !IsStale || spec.Has(CommandFlags.Stale))
+        if (!IsStale || spec.Has(CommandFlags.Stale))
         {
             return false;
         }

@@ -39,7 +39,7 @@ internal sealed class PrimaryWatch
     /// <summary>False for a server without a listener, as in the simulator, which relays nothing.</summary>
     public bool HasPort { get; set; }
 
-    /// <summary>The port whose clients stay on this node and see it as a replica; 0 if there is none.</summary>
+    /// <summary>The port whose clients stay on this node while it is a replica; 0 if there is none.</summary>
     public int ReplicaPort { get; set; }
 
     /// <summary>How long a new connection waits for a primary.</summary>
@@ -112,7 +112,7 @@ internal sealed class PrimaryWatch
     public void Tick()
     {
         var (time, now) = (_member.Time, _member.Time.GetTimestamp());
-        _shutAt = _member.Gate.MayRun ? null : _shutAt ?? now;
+        _shutAt = _member.Gate.MayRun || !_member.View.Owns(0) ? null : _shutAt ?? now;
 
         // No lease will return soon, and no reply can be sent without one, so these connections get no grace period.
         var isHopeless = _shutAt is not null && (Paths.DiskHangs() || (IsStandalone && Paths.IsIsolated));

@@ -43,7 +43,7 @@ internal sealed class RelayRoute(
     {
         RouteState.Direct or RouteState.Incoming => !watch.StillServes(_term),
         RouteState.Cluster => member.View.IsStandalone,
-        RouteState.Replica => !member.View.IsStandalone,
+        RouteState.Replica => member.View is not { IsStandalone: true, IsReplica: true },
         _ => false,
     };
 
@@ -97,10 +97,11 @@ internal sealed class RelayRoute(
 
     private LoopState? Open(byte[] buffer, ref int start, int end)
     {
-        if (watch.ReplicaPort != 0 && client.LocalPort == watch.ReplicaPort)
+        if (watch.ReplicaPort != 0 && client.LocalPort == watch.ReplicaPort
+            && member.View is { IsStandalone: true, IsReplica: true })
         {
-            (State, client.SeesReplica) = (RouteState.Replica, true);
-            return IsMisplaced ? Refuse("ERR sentinel_replica_port serves only a standalone cluster") : null;
+            State = RouteState.Replica;
+            return null;
         }
 
         switch (FirstCommand.Read(buffer.AsSpan(start, end - start)))
@@ -125,12 +126,12 @@ internal sealed class RelayRoute(
     {
         if (!_isReleased)
         {
-            if (!IsAtPrimary || !watch.KeepsConnections || Session.Of(client, guard) is not { } session)
+            if (State == RouteState.Cluster || !watch.KeepsConnections || Session.Of(client, guard) is not { } session)
             {
                 return LoopState.Closing;
             }
 
-            if (State == RouteState.Direct)
+            if (State != RouteState.Incoming)
             {
                 var script = session.ToReplay(client.Transaction);
                 return Move(script with { Silent = script.Silent + client.SilentCommands }, after: 0);

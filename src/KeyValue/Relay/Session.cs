@@ -11,23 +11,30 @@ namespace Trefoil.KeyValue.Relay;
 /// <remarks>They pass the usual checks there, so a session grants nothing that its client could not ask for.</remarks>
 internal readonly record struct Session(
     Credentials? Login, int Protocol, int Database, string Name, string Library, string Version, bool NoEvict,
-    bool NoTouch)
+    bool NoTouch, bool HearsHints)
 {
     /// <summary>The most input that moves with a connection: unanswered commands, or an open transaction.</summary>
     public const int MaxMovedBytes = 16 << 20;
+
+    /// <summary>StackExchange.Redis subscribes its ordinary connections to it. A message only asks the client to look
+    /// at the servers again, so one that is missed during a move loses nothing.</summary>
+    private const string HintChannel = "__Booksleeve_MasterChanged";
+
+    private static readonly byte[] HintChannelBytes = Encoding.ASCII.GetBytes(HintChannel);
 
     /// <summary>Null if the client has state that would be lost. An open transaction is left to the caller.</summary>
     public static Session? Of(Connection client, Guard guard) =>
         client is
         {
-            IsSubscribed: false, IsMonitor: false, IsImportSource: false, CloseAfterReply: false, WatchCount: 0,
+            IsMonitor: false, IsImportSource: false, CloseAfterReply: false, WatchCount: 0,
             Tracker: null, Streaming: null, Running: null, Replies: ReplyMode.On,
             Transaction: null or { IsAborted: false, Bytes: <= MaxMovedBytes },
         }
+        && (!client.IsSubscribed || client.Subscriptions!.IsOnly(HintChannelBytes))
         && (client.Credentials is not null || !client.Authenticated || !guard.NeedsLogin)
             ? new(
                 client.Credentials, client.Output.Protocol, client.Database, client.Name, client.LibraryName,
-                client.LibraryVersion, client.NoEvict, client.NoTouch)
+                client.LibraryVersion, client.NoEvict, client.NoTouch, client.IsSubscribed)
             : null;
 
     /// <summary>The commands that rebuild this session, and the transaction if there is one.</summary>
@@ -52,6 +59,7 @@ internal readonly record struct Session(
         AddIf(Version.Length > 0, "CLIENT", "SETINFO", "LIB-VER", Version);
         AddIf(NoEvict, "CLIENT", "NO-EVICT", "ON");
         AddIf(NoTouch, "CLIENT", "NO-TOUCH", "ON");
+        AddIf(HearsHints, "SUBSCRIBE", HintChannel);
         AddIf(transaction is not null, "MULTI");
         foreach (var command in transaction?.Commands ?? [])
         {

@@ -152,7 +152,7 @@ internal sealed class ScriptRun(
         var view = member.View;
         var mayWrite = (flags & (ScriptFlags.NoWrites | ScriptFlags.Undeclared)) == 0;
         return mayWrite && _lacksMemory ? OutOfMemory
-            : mayWrite && _copies.WriteRefusal(view, Caller.Client) is { } refusal ? refusal
+            : mayWrite && _copies.WriteRefusal(view) is { } refusal ? refusal
             : view.IsReplica && _copies.IsStale && !Has(ScriptFlags.AllowStale) ? ReplicationChecks.MasterDown
             : Has(ScriptFlags.NoCluster) && !view.IsStandalone ? "ERR Can not run script on cluster, 'no-cluster' flag is set."
             : mayWrite && isReadOnlyCommand ? "ERR Can not execute a script with write flag using *_ro command."
@@ -193,8 +193,7 @@ internal sealed class ScriptRun(
     {
         var refusal = _lacksMemory && spec.Has(CommandFlags.DenyOom)
             ? OutOfMemory
-            : _copies.WriteRefusal(member.View, Caller.Client)
-                ?? (_running.TryWrite() ? null : "ERR Script killed by user");
+            : _copies.WriteRefusal(member.View) ?? (_running.TryWrite() ? null : "ERR Script killed by user");
         if (refusal is null)
         {
             var room = member.Settings.MemoryRoom;

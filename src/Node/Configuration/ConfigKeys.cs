@@ -97,7 +97,7 @@ public static class ConfigKeys
             c => c.LineProtocolPort, (c, v) => c with { LineProtocolPort = v }),
         new Number("sentinel_port", "Port for Redis Sentinel clients of a standalone cluster (0 = off).",
             0, 65535, c => c.SentinelPort, (c, v) => c with { SentinelPort = v }),
-        new Number("sentinel_replica_port", "Read-only port that Sentinel names for this node as a replica "
+        new Number("sentinel_replica_port", "Port that Sentinel names for this node as a replica, for reads "
             + "(0 = sentinel_port + 100).", 0, 65535, c => c.SentinelReplicaPort, (c, v) => c with { SentinelReplicaPort = v }),
         new Text("sentinel_name", "Name under which Sentinel clients ask for the primary. Use the same on all nodes.",
             c => c.SentinelName, (c, v) => c with { SentinelName = v }),

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Trefoil.Cluster.Failover.Clients;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 using Trefoil.Cluster.Security;
@@ -8,7 +9,7 @@ using Xunit;
 namespace Trefoil.Cluster.Relay;
 
 /// <summary>A standalone cluster of three nodes with TLS and a password.</summary>
-public sealed class SecuredCluster : IAsyncLifetime
+public class SecuredCluster : IAsyncLifetime
 {
     internal const string Login = "AUTH open-sesame";
 
@@ -16,6 +17,11 @@ public sealed class SecuredCluster : IAsyncLifetime
 
     internal SeededNodes Nodes { get; } =
         new("start", 3, seeds: 3, "--requirepass", "open-sesame", "--assertions", "false", "--timeseries", "false");
+
+    /// <summary>By node. Its replica port is the next one.</summary>
+    internal int[] Sentinels { get; private set; } = [];
+
+    protected virtual string[] FlagsOf(int node) => [];
 
     internal PeerCerts Certs { get; private set; } = null!;
 
@@ -26,7 +32,8 @@ public sealed class SecuredCluster : IAsyncLifetime
     {
         Certs = await PeerCerts.CreateAsync();
         _http = new(Certs.Handler());
-        Nodes.All.ForEach(node => node.Flags = ["--certs-dir", Certs.Node]);
+        Nodes.All.ForEach(node => node.Flags = ["--certs-dir", Certs.Node, .. FlagsOf(Nodes.All.IndexOf(node))]);
+        Sentinels = StockClients.OpenSentinels(Nodes.All);
         Nodes[0].Start();
         await Nodes[0].LogsAsync("waiting for a cluster");
         using var early = await ConnectAsync(Nodes[0], login: null);
@@ -40,13 +47,16 @@ public sealed class SecuredCluster : IAsyncLifetime
         Nodes.Dispose();
         _http?.Dispose();
         Certs?.Dispose();
+        GC.SuppressFinalize(this);
         return ValueTask.CompletedTask;
     }
 
-    internal async Task<PlainClient> ConnectAsync(SeededNode node, string? login = Login)
+    internal Task<PlainClient> ConnectAsync(SeededNode node, string? login = Login) => ConnectAsync(node.Port, login);
+
+    internal async Task<PlainClient> ConnectAsync(int port, string? login = Login)
     {
         var client = new PlainClient();
-        await client.ConnectAsync(node.Port, this);
+        await client.ConnectAsync(port, this);
         Assert.Equal("OK", login is null ? "OK" : await client.CallAsync(login));
         return client;
     }

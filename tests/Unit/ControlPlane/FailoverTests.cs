@@ -293,6 +293,54 @@ public sealed class FailoverTests
     }
 
     /// <summary>Five nodes; a primary and a replica that is in the replica set, in quorum mode.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_primary_that_refuses_connections_is_replaced_once_the_leaders_promise_is_over(bool leaderIsPrimary)
+    {
+        var bench = WithReplica(out _, out var primary, out var replica, leaderIsPrimary);
+        var (cutAt, shard) = (bench.Now, bench[replica].Core.Topology.ShardOf(ControlBench.IdOf(replica))!);
+        bench.Cut = (from, to) => from == primary || to == primary;
+        foreach (var node in Enumerable.Range(0, 5).Where(node => node != primary))
+        {
+            bench.Handle(node, new ControlInput.Unreachable(ControlBench.AddressOf(primary)));
+        }
+
+        bench.Handle(replica, new ControlInput.PrimaryMissed(bench[replica].Core.Identity.Cluster, shard.Epoch));
+        var promotedAt = RunUntil(bench, () => bench[replica].Core.Topology.FindShard(shard.Id)!.Primary != shard.Primary);
+
+        Assert.True(promotedAt > bench[primary].Performed.OfType<ControlEffect.Lease>().Last().Promised);
+        Assert.InRange((promotedAt - cutAt).TotalMilliseconds, leaderIsPrimary ? 110 : 0, 200);
+    }
+
+    [Fact]
+    public void A_replica_alone_does_not_depose_a_primary_that_the_leader_hears()
+    {
+        var bench = WithReplica(out _, out _, out var replica);
+        var shard = bench[replica].Core.Topology.ShardOf(ControlBench.IdOf(replica))!;
+        for (var report = 0; report < 30; report++)
+        {
+            bench.Handle(replica, new ControlInput.PrimaryMissed(bench[replica].Core.Identity.Cluster, shard.Epoch));
+            bench.Run(TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.Equal(shard, bench[replica].Core.Topology.FindShard(shard.Id));
+    }
+
+    [Fact]
+    public void A_follower_that_is_wrong_about_the_leaders_end_deposes_nobody()
+    {
+        var bench = WithReplica(out var leader, out _, out _);
+        var term = bench[leader].Core.Status().Term;
+        foreach (var node in Enumerable.Range(0, 5).Where(node => node != leader))
+        {
+            bench.Handle(node, new ControlInput.Unreachable(ControlBench.AddressOf(leader)));
+            bench.Run(TimeSpan.FromMilliseconds(300));
+        }
+
+        Assert.Equal((leader, term), (LeaderOf(bench), bench[leader].Core.Status().Term));
+    }
+
     private static ControlBench WithReplica(out int leader, out int primary, out int replica, bool leaderIsPrimary = false)
     {
         var bench = ControlBench.Of(5);

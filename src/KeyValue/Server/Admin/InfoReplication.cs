@@ -16,7 +16,7 @@ internal static class InfoReplication
         var shard = topology.ShardOf(server.Cluster.Self);
         var status = server.Replication.Status;
         var offset = ClusterReplies.OffsetHere(server.Member);
-        if (ReplicationCommands.PrimaryOf(server.Member.View, text.IsReplica) is { } primary)
+        if (topology.Find(server.Member.View.Primary) is { } primary)
         {
             text.Add("role", "slave");
             Replica(text, server, primary, status, offset);
@@ -56,11 +56,11 @@ internal static class InfoReplication
     private static void Replica(InfoText text, KeyValueServer server, NodeRecord primary, ReplicaStatus? status, long offset)
     {
         var silence = status?.LastHeard is { } heard ? server.Replication.SecondsSince(heard) : -1;
-        var isUp = status is { LinkUp: true, Syncing: false } or { Role: ReplicaRole.Primary };
+        var isUp = status is { LinkUp: true, Syncing: false };
         text.Add("master_host", primary.Endpoints.Host);
         text.Add("master_port", primary.Endpoints.RespPort);
         text.Add("master_link_status", isUp ? "up" : "down");
-        text.Add("master_last_io_seconds_ago", isUp ? Math.Max(0, silence) : -1);
+        text.Add("master_last_io_seconds_ago", isUp ? silence : -1);
         text.Add("master_sync_in_progress", status is { Syncing: true } ? 1 : 0);
         text.Add("slave_read_repl_offset", offset);
         text.Add("slave_repl_offset", offset);

@@ -11,9 +11,6 @@ internal sealed class InfoText
     /// <summary>Whether the reply presents this node as a standalone Redis server.</summary>
     public bool IsStandalone { get; init; }
 
-    /// <summary>The client sees a replica, whatever this node's role is.</summary>
-    public bool IsReplica { get; init; }
-
     public void Begin(string section)
     {
         var title = section switch

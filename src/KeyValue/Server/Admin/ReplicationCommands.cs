@@ -1,5 +1,4 @@
 using System.Globalization;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.Replication;
 using Trefoil.Sharding;
@@ -24,13 +23,9 @@ internal static class ReplicationCommands
     {
         null => "connect",
         { Syncing: true } => "sync",
-        { LinkUp: true } or { Role: ReplicaRole.Primary } => "connected",
+        { LinkUp: true } => "connected",
         _ => "connecting",
     };
-
-    /// <summary>The node whose replica a client sees here; null if it sees a primary.</summary>
-    public static NodeRecord? PrimaryOf(ClusterView view, bool seesReplica) =>
-        seesReplica ? view.Topology.OwnerOf(0) : view.Topology.Find(view.Primary);
 
     private static void ReplicaOf(CommandContext context) => context.Reply.Error(context.Client.SeesStandalone
         ? "ERR REPLICAOF not allowed: Trefoil assigns its replicas itself."u8
@@ -45,7 +40,7 @@ internal static class ReplicationCommands
         var reply = context.Reply;
         var status = context.Server.Replication.Status;
         var topology = context.Cluster.Topology;
-        if (PrimaryOf(context.Member.View, context.Client.SeesReplica) is { } primary)
+        if (topology.Find(context.Server.Member.View.Primary) is { } primary)
         {
             reply.Array(5);
             reply.Bulk("slave"u8);

@@ -22,18 +22,20 @@ public sealed class DetourTests : IDisposable
     [InlineData(RespTransport.Epoll, false)]
     [InlineData(RespTransport.Epoll, true)]
     [InlineData(RespTransport.Kestrel, true)]
-    public async Task A_broken_link_closes_its_clients_and_new_ones_go_through_a_third_node(
+    public async Task A_broken_link_closes_its_subscribers_and_other_clients_go_on_through_a_third_node(
         RespTransport transport, bool tls)
     {
         await using var nodes = await StandaloneNodes.StartAsync(
             transport, tls ? StandaloneNodes.NewTls(_directory) : null, secret: "shared", isUpgraded: true);
         using var before = await nodes[1].ConnectAsync();
-        await before.CallAsync("PING");
+        using var client = await nodes[1].ConnectAsync();
+        await before.CallAsync("SUBSCRIBE", "c");
+        await client.CallAsync("PING");
 
         Cut(nodes[1], from: 0);
 
         Assert.Equal("", await before.ReadToEndAsync());
-        using var client = await nodes[1].ConnectAsync();
+        await nodes.CountAsync(2, RouteState.Outgoing, 1);
         Assert.Equal(":1", await client.CallAsync("INCR", "n"));
         Assert.Contains($" addr={client.Address} laddr={nodes[1].Endpoint} ", await client.CallAsync("CLIENT", "INFO"));
         Assert.Equal((1, 1), (nodes[0].Server.Store.Count, nodes[2].Server.Primary.Count(RouteState.Outgoing)));
@@ -93,9 +95,7 @@ public sealed class DetourTests : IDisposable
 
         Assert.Equal("+PONG", await before.CallAsync("PING"));
         nodes.Promote(2, seenBy: [0, 2]);
-        Assert.Equal("", await before.ReadToEndAsync());
-        using var client = await nodes[1].ConnectAsync();
-        Assert.Equal(":1", await client.CallAsync("INCR", "n"));
+        Assert.Equal(":1", await before.CallAsync("INCR", "n"));
         Assert.Equal(1, nodes[2].Server.Store.Count);
     }
 

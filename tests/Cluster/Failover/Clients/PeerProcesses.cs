@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
+
+namespace Trefoil.Cluster.Failover.Clients;
+
+/// <summary>The processes of another product, with a directory each.</summary>
+internal abstract class PeerProcesses : IDisposable
+{
+    private readonly string _root = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
+    private readonly Dictionary<int, Process> _running = [];
+
+    public Task SignalAsync(int node, string signal) => Tool.SignalAsync(_running[node].Id, signal);
+
+    public async Task ReapAsync(int node)
+    {
+        _running.Remove(node, out var process);
+        await process!.WaitForExitAsync().WaitAsync(SeededNodes.Deadline);
+        process.Dispose();
+    }
+
+    public virtual void Dispose()
+    {
+        foreach (var process in _running.Values)
+        {
+            process.Kill();
+            process.WaitForExit();
+            process.Dispose();
+        }
+
+        Directory.Delete(_root, recursive: true);
+    }
+
+    protected string DirectoryOf(int node) => Directory.CreateDirectory(Path.Combine(_root, $"{node}")).FullName;
+
+    /// <summary>Starts a node unless it runs.</summary>
+    protected void Ensure(int node, string program, Func<string[]> arguments)
+    {
+        if (!_running.ContainsKey(node))
+        {
+            _running[node] = Tool.Start(program, arguments());
+            _running[node].BeginOutputReadLine();
+            _running[node].BeginErrorReadLine();
+        }
+    }
+}
