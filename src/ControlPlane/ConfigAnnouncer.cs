@@ -18,7 +18,9 @@ internal sealed class ConfigAnnouncer(
             return;
         }
 
-        var missing = local.Config.Settings.Where(setting => topology.SettingOf(setting.Key) is null).ToList();
+        // An empty value removes a setting, which would then be missing for ever.
+        var missing = local.Config.Settings
+            .Where(setting => setting.Value.Length > 0 && topology.SettingOf(setting.Key) is null).ToList();
         if (topology.SettingOf(Departures.RemovedKey) is not null && !topology.IsRemoved())
         {
             missing.Insert(0, new Setting(Departures.RemovedKey, "")); // This node is in use again.

@@ -217,9 +217,15 @@ public sealed partial class ReplicaNode
         Acknowledge(lead, effects);
         PursueIntention(lead, effects);
         PursueHandOver(lead, effects);
-        if (due && _lead is not null)
+
+        // After an election the set may be too small to serve, and must grow as soon as a member has caught up.
+        if (_lead is not null && (due || _view!.ReplicaSet.Count < _view.MinCopies))
         {
             TendSet(lead, effects);
+        }
+
+        if (due && _lead is not null)
+        {
             StepDown(lead, effects);
             if (lead.Serving && lead.ToldPromised <= _now)
             {

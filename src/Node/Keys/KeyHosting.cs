@@ -64,7 +64,6 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         };
         server.Member.HasSystemTimestamps = SteadyClock.WallOf(time) == TimeProvider.System;
         server.Primary.ExpectsStandalone = config.MustJoin && !config.Sharded;
-        server.Primary.ReplicaPort = SentinelSettings.ReplicaPort(config);
         server.Scripts.Log.Sink = (level, line) => KeyNotices.FromScript(log, level, line);
         server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
         stops.Push(Shutdown.Step(server.Dispose));
@@ -88,6 +87,13 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             WatchPrimary(server, control, StartShard(server, control).FirstSync);
         }
 
+        return await ListenAsync(server, cancellation);
+    }
+
+    private async Task<StartFailure?> ListenAsync(KeyValueServer server, CancellationToken cancellation)
+    {
+        var (config, stops) = (node.Config, node.Stops);
+        server.Primary.ReplicaPort = SentinelSettings.ReplicaPort(config);
         try
         {
             var listener = await RespListener.StartAsync(server, node.Endpoint(config.RespPort), cancellation);

@@ -23,15 +23,15 @@ public static class PlantedBugs
         new("forgotten-forget", "SWIM is not told whom FORGET removed", "control driver", "`MembershipOracle`: nobody believes in whom its topology removed", 10, 1) { Plant = _ => new MembershipBugs.ForgottenForget() },
         new("snapshot-cut", "the last part of a replica's snapshot is cut short", "messages of replication", "`Healing`: copies are level after healing", 10, 4) { Plant = _ => new ReplicationBugs.SnapshotCutShort() },
         new("thaw-by-clock", "a source lets its clients in again by its clock", "slots", "`CopyOracle`: one server per slot", 10, 10) { Plant = world => new MigrationBugs.ThawByClock(world) },
-        new("no-freeze", "slots are not frozen before they change hands", "slots", "`CopyOracle`: one server per slot", 24, 20) { Plant = _ => new MigrationBugs.NoFreeze() },
+        new("no-freeze", "slots are not frozen before they change hands", "slots", "`CopyOracle`: one server per slot", 24, 10) { Plant = _ => new MigrationBugs.NoFreeze() },
         new("no-changes", "what is written after a slot was copied does not follow it", "slots", "`RegisterHistory`, `Collection`", 30, 12) { Plant = _ => new MigrationBugs.NoChanges() },
-        new("complete-in-another-epoch", "what one attempt copied is taken for the next one's", "slots", "`RegisterHistory`, `Collection`", 20, 14) { Plant = _ => new MigrationBugs.CompletionInAnotherEpoch() },
+        new("complete-in-another-epoch", "what one attempt copied is taken for the next one's", "slots", "`RegisterHistory`, `Collection`", 20, 6) { Plant = _ => new MigrationBugs.CompletionInAnotherEpoch() },
         new("complete-too-early", "a target completes with what it alone holds", "migration driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 20, 14) { Plant = _ => new MigrationBugs.CompletionTooEarly() },
         new("no-clean-up", "nobody empties the slots that it gave away", "slots", "`CopyOracle`: keys are where their slot is owned", 10, 2) { Plant = _ => new MigrationBugs.NoCleanUp() },
         new("key-fsync-skipped", "the keys' log is said to be durable without asking the disk", "disk of the engine", "`ShardOracle`: what was said to be held is there after a crash", 40, 2) { Plant = _ => new KeyBugs.NoSync() },
         new("answer-before-wal", "records are acknowledged while they are in a buffer of the process",
             "disk of the engine, in scenario `disks`",
-            "`ShardOracle`: what was said to be held is there after a crash", 16, 7)
+            "`ShardOracle`: what was said to be held is there after a crash", 16, 6)
         {
             Plant = _ => new KeyBugs.WritesBehind(),
             Scenario = "disks",
@@ -65,7 +65,7 @@ public static class PlantedBugs
             Plant = _ => new MigrationBugs.CopiedUnlocked(),
             Scenario = "moves",
         },
-        new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 12) { Plant = _ => new KeyBugs.LeaseNotAsked() },
+        new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 40) { Plant = _ => new KeyBugs.LeaseNotAsked() },
         new("split-off-by-one", "who hears of a split of a range puts the border one key too far", "inbox of the control plane", "`ClusterHistory`: one topology per version", 40, 3) { Plant = _ => new RangeBugs.SplitOffByOne() },
         new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose",
             "disk of the assertions, in scenario `ranges`",
@@ -119,24 +119,24 @@ public static class PlantedBugs
             Scenario = "outages",
         },
         new("promise-broken", "a replica reports to an election while its promise holds",
-            "replica driver, in scenario `partitions`", "`LeaseOracle`", 60, 2)
+            "replica driver, in scenario `partitions`", "`LeaseOracle`", 60, 10)
         {
             Plant = _ => new ReplicationBugs.PromiseBroken(),
             Scenario = "partitions",
         },
         new("promises-ignored", "a primary answers reads after its replicas' promises have ended",
-            "replica driver, in scenario `partitions`", "`LeaseOracle`", 60, 2)
+            "replica driver, in scenario `partitions`", "`LeaseOracle`", 60, 10)
         {
             Plant = _ => new ReplicationBugs.PromisesIgnored(),
             Scenario = "partitions",
         },
         new("lease-as-promise", "the leader's promise is believed for as long as its lease",
-            "control driver, in scenario `partitions`", "`LeaseOracle`", 60, 2)
+            "control driver, in scenario `partitions`", "`LeaseOracle`", 60, 10)
         {
             Plant = _ => new ControlBugs.LeaseAsPromise(),
             Scenario = "partitions",
         },
-        new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 42) { Plant = _ => new ControlBugs.ShortestLogWins() },
+        new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 6) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 
     /// <summary>The one of this name; null if there is none.</summary>

@@ -314,6 +314,26 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public void A_node_timeout_postpones_the_election_even_if_the_primary_refuses_connections()
+    {
+        var bench = WithReplica(out var leader, out var primary, out var replica);
+        var key = NodeSettings.KeyOf(NodeSettings.NodeTimeout, ControlBench.IdOf(replica));
+        bench.Await(bench.Propose(leader, id => new TopologyCommand.SetSetting(id, key, "1000")), leader);
+        var (cutAt, shard) = (bench.Now, bench[replica].Core.Topology.ShardOf(ControlBench.IdOf(replica))!);
+        bench.Cut = (from, to) => from == primary || to == primary;
+        bench.Handle(leader, new ControlInput.Unreachable(ControlBench.AddressOf(primary)));
+
+        var begunAt = RunUntil(bench, () =>
+        {
+            bench.Handle(replica, new ControlInput.PrimaryMissed(bench[replica].Core.Identity.Cluster, shard.Epoch));
+            return bench[leader].Core.Topology.FindShard(shard.Id)!.Epoch != shard.Epoch;
+        });
+
+        // The timeout counts from the last lease, which is up to 400 ms old.
+        Assert.InRange((begunAt - cutAt).TotalMilliseconds, 600, 1100);
+    }
+
+    [Fact]
     public void A_replica_alone_does_not_depose_a_primary_that_the_leader_hears()
     {
         var bench = WithReplica(out _, out _, out var replica);

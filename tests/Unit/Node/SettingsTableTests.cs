@@ -14,6 +14,7 @@ public sealed class SettingsTableTests : IDisposable
 {
     private static readonly Dictionary<string, string> Texts = new()
     {
+        ["primary_zone"] = "east",
         ["client_output_buffer_limit"] = "normal 1 2 3 slave 268435456 67108864 60 pubsub 4 5 6",
         ["maxmemory_policy"] = "allkeys-lfu",
         ["appendfsync"] = "always",

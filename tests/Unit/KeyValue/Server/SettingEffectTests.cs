@@ -138,7 +138,7 @@ public sealed class SettingEffectTests
     }
 
     [Fact]
-    public void A_node_timeout_below_the_lease_is_logged_and_the_default_is_the_lease()
+    public void A_node_timeout_is_published_even_below_the_lease_and_the_default_is_the_lease()
     {
         using var session = new RespSession();
         var warnings = new List<string>();
@@ -150,7 +150,8 @@ public sealed class SettingEffectTests
             30000, NodeSettings.NumberOf(session.Cluster.Topology, NodeSettings.NodeTimeout, session.Cluster.Self));
         session.Call("CONFIG SET cluster-node-timeout 100");
 
-        Assert.StartsWith("cluster-node-timeout 100 has no effect", Assert.Single(warnings));
+        Assert.Equal(100, NodeSettings.NumberOf(session.Cluster.Topology, NodeSettings.NodeTimeout, session.Cluster.Self));
+        Assert.Empty(warnings);
     }
 
     private static ScriptedCluster TwoPrimaries(int self)

@@ -1,0 +1,52 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Trefoil.Node.Configuration;
+using Trefoil.Unit.Compatibility;
+using Trefoil.Unit.Testing;
+using Xunit;
+
+namespace Trefoil.Unit.Node;
+
+/// <summary>The Sentinel port of one node: its settings, and bad input.</summary>
+public sealed class SentinelTests : IDisposable
+{
+    private readonly EmbeddedNodes _nodes = new();
+
+    public void Dispose() => _nodes.Dispose();
+
+    [Theory]
+    [InlineData(0, "shop", false, "sentinel_name needs sentinel_port")]
+    [InlineData(26379, "my shop", false, "without spaces")]
+    [InlineData(26379, "shop", true, "Redis Cluster protocol")]
+    [InlineData(65500, "shop", false, "set sentinel_replica_port")]
+    public void Settings_that_cannot_work_are_refused(int port, string name, bool isSharded, string remedy) => Assert.Contains(
+        remedy, SentinelSettings.Problem(new() { SentinelPort = port, SentinelName = name, Sharded = isSharded }),
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("SENTINEL MASTERS\r\nQUIT\r\n", "-ERR Sentinel serves only a standalone cluster")]
+    [InlineData("SENTINEL MONITOR a b c d\r\nQUIT\r\n", "-ERR unknown SENTINEL subcommand")]
+    [InlineData("SENTINEL\r\nQUIT\r\n", "-ERR unknown SENTINEL subcommand")]
+    [InlineData("sentinel master\r\nQUIT\r\n", "-ERR wrong number of arguments")]
+    [InlineData("\r\n*0\r\nHELLO 4\r\nQUIT\r\n", "-NOPROTO")]
+    [InlineData("*1\r\n$4\r\na\r\nb\r\nQUIT\r\n", "-ERR unknown command 'a  b'")]
+    [InlineData("*1\r\n$999999999\r\n", "-ERR Protocol error")]
+    [InlineData("*x\r\n", "-ERR Protocol error")]
+    public async Task Bad_input_gets_one_error(string input, string error)
+    {
+        var config = _nodes.Config("node") with
+        {
+            SentinelPort = Loopback.FreePort(),
+            SentinelReplicaPort = Loopback.FreePort(),
+        };
+        await using var host = await _nodes.StartAsync(config);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, config.SentinelPort, TestContext.Current.CancellationToken);
+        using var reader = new StreamReader(client.GetStream());
+
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(input), TestContext.Current.CancellationToken);
+
+        Assert.Matches($"^{error}[^\r\n]*\r\n(\\+OK\r\n)?$", await reader.ReadToEndAsync(TestContext.Current.CancellationToken));
+    }
+}
