@@ -21,7 +21,8 @@ internal sealed class ShardElections(
 
     public void TakeMissed(NodeId from, ControlMessage.PrimaryMissed missed)
     {
-        if (group.IsLeader && local.Topology.ShardOf(from) is { IsElecting: false } shard && shard.Epoch == missed.Epoch)
+        if (group.IsLeader && local.Topology.ShardOf(
+            from) is { IsElecting: false } shard && shard.Epoch == missed.Epoch)
         {
             _missed.Take(from, missed.Epoch);
             ReplaceIfSilent(shard);
@@ -104,7 +105,9 @@ internal sealed class ShardElections(
         _early.Clear();
     }
 
-    /// <summary>Begins an election if the primary is gone or its lease has run out, and a replica could serve.</summary>
+    /// <summary>
+    /// Begins an election if the primary is gone or its lease has run out, and a replica could serve.
+    /// </summary>
     private void ReplaceIfSilent(ShardRecord shard)
     {
         var isGone = _missed.Any && shard.Mode != ReplicationMode.Asynchronous && _missed.IsGone(shard);

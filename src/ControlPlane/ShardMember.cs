@@ -71,7 +71,8 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
         group.NoteLeaderHeard();
         if (_requests.Remove(grant.Token, out var sent) && LedShard?.Epoch == grant.Epoch)
         {
-            local.Emit(new ControlEffect.Lease(grant.Epoch, sent + Lease) { Promised = sent + FailoverTimes.LeaderPromise });
+            local.Emit(
+                new ControlEffect.Lease(grant.Epoch, sent + Lease) { Promised = sent + FailoverTimes.LeaderPromise });
         }
     }
 

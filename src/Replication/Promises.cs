@@ -54,7 +54,9 @@ internal sealed class Promises(NodeId self, TimeSpan start)
         return until;
     }
 
-    /// <summary>Only a primary that asks for promises is reported, as only then can the election skip its lease.</summary>
+    /// <summary>
+    /// Only a primary that asks for promises is reported, as only then can the election skip its lease.
+    /// </summary>
     public static bool IsMissed(Following follow, TimeSpan now) =>
         follow.HasPromised && (follow.IsRefused || now - follow.LastHeard >= FailoverTimes.Silence);
 

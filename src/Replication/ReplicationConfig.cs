@@ -84,7 +84,9 @@ public sealed record ReplicationConfig
     /// <summary>The driver performs <see cref="ReplicaEffect.Promised"/>, so promises may be asked for.</summary>
     internal bool UsesPromises { get; init; }
 
-    /// <summary>These settings for a node's driver, whose pause returns only when running commands have ended.</summary>
+    /// <summary>
+    /// These settings for a node's driver, whose pause returns only when running commands have ended.
+    /// </summary>
     internal ReplicationConfig ForNode(uint incarnation) => this with
     {
         Incarnation = incarnation,

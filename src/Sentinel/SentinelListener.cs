@@ -112,7 +112,8 @@ internal sealed class SentinelListener : IAsyncDisposable
     private async Task ServeAsync(ConnectionContext connection)
     {
         using var reply = new RespWriter();
-        var session = new SentinelSession(_server, _sentinel, reply, (connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var session = new SentinelSession(
+            _server, _sentinel, reply, (connection.RemoteEndPoint as IPEndPoint)?.Address);
         var parser = new CommandParser { Limits = new() { MaxBulk = MaxCommandBytes } };
         _clients[connection] = true;
         try

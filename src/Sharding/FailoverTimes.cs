@@ -4,7 +4,9 @@ namespace Trefoil.Sharding;
 /// <remarks>They are not settings, because it is unsafe for two nodes to differ in the length of a promise.</remarks>
 internal static class FailoverTimes
 {
-    /// <summary>How long a primary relies on a promise, from when it asked. Longer than its heartbeat interval.</summary>
+    /// <summary>
+    /// How long a primary relies on a promise, from when it asked. Longer than its heartbeat interval.
+    /// </summary>
     public static readonly TimeSpan Promise = TimeSpan.FromMilliseconds(150);
 
     /// <summary>How long a promise is kept, from when it was given. The extra tenth covers clock drift.</summary>

@@ -67,7 +67,9 @@ internal static class FeatureLevel
     /// <summary>Promises in heartbeats and acknowledgements, and reports of a missed primary.</summary>
     public const int Promises = 3;
 
-    /// <summary>Checkpoints on relayed connections, and the preamble that moves a session to the next primary.</summary>
+    /// <summary>
+    /// Checkpoints on relayed connections, and the preamble that moves a session to the next primary.
+    /// </summary>
     public const int KeptConnections = 3;
 
     /// <summary>The highest level that this build supports.</summary>

@@ -2,7 +2,9 @@ using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Local;
 
-/// <summary>The ports of node <paramref name="Index"/> (from 1) of a local cluster with base port <paramref name="Base"/>.</summary>
+/// <summary>
+/// The ports of node <paramref name="Index"/> (from 1) of a local cluster with base port <paramref name="Base"/>.
+/// </summary>
 internal readonly record struct NodePorts(int Base, int Index)
 {
     /// <summary>The kinds of port lie 100 apart, so a local cluster has room for 99 nodes.</summary>

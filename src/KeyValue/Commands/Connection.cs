@@ -60,7 +60,9 @@ public sealed partial class Connection
     /// <summary>What the client logged in with, to log it in again at the next primary; null if it did not.</summary>
     internal Credentials? Credentials { get; set; }
 
-    /// <summary>How many of the next commands rebuild a moved session. They get no reply, and an error closes it.</summary>
+    /// <summary>
+    /// How many of the next commands rebuild a moved session. They get no reply, and an error closes it.
+    /// </summary>
     internal int SilentCommands { get; set; }
 
     internal bool GavePortPassword { get; private set; }

@@ -15,7 +15,9 @@ internal enum RouteState
     /// <summary>On this node, while the cluster is not standalone.</summary>
     Cluster,
 
-    /// <summary>On this node while it is a replica, because the client came to the port that Sentinel names for it.</summary>
+    /// <summary>
+    /// On this node while it is a replica, because the client came to the port that Sentinel names for it.
+    /// </summary>
     Replica,
 
     /// <summary>Nowhere yet: the connection is waiting for a primary.</summary>

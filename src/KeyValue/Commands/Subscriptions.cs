@@ -34,7 +34,9 @@ internal sealed class Subscriptions
     /// <summary>May be read without the hub's lock.</summary>
     public bool IsEmpty => Volatile.Read(ref _total) == 0;
 
-    /// <summary>The client's own flow may call it without the hub's lock, since no other changes its channels.</summary>
+    /// <summary>
+    /// The client's own flow may call it without the hub's lock, since no other changes its channels.
+    /// </summary>
     public bool IsOnly(byte[] channel) => Volatile.Read(ref _total) == 1 && _names[0].Contains(channel);
 
     public IReadOnlySet<byte[]> Of(SubscriptionKind kind) => _names[(int)kind];

@@ -6,7 +6,9 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>Tracks where ordinary connections belong, and moves or closes those routed elsewhere. Thread-safe.</summary>
+/// <summary>
+/// Tracks where ordinary connections belong, and moves or closes those routed elsewhere. Thread-safe.
+/// </summary>
 internal sealed class PrimaryWatch
 {
     /// <summary>How long a connection that must close may wait for its pending replies.</summary>

@@ -26,7 +26,9 @@ internal sealed class RelayLink
     private bool _isShut;
 
     /// <summary>Owns the socket, which <paramref name="closed"/> disposes unless the other end closes first.</summary>
-    /// <remarks>With a <paramref name="token"/> it follows the primary's checkpoints, so that the client can move.</remarks>
+    /// <remarks>
+    /// With a <paramref name="token"/> it follows the primary's checkpoints, so that the client can move.
+    /// </remarks>
     public RelayLink(Connection client, Hop hop, RespSocket socket, CancellationTokenSource closed, byte[]? token)
     {
         (_client, Hop, _socket, _closed, _unsent) = (client, hop, socket, closed, (int)client.Pending);
@@ -44,7 +46,9 @@ internal sealed class RelayLink
     /// <summary>After the end: whether the primary closed the link without handing the client back.</summary>
     public bool WasDropped => !_closed.IsCancellationRequested && _checkpoints?.Last?.Kind != CheckpointKind.Final;
 
-    /// <summary>After the end: what the next primary must run first. Null if an outcome is unknown or state is lost.</summary>
+    /// <summary>
+    /// After the end: what the next primary must run first. Null if an outcome is unknown or state is lost.
+    /// </summary>
     public Replay? ToReplay() =>
         _checkpoints?.Last is { Kind: not CheckpointKind.Pinned } last
         && (last.Kind == CheckpointKind.Final || last.Answered == _sent!.Length)

@@ -39,7 +39,8 @@ internal sealed class KestrelTransport : IAsyncDisposable
         }
     }
 
-    private static Task<HttpHost> ListenAsync(KeyValueServer server, IPEndPoint endpoint, CancellationToken cancellation)
+    private static Task<HttpHost> ListenAsync(
+        KeyValueServer server, IPEndPoint endpoint, CancellationToken cancellation)
     {
         var sockets = new SocketConnectionFactoryOptions { IOQueueCount = 0, UnsafePreferInlineScheduling = true };
         var listener = new ClientListener(sockets, ClientListener.RespRefusal, int.MaxValue)

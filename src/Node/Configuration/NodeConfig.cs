@@ -123,7 +123,9 @@ public sealed record NodeConfig
     /// <summary>Where this node answers the Redis Sentinel protocol; 0 for nowhere.</summary>
     public int SentinelPort { get; init; }
 
-    /// <summary>The port that Sentinel names for this node as a replica; 0 for <see cref="SentinelPort"/> + 100.</summary>
+    /// <summary>
+    /// The port that Sentinel names for this node as a replica; 0 for <see cref="SentinelPort"/> + 100.
+    /// </summary>
     public int SentinelReplicaPort { get; init; }
 
     /// <summary>The name under which Sentinel's clients ask for the primary.</summary>

@@ -5,7 +5,9 @@ using Xunit;
 
 namespace Trefoil.Cluster.Relay;
 
-/// <summary>Planned changes of the primary, as plain clients and Sentinel's clients see them, with TLS and a password.</summary>
+/// <summary>
+/// Planned changes of the primary, as plain clients and Sentinel's clients see them, with TLS and a password.
+/// </summary>
 public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<HandOverTests.Steady>
 {
     private const string Discover = "SENTINEL GET-MASTER-ADDR-BY-NAME shop";
@@ -32,7 +34,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
         {
             int[] before = [.. batches];
             return Eventually.See(
-                "the clients", "progress", () => Task.FromResult(batches.Zip(before).All(each => each.First > each.Second)),
+                "the clients", "progress", () =>
+                    Task.FromResult(batches.Zip(before).All(each => each.First > each.Second)),
                 moved => moved || workers.IsCompleted, SeededNodes.Deadline);
         }
 
@@ -54,7 +57,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
                 Assert.Equal($"{count += 21}", await client.CallAsync("EXEC"));
             }
 
-            Assert.Matches($"addr={client.Address} .* name=worker-{index} .* db=5 .* resp=3", await client.CallAsync("CLIENT INFO"));
+            Assert.Matches($"addr={client.Address} .* name=worker-{index} .* db=5 .* resp=3",
+                await client.CallAsync("CLIENT INFO"));
         }
     }
 
@@ -65,7 +69,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
         using var sentinel = await cluster.ConnectAsync(SentinelOf(nodes[0]), login: null);
         Assert.StartsWith("-NOAUTH", await sentinel.CallAsync(Discover));
         Assert.StartsWith("-WRONGPASS", await sentinel.CallAsync("AUTH wrong"));
-        Assert.Contains("mode sentinel", await sentinel.CallAsync("HELLO 2 AUTH default open-sesame"), StringComparison.Ordinal);
+        Assert.Contains(
+            "mode sentinel", await sentinel.CallAsync("HELLO 2 AUTH default open-sesame"), StringComparison.Ordinal);
         Assert.Equal("sentinel shop", await sentinel.CallAsync("ROLE"));
         Assert.Equal($"127.0.0.1 {nodes[0].Port}", await sentinel.CallAsync(Discover));
         Assert.Equal("-ERR No such master with that name", await sentinel.CallAsync("SENTINEL MASTER mymaster"));
@@ -74,7 +79,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
             "the other sentinels", "both", () => sentinel.CallAsync("SENTINEL SENTINELS shop"),
             list => nodes[1..].All(node => list.Contains($"port {SentinelOf(node)} ", StringComparison.Ordinal)),
             SeededNodes.Deadline);
-        Assert.Matches("flags master .* num-slaves 2 num-other-sentinels 2", await sentinel.CallAsync("SENTINEL MASTERS"));
+        Assert.Matches(
+            "flags master .* num-slaves 2 num-other-sentinels 2", await sentinel.CallAsync("SENTINEL MASTERS"));
 
         using var admin = await cluster.ConnectAsync(nodes[0]);
         await admin.CallAsync("ACL SETUSER viewer on >viewer-pw ~* +@read");
@@ -88,7 +94,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
 
         var next = (await cluster.SettledAsync())[0];
         var change = $"+switch-master shop 127.0.0.1 {nodes[0].Port} 127.0.0.1 {next.Port}";
-        Assert.Equal(($"message {change}", $"pmessage * {change}"), (await viewer.ReplyAsync(), await watcher.ReplyAsync()));
+        Assert.Equal(
+            ($"message {change}", $"pmessage * {change}"), (await viewer.ReplyAsync(), await watcher.ReplyAsync()));
         Assert.Equal($"127.0.0.1 {next.Port}", await sentinel.CallAsync(Discover));
     }
 
@@ -111,7 +118,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
             Assert.Equal("1", await reader.CallAsync(["EVAL", "return redis.call('GET', KEYS[1])", "1", "a"]));
             Assert.StartsWith($"slave 127.0.0.1 {nodes[0].Port} connected", await reader.CallAsync("ROLE"));
             Assert.Matches("(?s)redis_mode:standalone.*role:slave", await reader.CallAsync("INFO"));
-            foreach (var write in (string[][])[["SET", "a", "3"], ["FLUSHALL"], ["EVAL", "return redis.call('DEL', 'a')", "0"]])
+            foreach (var write in (
+                string[][])[["SET", "a", "3"], ["FLUSHALL"], ["EVAL", "return redis.call('DEL', 'a')", "0"]])
             {
                 Assert.StartsWith("-READONLY", await reader.CallAsync(write));
             }
@@ -170,6 +178,7 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
     public sealed class Steady : SecuredCluster
     {
         protected override string[] FlagsOf(int node) =>
-            ["--lease-ms", "15000", "--election-timeout-ms", "2000", "--sentinel-name", "shop", "--zone", $"zone-{node}"];
+            ["--lease-ms", "15000", "--election-timeout-ms", "2000", "--sentinel-name", "shop", "--zone",
+                $"zone-{node}"];
     }
 }

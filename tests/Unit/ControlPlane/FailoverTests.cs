@@ -307,7 +307,8 @@ public sealed class FailoverTests
         }
 
         bench.Handle(replica, new ControlInput.PrimaryMissed(bench[replica].Core.Identity.Cluster, shard.Epoch));
-        var promotedAt = RunUntil(bench, () => bench[replica].Core.Topology.FindShard(shard.Id)!.Primary != shard.Primary);
+        var promotedAt = RunUntil(
+            bench, () => bench[replica].Core.Topology.FindShard(shard.Id)!.Primary != shard.Primary);
 
         Assert.True(promotedAt > bench[primary].Performed.OfType<ControlEffect.Lease>().Last().Promised);
         Assert.InRange((promotedAt - cutAt).TotalMilliseconds, leaderIsPrimary ? 110 : 0, 200);

@@ -20,7 +20,8 @@ public sealed class SentinelTests : IDisposable
     [InlineData(26379, "my shop", false, "without spaces")]
     [InlineData(26379, "shop", true, "Redis Cluster protocol")]
     [InlineData(65500, "shop", false, "set sentinel_replica_port")]
-    public void Settings_that_cannot_work_are_refused(int port, string name, bool isSharded, string remedy) => Assert.Contains(
+    public void Settings_that_cannot_work_are_refused(int port, string name, bool isSharded, string remedy) =>
+        Assert.Contains(
         remedy, SentinelSettings.Problem(new() { SentinelPort = port, SentinelName = name, Sharded = isSharded }),
         StringComparison.Ordinal);
 
@@ -47,6 +48,7 @@ public sealed class SentinelTests : IDisposable
 
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(input), TestContext.Current.CancellationToken);
 
-        Assert.Matches($"^{error}[^\r\n]*\r\n(\\+OK\r\n)?$", await reader.ReadToEndAsync(TestContext.Current.CancellationToken));
+        Assert.Matches(
+            $"^{error}[^\r\n]*\r\n(\\+OK\r\n)?$", await reader.ReadToEndAsync(TestContext.Current.CancellationToken));
     }
 }

@@ -100,10 +100,12 @@ public sealed class PromiseTests
         bench.Commit(view => view with { IsElecting = false, HasCandidate = false, Preferred = [ReplicaBench.Id(2)] });
         bench.Pass(1000);
 
-        Assert.Equal(wasChosen ? [] : [ReplicaBench.Id(2)], bench.Take<ReplicaEffect.ProposeHandOver>(0).Select(each => each.To));
+        Assert.Equal(wasChosen ? [] : [ReplicaBench.Id(2)],
+            bench.Take<ReplicaEffect.ProposeHandOver>(0).Select(each => each.To));
     }
 
-    private static TimeSpan PromisedUntil(ReplicaBench bench) => bench.Effects[0].OfType<ReplicaEffect.Promised>().Last().Until;
+    private static TimeSpan PromisedUntil(ReplicaBench bench) =>
+        bench.Effects[0].OfType<ReplicaEffect.Promised>().Last().Until;
 
     private static void Enable(ReplicaBench bench, int node, bool hasPromises = true) =>
         bench.Hand(node, new ReplicaInput.Settings(AckKind.Received) { HasPromises = hasPromises });

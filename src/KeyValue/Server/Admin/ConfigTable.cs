@@ -156,7 +156,8 @@ internal static class ConfigTable
             OneOf("received", "durable"), "received") with { Conflict = AckConflict },
         Published(NodeSettings.ReplicaPriority, "A member with a lower number is preferred as primary (0 = last).",
             Whole(0), "100") with { Alias = "slave-priority" },
-        ClusterWide(PrimaryPreference.ZoneKey, "Zone that is preferred for primaries, before replica_priority (empty = none).",
+        ClusterWide(
+            PrimaryPreference.ZoneKey, "Zone that is preferred for primaries, before replica_priority (empty = none).",
             AnyText, ""),
         Text("repl-backlog-size", "Size of the in-memory backlog from which a reconnecting replica catches up.", Size(1),
             s => Format(s.ReplicationBacklogBytes), SetBacklog),

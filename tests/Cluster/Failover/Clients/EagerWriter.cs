@@ -35,7 +35,8 @@ internal static class EagerWriter
                 error = "timeout";
             }
 
-            movedTo = error?.Split(' ') is ["MOVED", _, var to] && HostPort.TryParse(to, out var next) ? next.Port : null;
+            movedTo = error?.Split(' ') is ["MOVED", _, var to] && HostPort.TryParse(
+                to, out var next) ? next.Port : null;
             await (error is null ? ValueTask.CompletedTask : CloseAsync());
             return movedTo is null ? error : await WriteAsync();
         }
@@ -51,7 +52,8 @@ internal static class EagerWriter
     public static async Task<RespReply?> AskAsync(int port, params string[] command)
     {
         var limit = TimeSpan.FromSeconds(2);
-        var (connection, _) = await RespConnection.ConnectAsync(new("127.0.0.1", port), limit, TimeProvider.System, default);
+        var (connection, _) = await RespConnection.ConnectAsync(
+            new("127.0.0.1", port), limit, TimeProvider.System, default);
         await using (connection)
         {
             var asking = connection?.SendAsync(command) ?? Task.FromResult<RespReply>(null!);

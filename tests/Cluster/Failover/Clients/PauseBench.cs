@@ -4,7 +4,9 @@ using Xunit;
 
 namespace Trefoil.Cluster.Failover.Clients;
 
-/// <summary>What <c>./build.sh bench failover</c> runs first: how long a client's writes pause for each kind of loss.</summary>
+/// <summary>
+/// What <c>./build.sh bench failover</c> runs first: how long a client's writes pause for each kind of loss.
+/// </summary>
 [Interop]
 public sealed class PauseBench
 {
@@ -29,7 +31,9 @@ public sealed class PauseBench
         await MeasureAllAsync(trefoil, FailoverBench.Rounds, Enum.GetValues<Loss>());
     }
 
-    /// <summary>Sentinel at its defaults takes half a minute, and repeats no failover within six. It gets one round.</summary>
+    /// <summary>
+    /// Sentinel at its defaults takes half a minute, and repeats no failover within six. It gets one round.
+    /// </summary>
     [Fact(Explicit = true)]
     public async Task Peers()
     {
@@ -60,7 +64,8 @@ public sealed class PauseBench
             int[] ports = [.. trefoil.Nodes.All.Select(node => node.Port)];
             var clients = await StockClients.StartAsync(ports[(primary + 1) % 3], ports, sentinels, isFull: true);
             var since = await InflictAsync(trefoil, primary, Loss.Kill, clients);
-            results.AddRange(clients.Select(client => (client.Name, client.PauseSince(since), client.ErrorsSince(since).Count)));
+            results.AddRange(
+                clients.Select(client => (client.Name, client.PauseSince(since), client.ErrorsSince(since).Count)));
             await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
         }
 
@@ -70,7 +75,9 @@ public sealed class PauseBench
         }
     }
 
-    /// <summary>Counts the elections under stress, which should be none. The busy loops run 30 s for each round.</summary>
+    /// <summary>
+    /// Counts the elections under stress, which should be none. The busy loops run 30 s for each round.
+    /// </summary>
     [Fact(Explicit = true)]
     public async Task Steady()
     {
@@ -80,7 +87,8 @@ public sealed class PauseBench
         {
             foreach (var node in Enumerable.Repeat(trefoil.Nodes.All, FailoverBench.Rounds).SelectMany(all => all))
             {
-                await Tool.RunAsync("bash", "-c", $"kill -STOP {node.Pid}; sleep 0.3; kill -CONT {node.Pid}; sleep 0.1");
+                await Tool.RunAsync(
+                    "bash", "-c", $"kill -STOP {node.Pid}; sleep 0.3; kill -CONT {node.Pid}; sleep 0.1");
             }
         });
         await CountAsync($"{30 * FailoverBench.Rounds} s beside four busy loops", async () =>
@@ -109,7 +117,8 @@ public sealed class PauseBench
             await writer.BeatsAsync();
             FailoverBench.Row(
                 stress, await EpochAsync() == before ? "no election" : "ELECTION",
-                $"longest pause {FailoverBench.Ms(writer.PauseSince(since))} ms", $"{writer.ErrorsSince(since).Count} errors");
+                $"longest pause {FailoverBench.Ms(writer.PauseSince(since))} ms",
+                    $"{writer.ErrorsSince(since).Count} errors");
         }
 
         async Task<ulong> EpochAsync() => (await primary.TopologyAsync()).Shards.Max(shard => shard.Epoch);

@@ -27,7 +27,8 @@ internal static class StockClients
         {
             string[] arguments = [mode, .. ports.Select(each => $"{each}")];
             clients.Add(await DotNetAsync(mode, ports, isTuned: false));
-            clients.Add(Pulse.Of($"redis-py, {mode}", "/usr/bin/python3", [$"{scripts}/redis_py_pulse.py", .. arguments]));
+            clients.Add(
+                Pulse.Of($"redis-py, {mode}", "/usr/bin/python3", [$"{scripts}/redis_py_pulse.py", .. arguments]));
             clients.Add(Pulse.Of($"ioredis, {mode}", "node", [$"{npm}/ioredis_pulse.js", .. arguments]));
             if (isFull)
             {
@@ -45,8 +46,10 @@ internal static class StockClients
         options.ServiceName = mode == "direct" ? null : "mymaster";
         if (isTuned)
         {
-            (options.ReconnectRetryPolicy, options.HeartbeatInterval) = (new LinearRetry(100), TimeSpan.FromMilliseconds(100));
-            (options.BacklogPolicy, options.ConnectTimeout, options.AbortOnConnectFail) = (BacklogPolicy.FailFast, 500, false);
+            (options.ReconnectRetryPolicy, options.HeartbeatInterval) = (
+                new LinearRetry(100), TimeSpan.FromMilliseconds(100));
+            (options.BacklogPolicy, options.ConnectTimeout, options.AbortOnConnectFail) = (
+                BacklogPolicy.FailFast, 500, false);
         }
 
         var redis = await ConnectionMultiplexer.ConnectAsync(options);

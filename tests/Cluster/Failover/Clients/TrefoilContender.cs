@@ -34,14 +34,16 @@ internal sealed class TrefoilContender(bool isSharded) : IContender
     public Pulse Write(int primary)
     {
         var port = _shard[1 + (primary % 2)].Port;
-        return EagerWriter.Start(Key, () => Task.FromResult(port), isSharded ? EagerWriter.Impatience : SeededNodes.Deadline);
+        return EagerWriter.Start(
+            Key, () => Task.FromResult(port), isSharded ? EagerWriter.Impatience : SeededNodes.Deadline);
     }
 
     public Task SignalAsync(int node, string signal) => Nodes[node].SignalAsync(signal);
 
     public async Task ReapAsync(int node)
     {
-        await Eventually.See("the node", "its end", () => Task.FromResult(Nodes[node].HasExited), has => has, SeededNodes.Deadline);
+        await Eventually.See(
+            "the node", "its end", () => Task.FromResult(Nodes[node].HasExited), has => has, SeededNodes.Deadline);
         Nodes[node].Dispose();
     }
 

@@ -10,7 +10,8 @@ internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IConten
     private readonly int[] _ports = [.. Enumerable.Range(0, 6).Select(_ => Ports.Take())];
     private int _primary;
 
-    public string Name => downAfterMs is null ? "Valkey with Sentinel" : $"Valkey with Sentinel, down after {downAfterMs} ms";
+    public string Name =>
+        downAfterMs is null ? "Valkey with Sentinel" : $"Valkey with Sentinel, down after {downAfterMs} ms";
 
     public async Task<int> SettleAsync()
     {
@@ -26,7 +27,8 @@ internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IConten
             Ensure(3 + node, "valkey-server", () => [Configure(3 + node), "--sentinel"]);
         }
 
-        await Eventually.See("the sentinels", "two replicas and each other", AreReadyAsync, are => are, SeededNodes.Deadline);
+        await Eventually.See(
+            "the sentinels", "two replicas and each other", AreReadyAsync, are => are, SeededNodes.Deadline);
         return _primary;
     }
 
@@ -35,16 +37,19 @@ internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IConten
     public Task HandOverAsync(int primary) => EagerWriter.AskAsync(_ports[3], "SENTINEL", "FAILOVER", "mymaster");
 
     private async Task<int> LocateAsync() =>
-        await EagerWriter.AskAsync(_ports[3], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster") is { Items: [_, var port] }
+        await EagerWriter.AskAsync(
+            _ports[3], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster") is { Items: [_, var port] }
             ? int.Parse(port.Text!, CultureInfo.InvariantCulture)
             : 0;
 
     private async Task<bool> AreReadyAsync()
     {
         var views = await Task.WhenAll(_ports[3..].Select(port => RespCall.RunAsync(port, "INFO", "sentinel")));
-        var replicas = await Task.WhenAll(_ports[3..].Select(port => RespCall.RunAsync(port, "SENTINEL", "REPLICAS", "mymaster")));
+        var replicas = await Task.WhenAll(
+            _ports[3..].Select(port => RespCall.RunAsync(port, "SENTINEL", "REPLICAS", "mymaster")));
         var primary = await RespCall.RunAsync(_ports[_primary], "INFO", "replication");
-        return views.All(view => view.Contains($"ok,address=127.0.0.1:{_ports[_primary]},slaves=2,sentinels=3", StringComparison.Ordinal))
+        return views.All(view => view.Contains(
+            $"ok,address=127.0.0.1:{_ports[_primary]},slaves=2,sentinels=3", StringComparison.Ordinal))
             && replicas.All(list => list.Split("\nflags\nslave\n").Length == 3)
             && primary.Split("state=online").Length == 3;
     }

@@ -150,7 +150,8 @@ public sealed class SettingEffectTests
             30000, NodeSettings.NumberOf(session.Cluster.Topology, NodeSettings.NodeTimeout, session.Cluster.Self));
         session.Call("CONFIG SET cluster-node-timeout 100");
 
-        Assert.Equal(100, NodeSettings.NumberOf(session.Cluster.Topology, NodeSettings.NodeTimeout, session.Cluster.Self));
+        Assert.Equal(
+            100, NodeSettings.NumberOf(session.Cluster.Topology, NodeSettings.NodeTimeout, session.Cluster.Self));
         Assert.Empty(warnings);
     }
 
