@@ -21,8 +21,8 @@ internal sealed class ShardElections(
 
     public void TakeMissed(NodeId from, ControlMessage.PrimaryMissed missed)
     {
-        if (group.IsLeader && local.Topology.ShardOf(
-            from) is { IsElecting: false } shard && shard.Epoch == missed.Epoch)
+        if (group.IsLeader && local.Topology.ShardOf(from) is { IsElecting: false } shard
+            && shard.Epoch == missed.Epoch)
         {
             _missed.Take(from, missed.Epoch);
             ReplaceIfSilent(shard);

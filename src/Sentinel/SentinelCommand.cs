@@ -147,8 +147,8 @@ internal sealed class SentinelCommand(KeyValueServer server, string name, Connec
     /// <summary>Has the best replica run CLUSTER FAILOVER, for a user who may run that.</summary>
     private async ValueTask FailOverAsync(SentinelView view, User user, IPAddress? from, RespWriter reply)
     {
-        var (audit, spec) = (
-            server.Guard.Access.Audit, CommandTable.Find(server.Table.Find("cluster"u8)!, "failover"u8)!);
+        var audit = server.Guard.Access.Audit;
+        var spec = CommandTable.Find(server.Table.Find("cluster"u8)!, "failover"u8)!;
         if (!Permissions.Of(user).Sets.Any(set => set.MayRun(spec)))
         {
             audit.Refused(user.Name, from, "sentinel|failover", "no permission for the command");

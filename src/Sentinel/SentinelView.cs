@@ -25,8 +25,8 @@ internal sealed class SentinelView(ShardMember member, string name, Topology top
 
     /// <summary>The replica that SENTINEL FAILOVER promotes; null if none is in sync and allowed.</summary>
     public NodeRecord? Successor => topology.MembersOf(shard)
-        .Where(node => node.Id != shard.Primary && IsInSync(node) && PrimaryPreference.PriorityOf(
-            topology, node.Id) > 0)
+        .Where(node => node.Id != shard.Primary && IsInSync(node))
+        .Where(node => PrimaryPreference.PriorityOf(topology, node.Id) > 0)
         .MinBy(node => (PrimaryPreference.RankOf(topology, node.Id), node.Id != member.Cluster.Self));
 
     /// <summary>Null unless the cluster is standalone and has formed.</summary>

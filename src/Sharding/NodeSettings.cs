@@ -22,8 +22,9 @@ internal static class NodeSettings
     public const string ReplicaPort = "replica-port";
 
     public static IReadOnlyList<string> Names { get; } =
-        [Ip, Port, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration, ReplicaPriority, SentinelPort,
-            ReplicaPort];
+    [
+        Ip, Port, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration, ReplicaPriority, SentinelPort, ReplicaPort,
+    ];
 
     public static string KeyOf(string name, NodeId node) => $"{name}.{node}";
 

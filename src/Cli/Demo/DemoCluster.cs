@@ -13,10 +13,8 @@ internal static class DemoCluster
     public static (LocalDirectory? Directory, CliFailure? Failure) Create(
         string path, int nodes, TimeProvider time, bool mayTakeDefaultPorts = true)
     {
-        int? basePort = mayTakeDefaultPorts && FreePorts.FirstTaken(
-            NodePorts.Defaults, nodes, withSentinel: true) is null
-            ? NodePorts.Defaults
-            : null;
+        var areFree = mayTakeDefaultPorts && FreePorts.FirstTaken(NodePorts.Defaults, nodes, withSentinel: true) is null;
+        int? basePort = areFree ? NodePorts.Defaults : null;
         var created = LocalDirectory.Create(path, new ShardPlan(nodes, Replicas: 0), basePort, alone: false, [], time);
         var all = created.Directory?.NodeDirectories ?? [];
         var seeds = all.Take(PlacementSettings.Copies).Select(node => TomlText.Quote($"{LocalCluster.RespOf(node)}"));

@@ -66,8 +66,8 @@ internal sealed class CheckpointReader(byte[] token)
         }
 
         var next = Checkpoint.Read(bytes);
-        if (next is not { Kind: <= CheckpointKind.Final, Silent: >= 0,
-            ScriptBytes: >= -1 } || next.Answered < _answered)
+        if (next is not { Kind: <= CheckpointKind.Final, Silent: >= 0, ScriptBytes: >= -1 }
+            || next.Answered < _answered)
         {
             throw new InvalidDataException("The primary sent a malformed checkpoint.");
         }

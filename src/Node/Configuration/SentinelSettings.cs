@@ -14,9 +14,9 @@ internal static class SentinelSettings
 
     /// <summary>Why the settings do not fit together; null if they do.</summary>
     public static string? Problem(NodeConfig config) =>
-        config.SentinelPort == 0
-            ? ConfigKeys.FirstChanged(
-                config, "sentinel_", "") is { } key ? $"{key} needs sentinel_port, such as 26379" : null
+        config.SentinelPort == 0 && ConfigKeys.FirstChanged(config, "sentinel_", "") is { } key
+            ? $"{key} needs sentinel_port, such as 26379"
+        : config.SentinelPort == 0 ? null
         : config.ClusterFile.Length > 0 ? "remove sentinel_port: a node with cluster_file never fails over"
         : config.Sharded ? "remove sentinel_port: clients of a sharded cluster use the Redis Cluster protocol"
         : ReplicaPort(config) > IPEndPoint.MaxPort

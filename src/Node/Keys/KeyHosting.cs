@@ -117,8 +117,8 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         var (port, name) = (node.Config.SentinelPort, node.Config.SentinelName);
         try
         {
-            node.Stops.Push(
-                (await SentinelListener.StartAsync(server, node.Endpoint(port), name, cancellation)).DisposeAsync);
+            var listener = await SentinelListener.StartAsync(server, node.Endpoint(port), name, cancellation);
+            node.Stops.Push(listener.DisposeAsync);
             return null;
         }
         catch (IOException error)
