@@ -55,7 +55,7 @@ public sealed partial class RaftNode
         if (Role == Role.Follower && LeaderId == member && Configuration.IsVoter(Id))
         {
             var turn = Configuration.Members().Count(id => id < Id && id != member && Configuration.IsVoter(id));
-            var due = now + (_config.HeartbeatInterval * (0.05 + (0.3 * turn)));
+            var due = now + (_config.HeartbeatInterval * (0.05 + (0.6 * turn)));
             (LeaderId, _electionDeadline) = (0, due < _electionDeadline ? due : _electionDeadline);
         }
     }

@@ -34,8 +34,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
         {
             int[] before = [.. batches];
             return Eventually.See(
-                "the clients", "progress", () =>
-                    Task.FromResult(batches.Zip(before).All(each => each.First > each.Second)),
+                "the clients", "progress",
+                () => Task.FromResult(batches.Zip(before).All(each => each.First > each.Second)),
                 moved => moved || workers.IsCompleted, SeededNodes.Deadline);
         }
 
@@ -118,8 +118,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
             Assert.Equal("1", await reader.CallAsync(["EVAL", "return redis.call('GET', KEYS[1])", "1", "a"]));
             Assert.StartsWith($"slave 127.0.0.1 {nodes[0].Port} connected", await reader.CallAsync("ROLE"));
             Assert.Matches("(?s)redis_mode:standalone.*role:slave", await reader.CallAsync("INFO"));
-            foreach (var write in (
-                string[][])[["SET", "a", "3"], ["FLUSHALL"], ["EVAL", "return redis.call('DEL', 'a')", "0"]])
+            string[][] writes = [["SET", "a", "3"], ["FLUSHALL"], ["EVAL", "return redis.call('DEL', 'a')", "0"]];
+            foreach (var write in writes)
             {
                 Assert.StartsWith("-READONLY", await reader.CallAsync(write));
             }
@@ -178,7 +178,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
     public sealed class Steady : SecuredCluster
     {
         protected override string[] FlagsOf(int node) =>
-            ["--lease-ms", "15000", "--election-timeout-ms", "2000", "--sentinel-name", "shop", "--zone",
-                $"zone-{node}"];
+        [
+            "--lease-ms", "15000", "--election-timeout-ms", "2000", "--sentinel-name", "shop", "--zone", $"zone-{node}",
+        ];
     }
 }

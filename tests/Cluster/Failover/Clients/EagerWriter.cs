@@ -35,8 +35,9 @@ internal static class EagerWriter
                 error = "timeout";
             }
 
-            movedTo = error?.Split(' ') is ["MOVED", _, var to] && HostPort.TryParse(
-                to, out var next) ? next.Port : null;
+            movedTo = error?.Split(' ') is ["MOVED", _, var to] && HostPort.TryParse(to, out var next)
+                ? next.Port
+                : null;
             await (error is null ? ValueTask.CompletedTask : CloseAsync());
             return movedTo is null ? error : await WriteAsync();
         }

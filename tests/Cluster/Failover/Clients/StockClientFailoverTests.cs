@@ -67,8 +67,8 @@ public sealed class StockClientFailoverTests
             if ((await nodes.ShardsAsync(1))[0][0] != node)
             {
                 await Eventually.Equals(
-                    "a hand-over", "OK", () =>
-                        RespCall.LocalAsync(node.Port, "CLUSTER", "FAILOVER"), SeededNodes.Deadline);
+                    "a hand-over", "OK", () => RespCall.LocalAsync(node.Port, "CLUSTER", "FAILOVER"),
+                    SeededNodes.Deadline);
             }
         }
     }

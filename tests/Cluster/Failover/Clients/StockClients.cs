@@ -46,10 +46,9 @@ internal static class StockClients
         options.ServiceName = mode == "direct" ? null : "mymaster";
         if (isTuned)
         {
-            (options.ReconnectRetryPolicy, options.HeartbeatInterval) = (
-                new LinearRetry(100), TimeSpan.FromMilliseconds(100));
-            (options.BacklogPolicy, options.ConnectTimeout, options.AbortOnConnectFail) = (
-                BacklogPolicy.FailFast, 500, false);
+            (options.ConnectTimeout, options.AbortOnConnectFail) = (500, false);
+            (options.BacklogPolicy, options.ReconnectRetryPolicy) = (BacklogPolicy.FailFast, new LinearRetry(100));
+            options.HeartbeatInterval = TimeSpan.FromMilliseconds(100);
         }
 
         var redis = await ConnectionMultiplexer.ConnectAsync(options);
@@ -60,10 +59,11 @@ internal static class StockClients
         {
             try
             {
-                await redis.GetDatabase().StringIncrementAsync("dotnet");
+                // A command in the backlog of a server that Sentinel no longer names may never complete.
+                await redis.GetDatabase().StringIncrementAsync("dotnet").WaitAsync(TimeSpan.FromSeconds(6));
                 return null;
             }
-            catch (Exception error) when (error is RedisException or RedisTimeoutException)
+            catch (Exception error) when (error is RedisException or TimeoutException)
             {
                 return error.Message;
             }

@@ -25,8 +25,8 @@ public sealed class KeptConnectionTests
         using var staying = await OpenSessionAsync(nodes[1]);
         using var moving = await OpenSessionAsync(nodes[2]);
         var doomed = new List<LoopbackClient>();
-        foreach (var command in (
-            string[])["MULTI", "WATCH k", "SUBSCRIBE c", "CLIENT TRACKING ON", "PING\r\nBLPOP l 0"])
+        string[] commands = ["MULTI", "WATCH k", "SUBSCRIBE c", "CLIENT TRACKING ON", "PING\r\nBLPOP l 0"];
+        foreach (var command in commands)
         {
             doomed.Add(await nodes[2].ConnectAsync());
             await doomed[^1].SendAsync(command + "\r\n");
@@ -60,8 +60,8 @@ public sealed class KeptConnectionTests
     public async Task A_hand_over_moves_commands_that_have_not_run_even_half_of_one(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
-        LoopbackClient[] clients = [await nodes[0].ConnectAsync(), await nodes[1].ConnectAsync(),
-            await nodes[2].ConnectAsync()];
+        LoopbackClient[] clients =
+            [await nodes[0].ConnectAsync(), await nodes[1].ConnectAsync(), await nodes[2].ConnectAsync()];
         foreach (var (index, client) in clients.Index())
         {
             await client.CallAsync("INCR", $"n{index}");
@@ -72,8 +72,8 @@ public sealed class KeptConnectionTests
         nodes[0].Server.Gate.Close();
         await Task.WhenAll(clients.Select(client => client.SendAsync("EXEC\r\n*2\r\n$4\r\nECHO\r\n$4\r\nha")));
         await Eventually.True(
-            "they wait", () =>
-                nodes[0].Server.Clients.All.Count(client => client.Waiting) == 3, StandaloneNodes.Deadline);
+            "they wait", () => nodes[0].Server.Clients.All.Count(client => client.Waiting) == 3,
+            StandaloneNodes.Deadline);
         Promote(nodes, 1, seenBy: [1, 2, 0]);
 
         foreach (var client in clients)
