@@ -38,7 +38,7 @@ internal sealed class SentinelListener : IAsyncDisposable
         _sentinel = new(server, name, _links);
     }
 
-    /// <summary>Listens, and tells the other nodes this node's Sentinel port and replica port.</summary>
+    /// <summary>Listens on the Sentinel port.</summary>
     /// <exception cref="IOException">The address is in use or not local.</exception>
     public static async Task<SentinelListener> StartAsync(
         KeyValueServer server, IPEndPoint endpoint, string name, CancellationToken cancellation)
@@ -52,11 +52,16 @@ internal sealed class SentinelListener : IAsyncDisposable
         };
         listener._host = await HttpHost.StartAsync(options, cancellation);
         server.Cluster.TopologyChanged += listener.WakeClients;
-        server.Member.Published.Set(NodeSettings.SentinelPort, Text(endpoint.Port));
-        server.Member.Published.Set(NodeSettings.ReplicaPort, Text(server.Primary.ReplicaPort));
         return listener;
+    }
 
-        static string Text(int port) => port.ToString(CultureInfo.InvariantCulture);
+    /// <summary>Opens the server's data port and publishes both ports. Call it before the server listens, or its first
+    /// tick would withdraw what an earlier process has published.</summary>
+    public static void Announce(KeyValueServer server, int port, int dataPort)
+    {
+        server.Primary.DataPort = dataPort;
+        server.Member.Published.Set(NodeSettings.SentinelPort, port.ToString(CultureInfo.InvariantCulture));
+        server.Member.Published.Set(NodeSettings.DataPort, dataPort.ToString(CultureInfo.InvariantCulture));
     }
 
     public async ValueTask DisposeAsync()

@@ -12,13 +12,15 @@ internal sealed class SentinelView(ShardMember member, string name, Topology top
     /// <summary>During an election, the last primary.</summary>
     public NodeRecord Primary => topology.Find(shard.Primary)!;
 
-    public HostPort PrimaryAddress => new(HostOf(Primary), member.Published.PortOf(Primary));
+    /// <summary>A node keeps its address when it is promoted, which StackExchange.Redis relies on.</summary>
+    public HostPort PrimaryAddress =>
+        new(HostOf(Primary), DataPortOf(Primary) is > 0 and var port ? port : member.Published.PortOf(Primary));
 
     public bool IsPrimaryDown => !IsAlive(Primary);
 
-    /// <summary>The other members of the shard that have a replica port.</summary>
+    /// <summary>The other members of the shard that have a data port.</summary>
     public IReadOnlyList<NodeRecord> Replicas =>
-        [.. topology.MembersOf(shard).Where(node => node.Id != shard.Primary && ReplicaPortOf(node) > 0)];
+        [.. topology.MembersOf(shard).Where(node => node.Id != shard.Primary && DataPortOf(node) > 0)];
 
     public IReadOnlyList<NodeRecord> OtherSentinels =>
         [.. topology.Nodes.Where(node => node.Id != member.Cluster.Self && SentinelPortOf(node) > 0)];
@@ -45,7 +47,7 @@ internal sealed class SentinelView(ShardMember member, string name, Topology top
 
     public (string Name, object Value)[] ReplicaFields(NodeRecord node) =>
     [
-        .. Common(null, node, ReplicaPortOf(node), IsInSync(node) ? "slave" : "s_down,slave,disconnected"),
+        .. Common(null, node, DataPortOf(node), IsInSync(node) ? "slave" : "s_down,slave,disconnected"),
         ("role-reported", "slave"), ("master-link-status", IsInSync(node) ? "ok" : "err"),
         ("master-host", PrimaryAddress.Host), ("master-port", PrimaryAddress.Port),
         ("slave-priority", PrimaryPreference.PriorityOf(topology, node.Id)),
@@ -68,8 +70,8 @@ internal sealed class SentinelView(ShardMember member, string name, Topology top
 
     private bool IsInSync(NodeRecord node) => IsAlive(node) && shard.ReplicaSet.Contains(node.Id);
 
-    private int ReplicaPortOf(NodeRecord node) =>
-        NodeSettings.NumberOf(topology, NodeSettings.ReplicaPort, node.Id) ?? 0;
+    private int DataPortOf(NodeRecord node) =>
+        NodeSettings.NumberOf(topology, NodeSettings.DataPort, node.Id) ?? 0;
 
     private int SentinelPortOf(NodeRecord node) =>
         NodeSettings.NumberOf(topology, NodeSettings.SentinelPort, node.Id) ?? 0;

@@ -19,11 +19,11 @@ internal static class NodeSettings
 
     /// <summary>Set by the node's Sentinel listener, not by CONFIG, as is the next.</summary>
     public const string SentinelPort = "sentinel-port";
-    public const string ReplicaPort = "replica-port";
+    public const string DataPort = "sentinel-data-port";
 
     public static IReadOnlyList<string> Names { get; } =
     [
-        Ip, Port, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration, ReplicaPriority, SentinelPort, ReplicaPort,
+        Ip, Port, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration, ReplicaPriority, SentinelPort, DataPort,
     ];
 
     public static string KeyOf(string name, NodeId node) => $"{name}.{node}";

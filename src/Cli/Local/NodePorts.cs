@@ -34,11 +34,11 @@ internal readonly record struct NodePorts(int Base, int Index)
 
     public int LineProtocol => At(500, Default.LineProtocolPort, step: 1);
 
-    /// <summary>Only the demo opens it, and the replica port that follows from it.</summary>
+    /// <summary>Only the demo opens it, and the data port that follows from it.</summary>
     public int Sentinel => At(600, DefaultSentinel, step: 1);
 
     public IReadOnlyList<(string Key, int Port)> OfSentinel =>
-        [("sentinel_port", Sentinel), ("sentinel_replica_port", Sentinel + SentinelSettings.ReplicaPortOffset)];
+        [("sentinel_port", Sentinel), ("sentinel_data_port", Sentinel + SentinelSettings.DataPortOffset)];
 
     /// <summary>The configuration key of each port that every node has, and the port.</summary>
     public IReadOnlyList<(string Key, int Port)> All =>

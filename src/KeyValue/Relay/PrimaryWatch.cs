@@ -42,7 +42,7 @@ internal sealed class PrimaryWatch
     public bool HasPort { get; set; }
 
     /// <summary>The port whose clients stay on this node while it is a replica; 0 if there is none.</summary>
-    public int ReplicaPort { get; set; }
+    public int DataPort { get; set; }
 
     /// <summary>How long a new connection waits for a primary.</summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(10);

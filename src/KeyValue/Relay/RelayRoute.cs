@@ -97,7 +97,7 @@ internal sealed class RelayRoute(
 
     private LoopState? Open(byte[] buffer, ref int start, int end)
     {
-        if (watch.ReplicaPort != 0 && client.LocalPort == watch.ReplicaPort
+        if (watch.DataPort != 0 && client.LocalPort == watch.DataPort
             && member.View is { IsStandalone: true, IsReplica: true })
         {
             State = RouteState.Replica;

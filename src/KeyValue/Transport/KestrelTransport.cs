@@ -28,14 +28,14 @@ internal sealed class KestrelTransport : IAsyncDisposable
         var host = await ListenAsync(server, endpoint, cancellation);
         try
         {
-            return server.Primary.ReplicaPort is > 0 and var port
+            return server.Primary.DataPort is > 0 and var port
                 ? new([host, await ListenAsync(server, new(endpoint.Address, port), cancellation)], server)
                 : new([host], server);
         }
         catch (IOException error)
         {
             await host.DisposeAsync();
-            throw new ReplicaPortException(error);
+            throw new DataPortException(error);
         }
     }
 

@@ -59,7 +59,7 @@ public sealed class RespListener : IAsyncDisposable
 
         server.Transport = "epoll";
         var listener = Listen(endpoint);
-        var epoll = new EpollTransport(server, [listener, .. ListenAsReplica(server, listener)]);
+        var epoll = new EpollTransport(server, [listener, .. ListenOnDataPort(server, listener)]);
         return new RespListener(
             () =>
             {
@@ -72,18 +72,18 @@ public sealed class RespListener : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _stop();
 
-    private static Socket[] ListenAsReplica(KeyValueServer server, Socket listener)
+    private static Socket[] ListenOnDataPort(KeyValueServer server, Socket listener)
     {
         try
         {
-            return server.Primary.ReplicaPort is > 0 and var port
+            return server.Primary.DataPort is > 0 and var port
                 ? [Listen(new(((IPEndPoint)listener.LocalEndPoint!).Address, port))]
                 : [];
         }
         catch (IOException error)
         {
             listener.Dispose();
-            throw new ReplicaPortException(error);
+            throw new DataPortException(error);
         }
     }
 
@@ -106,5 +106,5 @@ public sealed class RespListener : IAsyncDisposable
     }
 }
 
-/// <summary>It is the replica port, not the RESP port, that cannot be bound.</summary>
-internal sealed class ReplicaPortException(IOException cause) : IOException(cause.Message, cause);
+/// <summary>It is the data port, not the RESP port, that cannot be bound.</summary>
+internal sealed class DataPortException(IOException cause) : IOException(cause.Message, cause);

@@ -97,9 +97,9 @@ public static class ConfigKeys
             c => c.LineProtocolPort, (c, v) => c with { LineProtocolPort = v }),
         new Number("sentinel_port", "Port for Redis Sentinel clients of a standalone cluster (0 = off).",
             0, 65535, c => c.SentinelPort, (c, v) => c with { SentinelPort = v }),
-        new Number("sentinel_replica_port", "Port that Sentinel names for this node as a replica, for reads "
+        new Number("sentinel_data_port", "Port that Sentinel names for this node, as primary and as replica "
             + "(0 = sentinel_port + 100).",
-            0, 65535, c => c.SentinelReplicaPort, (c, v) => c with { SentinelReplicaPort = v }),
+            0, 65535, c => c.SentinelDataPort, (c, v) => c with { SentinelDataPort = v }),
         new Text("sentinel_name", "Name under which Sentinel clients ask for the primary. Use the same on all nodes.",
             c => c.SentinelName, (c, v) => c with { SentinelName = v }),
         new Text("announce_host", "Address advertised to clients and nodes (empty = bind, or a local address if that is 0.0.0.0).",

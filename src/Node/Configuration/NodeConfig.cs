@@ -124,9 +124,9 @@ public sealed record NodeConfig
     public int SentinelPort { get; init; }
 
     /// <summary>
-    /// The port that Sentinel names for this node as a replica; 0 for <see cref="SentinelPort"/> + 100.
+    /// The port that Sentinel names for this node; 0 for <see cref="SentinelPort"/> + 100.
     /// </summary>
-    public int SentinelReplicaPort { get; init; }
+    public int SentinelDataPort { get; init; }
 
     /// <summary>The name under which Sentinel's clients ask for the primary.</summary>
     public string SentinelName { get; init; } = "mymaster";

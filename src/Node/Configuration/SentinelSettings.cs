@@ -5,12 +5,12 @@ namespace Trefoil.Node.Configuration;
 /// <summary>Completes and checks the settings of the Sentinel port.</summary>
 internal static class SentinelSettings
 {
-    public const int ReplicaPortOffset = 100;
+    public const int DataPortOffset = 100;
 
     /// <summary>0 if Sentinel is off.</summary>
-    public static int ReplicaPort(NodeConfig config) => config.SentinelPort == 0 ? 0
-        : config.SentinelReplicaPort > 0 ? config.SentinelReplicaPort
-        : config.SentinelPort + ReplicaPortOffset;
+    public static int DataPort(NodeConfig config) => config.SentinelPort == 0 ? 0
+        : config.SentinelDataPort > 0 ? config.SentinelDataPort
+        : config.SentinelPort + DataPortOffset;
 
     /// <summary>Why the settings do not fit together; null if they do.</summary>
     public static string? Problem(NodeConfig config) =>
@@ -19,8 +19,8 @@ internal static class SentinelSettings
         : config.SentinelPort == 0 ? null
         : config.ClusterFile.Length > 0 ? "remove sentinel_port: a node with cluster_file never fails over"
         : config.Sharded ? "remove sentinel_port: clients of a sharded cluster use the Redis Cluster protocol"
-        : ReplicaPort(config) > IPEndPoint.MaxPort
-            ? $"set sentinel_replica_port: sentinel_port + {ReplicaPortOffset} is not a port"
+        : DataPort(config) > IPEndPoint.MaxPort
+            ? $"set sentinel_data_port: sentinel_port + {DataPortOffset} is not a port"
         : config.SentinelName.Length is 0 or > 128 || config.SentinelName.AsSpan().ContainsAnyExceptInRange('!', '~')
             ? "sentinel_name must be 1 to 128 printable ASCII characters, without spaces"
         : null;

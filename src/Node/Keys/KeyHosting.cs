@@ -93,7 +93,11 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     private async Task<StartFailure?> ListenAsync(KeyValueServer server, CancellationToken cancellation)
     {
         var (config, stops) = (node.Config, node.Stops);
-        server.Primary.ReplicaPort = SentinelSettings.ReplicaPort(config);
+        if (config.SentinelPort > 0)
+        {
+            SentinelListener.Announce(server, config.SentinelPort, SentinelSettings.DataPort(config));
+        }
+
         try
         {
             var listener = await RespListener.StartAsync(server, node.Endpoint(config.RespPort), cancellation);
@@ -104,8 +108,8 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
         }
         catch (IOException error)
         {
-            return error is ReplicaPortException
-                ? node.PortFailure("sentinel_replica_port", server.Primary.ReplicaPort, error)
+            return error is DataPortException
+                ? node.PortFailure("sentinel_data_port", server.Primary.DataPort, error)
                 : node.PortFailure("resp_port", config.RespPort, error);
         }
 

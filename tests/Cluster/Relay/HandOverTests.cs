@@ -72,7 +72,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
         Assert.Contains(
             "mode sentinel", await sentinel.CallAsync("HELLO 2 AUTH default open-sesame"), StringComparison.Ordinal);
         Assert.Equal("sentinel shop", await sentinel.CallAsync("ROLE"));
-        Assert.Equal($"127.0.0.1 {nodes[0].Port}", await sentinel.CallAsync(Discover));
+        await Eventually.Equals(
+            "the primary", $"127.0.0.1 {SentinelOf(nodes[0]) + 1}", () => sentinel.CallAsync(Discover), SeededNodes.Deadline);
         Assert.Equal("-ERR No such master with that name", await sentinel.CallAsync("SENTINEL MASTER mymaster"));
         Assert.Contains("Keys are on port", await sentinel.CallAsync("GET k"), StringComparison.Ordinal);
         await Eventually.See(
@@ -93,14 +94,14 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
         Assert.Equal("OK", await sentinel.CallAsync("SENTINEL FAILOVER shop"));
 
         var next = (await cluster.SettledAsync())[0];
-        var change = $"+switch-master shop 127.0.0.1 {nodes[0].Port} 127.0.0.1 {next.Port}";
+        var change = $"+switch-master shop 127.0.0.1 {SentinelOf(nodes[0]) + 1} 127.0.0.1 {SentinelOf(next) + 1}";
         Assert.Equal(
             ($"message {change}", $"pmessage * {change}"), (await viewer.ReplyAsync(), await watcher.ReplyAsync()));
-        Assert.Equal($"127.0.0.1 {next.Port}", await sentinel.CallAsync(Discover));
+        Assert.Equal($"127.0.0.1 {SentinelOf(next) + 1}", await sentinel.CallAsync(Discover));
     }
 
     [Fact]
-    public async Task The_replica_port_serves_reads_and_refuses_writes_until_its_node_is_promoted()
+    public async Task The_data_port_serves_reads_and_refuses_writes_until_its_node_is_promoted()
     {
         var nodes = await cluster.SettledAsync();
         using var writer = await cluster.ConnectAsync(nodes[0]);

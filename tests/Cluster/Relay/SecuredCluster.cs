@@ -18,7 +18,7 @@ public class SecuredCluster : IAsyncLifetime
     internal SeededNodes Nodes { get; } =
         new("start", 3, seeds: 3, "--requirepass", "open-sesame", "--assertions", "false", "--timeseries", "false");
 
-    /// <summary>By node. Its replica port is the next one.</summary>
+    /// <summary>By node. Its data port is the next one.</summary>
     internal int[] Sentinels { get; private set; } = [];
 
     protected virtual string[] FlagsOf(int node) => [];

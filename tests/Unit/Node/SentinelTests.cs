@@ -19,7 +19,7 @@ public sealed class SentinelTests : IDisposable
     [InlineData(0, "shop", false, "sentinel_name needs sentinel_port")]
     [InlineData(26379, "my shop", false, "without spaces")]
     [InlineData(26379, "shop", true, "Redis Cluster protocol")]
-    [InlineData(65500, "shop", false, "set sentinel_replica_port")]
+    [InlineData(65500, "shop", false, "set sentinel_data_port")]
     public void Settings_that_cannot_work_are_refused(int port, string name, bool isSharded, string remedy) =>
         Assert.Contains(
         remedy, SentinelSettings.Problem(new() { SentinelPort = port, SentinelName = name, Sharded = isSharded }),
@@ -39,7 +39,7 @@ public sealed class SentinelTests : IDisposable
         var config = _nodes.Config("node") with
         {
             SentinelPort = Loopback.FreePort(),
-            SentinelReplicaPort = Loopback.FreePort(),
+            SentinelDataPort = Loopback.FreePort(),
         };
         await using var host = await _nodes.StartAsync(config);
         using var client = new TcpClient();

@@ -75,7 +75,7 @@ spec:
             - {name: redis, containerPort: 6379}
             {{- if ne (toString .Values.settings.sharded) "true" }}
             - {name: sentinel, containerPort: 26379}
-            - {name: replica-reads, containerPort: 26479}
+            - {name: sentinel-data, containerPort: 26479}
             {{- end }}
             - {name: influx, containerPort: 8086}
             - {name: http, containerPort: 18180}

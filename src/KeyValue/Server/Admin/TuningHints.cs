@@ -64,7 +64,7 @@ internal static class TuningHints
         .. Because("A failover always promotes the member of the replica set with the newest log",
             Inert("cluster-replica-validity-factor", Whole(0), "10", "cluster-slave-validity-factor"),
             Inert("cluster-replica-no-failover", YesNo, "no", "cluster-slave-no-failover")),
-        .. Because("Sentinel names every in-sync replica by its announce_host and sentinel_replica_port",
+        .. Because("Sentinel names every in-sync replica by its announce_host and sentinel_data_port",
             Inert("replica-announce-ip", AnyText, "", "slave-announce-ip"),
             Inert("replica-announce-port", Whole(0, 65535), "0", "slave-announce-port"),
             Inert("replica-announced", YesNo, "yes")),

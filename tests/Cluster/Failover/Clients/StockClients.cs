@@ -13,7 +13,7 @@ internal static class StockClients
         .. nodes.Select(node =>
         {
             var port = Ports.Take(2);
-            node.Flags = [.. node.Flags, "--sentinel-port", $"{port}", "--sentinel-replica-port", $"{port + 1}"];
+            node.Flags = [.. node.Flags, "--sentinel-port", $"{port}", "--sentinel-data-port", $"{port + 1}"];
             return port;
         }),
     ];

@@ -44,6 +44,7 @@ internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IConten
 
     private async Task<bool> AreReadyAsync()
     {
+        _primary = Math.Max(0, Array.IndexOf(_ports, await LocateAsync()));
         var views = await Task.WhenAll(_ports[3..].Select(port => RespCall.RunAsync(port, "INFO", "sentinel")));
         var replicas = await Task.WhenAll(
             _ports[3..].Select(port => RespCall.RunAsync(port, "SENTINEL", "REPLICAS", "mymaster")));
