@@ -94,7 +94,4 @@ internal readonly record struct Session(
 /// <summary>
 /// Input for a connection's next primary, of which the first <paramref name="Silent"/> commands get no reply.
 /// </summary>
-internal sealed record Replay(byte[] Input, int Silent)
-{
-    public static Replay None { get; } = new([], 0);
-}
+internal sealed record Replay(byte[] Input, int Silent);

@@ -292,7 +292,6 @@ public sealed class FailoverTests
         return topology.MembersOf(topology.ShardOf(ControlBench.IdOf(node))!).Count();
     }
 
-    /// <summary>Five nodes; a primary and a replica that is in the replica set, in quorum mode.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -362,6 +361,7 @@ public sealed class FailoverTests
         Assert.Equal((leader, term), (LeaderOf(bench), bench[leader].Core.Status().Term));
     }
 
+    /// <summary>Five nodes; a primary and a replica that is in the replica set, in quorum mode.</summary>
     private static ControlBench WithReplica(out int leader, out int primary, out int replica, bool leaderIsPrimary = false)
     {
         var bench = ControlBench.Of(5);
