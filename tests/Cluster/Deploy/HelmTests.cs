@@ -44,6 +44,19 @@ public sealed class HelmTests
         Assert.Equal("true", $"{release.Find("Service", "trefoil-headless")["spec"]!["publishNotReadyAddresses"]}");
     }
 
+    [Theory]
+    [InlineData("false", true)]
+    [InlineData("true", false)]
+    [InlineData("yes", false)]
+    [InlineData("YES", false)]
+    public async Task Only_a_standalone_cluster_gets_a_Sentinel_port(string sharded, bool hasPort)
+    {
+        var release = await Release.RenderAsync($"settings.sharded={sharded}");
+
+        Assert.All([release.Find("StatefulSet", Release.Name), release.Find("Service", Release.Name)], item =>
+            Assert.Equal(hasPort, $"{item}".Contains("26379", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task The_backup_pods_have_valid_commands_and_the_variables_for_S3()
     {

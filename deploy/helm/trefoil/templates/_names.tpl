@@ -31,3 +31,8 @@
 app.kubernetes.io/name: trefoil
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
+
+{{/* Not empty if the cluster is sharded, in any spelling that a node accepts. */}}
+{{- define "trefoil.sharded" -}}
+{{ if has (lower (toString .Values.settings.sharded)) (list "true" "yes") }}true{{ end }}
+{{- end }}

@@ -29,7 +29,7 @@ spec:
   ports:
     - {name: redis, port: 6379}
     - {name: influx, port: 8086}
-    {{- if ne (toString .Values.settings.sharded) "true" }}
+    {{- if not (include "trefoil.sharded" .) }}
     - {name: sentinel, port: 26379}
     {{- end }}
     - {name: http, port: 18180}

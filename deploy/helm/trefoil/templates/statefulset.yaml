@@ -67,13 +67,13 @@ spec:
                 secretKeyRef: {name: {{ include "trefoil.authSecret" . }}, key: password}
             # For the trefoil command under kubectl exec.
             - {name: TREFOILCLI_AUTH, value: $(TREFOIL_REQUIREPASS)}
-            {{- if ne (toString .Values.settings.sharded) "true" }}
+            {{- if not (include "trefoil.sharded" .) }}
             - {name: TREFOIL_SENTINEL_PORT, value: "26379"}
             {{- end }}
             {{- include "trefoil.env" (list . .Values.settings) | nindent 12 }}
           ports:
             - {name: redis, containerPort: 6379}
-            {{- if ne (toString .Values.settings.sharded) "true" }}
+            {{- if not (include "trefoil.sharded" .) }}
             - {name: sentinel, containerPort: 26379}
             - {name: sentinel-data, containerPort: 26479}
             {{- end }}
