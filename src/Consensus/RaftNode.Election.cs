@@ -55,7 +55,7 @@ public sealed partial class RaftNode
         if (Role == Role.Follower && LeaderId == member && Configuration.IsVoter(Id))
         {
             var turn = Configuration.Members().Count(id => id < Id && id != member && Configuration.IsVoter(id));
-            var due = now + (_config.HeartbeatInterval * (0.05 + (0.6 * turn)));
+            var due = now + (_config.HeartbeatInterval * (0.05 + (0.3 * turn)));
             (LeaderId, _electionDeadline) = (0, due < _electionDeadline ? due : _electionDeadline);
         }
     }
@@ -152,6 +152,10 @@ public sealed partial class RaftNode
     {
         var grant = m.Term > Term && !IsAbstaining && _log.IsUpToDate(m.LastIndex, m.LastTerm);
         _after.Add(new RaftMessage.PreVoteReply(Id, m.From, grant ? m.Term : Term, grant, CommitPoint));
+        if (grant && Role == Role.PreCandidate && m.From < Id)
+        {
+            Role = Role.Follower; // Both could win their pre-vote, and would then split the vote.
+        }
     }
 
     private void HandleVote(RaftMessage.Vote m)

@@ -19,6 +19,36 @@ public sealed class RaftThesisTests
         Assert.Equal(1UL, group.Leader.Id);
     }
 
+    [Theory]
+    [InlineData(false, 2UL)]
+    [InlineData(true, 3UL)]
+    public void Pre_votes_that_cross_elect_one_leader_in_one_term(bool isLowerIdBehind, ulong winner)
+    {
+        var group = RaftGroup.LedByOne();
+        if (isLowerIdBehind)
+        {
+            group.Cut(1, 2);
+        }
+
+        group.Propose(1, "x");
+        group.Settle();
+        group.Isolate(1);
+        group[2].Node.Campaign(group.Now);
+        group[3].Node.Campaign(group.Now);
+        group.Settle();
+        Assert.Equal((winner, 2UL), (group.Leader.Id, group.Leader.Node.Term));
+    }
+
+    [Fact]
+    public void A_pre_candidate_that_hears_no_answer_does_not_keep_the_others_from_electing()
+    {
+        var group = RaftGroup.LedByOne(1, 2, 3, 4, 5);
+        group.Isolate(1);
+        Array.ForEach<ulong>([3, 4, 5], other => group.CutOneWay(other, 2));
+        group.Run(2000);
+        Assert.InRange(group.Leader.Id, 3UL, 5UL);
+    }
+
     [Fact]
     public void Thesis_6_2_A_leader_without_a_quorum_steps_down()
     {
