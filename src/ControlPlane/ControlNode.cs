@@ -24,6 +24,12 @@ public sealed record ControlRestore(Identity Identity, RaftRecovery? Log, byte[]
 /// </remarks>
 public sealed class ControlNode
 {
+    /// <summary>
+    /// How long a new leader of replicated shards plans no placement. Its predecessor may have been a primary, and the
+    /// first planning in a process takes 100 ms of compilation, on the thread that the failover needs.
+    /// </summary>
+    private static readonly TimeSpan PlanningDelay = TimeSpan.FromMilliseconds(500);
+
     // Each depends only on those above it.
     private readonly LocalMember _local;
     private readonly MemberDirectory _members;
@@ -45,6 +51,7 @@ public sealed class ControlNode
     private readonly TopologyPublisher _publisher;
 
     private TimeSpan _nextHousekeeping;
+    private TimeSpan _plansFrom;
     private bool _started;
     private bool _wasLeader;
     private long _termsLed;
@@ -249,14 +256,18 @@ public sealed class ControlNode
         _meetings.Retry();
         _lifecycle.ExpireReset();
         _deltas.Tick();
-        _voters.Tick();
         _elections.ReplaceSilentPrimaries();
         _shard.RepeatReport();
-        _keys.Place(IsOffered);
-        _keys.MigrateReplicas();
         _announcer.ProposeSettings();
         _announcer.ProposeEndpoints(IsOffered);
-        Array.ForEach(_ranges, ranges => ranges.Tick(IsOffered));
+        if (_local.Now >= _plansFrom)
+        {
+            _voters.Tick();
+            _keys.Place(IsOffered);
+            _keys.MigrateReplicas();
+            Array.ForEach(_ranges, ranges => ranges.Tick(IsOffered));
+        }
+
         _log.Compact();
         _publisher.Tick();
     }
@@ -278,6 +289,7 @@ public sealed class ControlNode
         {
             _termsLed++;
             _nextHousekeeping = _local.Now;
+            _plansFrom = _local.Now + (Topology.Shards.Any(shard => shard.ReplicaSet.Count > 1) ? PlanningDelay : default);
             _deltas.OnBecameLeader();
             _proposals.ResendAll();
         }
