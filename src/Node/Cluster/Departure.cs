@@ -11,12 +11,19 @@ internal sealed class Departure(ConsensusClusterSource source, ControlDriver con
 {
     /// <summary>For each role. After that the node stops anyway, and the usual failover follows.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SuccessorPatience = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Asks this primary to hand its shard to a replica; completes when that is done or refused.</summary>
     public Func<NodeId, Task>? HandOverShard { get; set; }
 
-    /// <summary>The shard goes first: a new Raft leader would wait out a lease before it promotes anybody.</summary>
+    /// <summary>Whether this node follows a primary that has acknowledged writes.</summary>
+    public Func<bool> FollowsServingPrimary { get; set; } = static () => true;
+
+    /// <summary>
+    /// The shard goes first, and its new primary gets time to serve. It needs a lease for that, which a change of the
+    /// Raft leader would delay.
+    /// </summary>
     public async Task RunAsync()
     {
         var began = time.GetTimestamp();
@@ -26,13 +33,14 @@ internal sealed class Departure(ConsensusClusterSource source, ControlDriver con
         {
             if (IsPrimary && IsOtherAndUp(replica) && HandOverShard?.Invoke(replica) is { } asked)
             {
-                await UntilAsync(began, () => asked.IsCompleted || !IsOtherAndUp(replica));
+                await UntilAsync(began, Patience, () => asked.IsCompleted || !IsOtherAndUp(replica));
+                await UntilAsync(time.GetTimestamp(), SuccessorPatience, () => IsPrimary || FollowsServingPrimary());
             }
         }
 
         if (control.Status.Leader == source.Self && control.Post(new ControlInput.StepDown()))
         {
-            await UntilAsync(time.GetTimestamp(), () => control.Status is var status
+            await UntilAsync(time.GetTimestamp(), Patience, () => control.Status is var status
                 && (IsOtherAndUp(status.Leader) || !status.Voters.Any(IsOtherAndUp)));
         }
     }
@@ -43,9 +51,9 @@ internal sealed class Departure(ConsensusClusterSource source, ControlDriver con
 
     private bool IsOtherAndUp(NodeId node) => node != source.Self && source.LivenessOf(node) == NodeLiveness.Alive;
 
-    private async Task UntilAsync(long began, Func<bool> isOver)
+    private async Task UntilAsync(long began, TimeSpan patience, Func<bool> isOver)
     {
-        while (!isOver() && source.HasMajority && time.GetElapsedTime(began) < Patience)
+        while (!isOver() && source.HasMajority && time.GetElapsedTime(began) < patience)
         {
             await Task.Delay(Poll, time);
         }

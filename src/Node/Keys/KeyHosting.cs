@@ -141,6 +141,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             server, source, control, transport, name, self, hosting.AtStart, log, migrations, Fatal);
         node.Stops.Push(Shutdown.Step(replication.Dispose));
         hosting.Departure.HandOverShard = replication.HandOverToAsync;
+        hosting.Departure.FollowsServingPrimary = replication.FollowsServingPrimary;
         hosting.Leased += replication.Leased;
         return replication;
 

@@ -85,6 +85,8 @@ internal sealed class ShardReplication : IDisposable
     /// <summary>On a primary: hands the shard to a replica. Completes when that is done or refused.</summary>
     public Task HandOverToAsync(NodeId replica) => _driver.HandOver(replica);
 
+    public bool FollowsServingPrimary() => _driver.Status is { Role: ReplicaRole.Replica, AckedLsn: > 0 };
+
     /// <summary>Reports that this node holds a valid lease in the epoch. Any thread.</summary>
     public void Leased(ulong epoch)
     {
