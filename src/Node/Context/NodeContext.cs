@@ -70,11 +70,20 @@ internal sealed record NodeContext(
 
     public StartFailure PortFailure(string setting, int port, IOException error, string? optional = null) =>
         StartFailure.Failed(
-            $"port {port} ({setting}) on {Config.Bind} cannot be used: {error.Message.TrimEnd('.')}; choose another"
+            $"port {port} ({SettingsOf(port, setting)}) on {Config.Bind} cannot be used: {error.Message.TrimEnd('.')}; choose another"
             + (optional is null ? "" : $", or start with {optional} = false"));
 
     /// <summary>Ends the process.</summary>
     public void DiskFailed(IOException error) => Shutdown.AtOnce(Log, error);
+
+    /// <summary>The setting, and this node's other listeners with the same port.</summary>
+    private string SettingsOf(int port, string setting)
+    {
+        var config = Config with { SentinelDataPort = SentinelSettings.DataPort(Config) };
+        return string.Join(", and also ", ConfigKeys.Sections["Addresses"]
+            .Where(key => !key.Name.StartsWith("announce_", StringComparison.Ordinal) && key.Show(config) == $"{port}")
+            .Select(key => key.Name).Prepend(setting).Distinct());
+    }
 
     /// <summary>Opens a model's RocksDB store. Returns neither a store nor a failure if the model is off.</summary>
     /// <remarks><paramref name="isOn"/> is the value of <paramref name="setting"/>. Null means on if RocksDB can be

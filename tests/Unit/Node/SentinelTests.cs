@@ -22,8 +22,17 @@ public sealed class SentinelTests : IDisposable
     [InlineData(65500, "shop", false, "set sentinel_data_port")]
     public void Settings_that_cannot_work_are_refused(int port, string name, bool isSharded, string remedy) =>
         Assert.Contains(
-        remedy, SentinelSettings.Problem(new() { SentinelPort = port, SentinelName = name, Sharded = isSharded }),
-        StringComparison.Ordinal);
+            remedy, SentinelSettings.Problem(new() { SentinelPort = port, SentinelName = name, Sharded = isSharded }),
+            StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_port_that_the_node_uses_twice_is_named_with_both_settings()
+    {
+        var config = _nodes.Config("node") with { SentinelDataPort = Loopback.FreePort() };
+        Assert.Contains(
+            "(sentinel_port, and also api_port)",
+            await _nodes.RefusalAsync(config with { SentinelPort = config.ApiPort }), StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("SENTINEL MASTERS\r\nQUIT\r\n", "-ERR Sentinel serves only a standalone cluster")]
