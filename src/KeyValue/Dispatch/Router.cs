@@ -304,7 +304,26 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
             return Refused;
         }
 
-        return !view.Owns(slot) && holds.IsParked(context, slot) ? Refused : RedirectTo("MOVED", context, slot, owner);
+        return !view.Owns(slot) && (holds.IsParked(context, slot) || AwaitsHandOver(context, owner, view))
+            ? Refused
+            : RedirectTo("MOVED", context, slot, owner);
+    }
+
+    /// <summary>
+    /// Parks a command on a replica while its shard is handed over. The former primary may have sent the client here,
+    /// and some clients follow only one redirect.
+    /// </summary>
+    private bool AwaitsHandOver(CommandContext context, NodeRecord owner, ClusterView view)
+    {
+        if (owner.Id != view.Primary || context.Client is not { Running: null, ScriptCaller: null }
+            || view.Topology.ShardOf(view.Self) is not { IsElecting: true, Candidate.IsNone: false })
+        {
+            return false;
+        }
+
+        var changed = member.Gate.Obstacle(context.Client.Parking, member.Time, out _);
+        context.Parked = member.IsCurrent(view) ? changed : Task.CompletedTask;
+        return context.Parked is not null;
     }
 
     /// <summary>Requires READONLY. Shard channel subscribers must use the owner, where messages arrive.</summary>
