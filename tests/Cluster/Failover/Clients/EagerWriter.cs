@@ -1,4 +1,6 @@
 using Trefoil.Client;
+using Trefoil.Cluster.Failover.Clusters;
+using Trefoil.Cluster.Failover.Load;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -46,6 +48,26 @@ internal static class EagerWriter
         {
             (var closing, connection) = (connection, null);
             return closing?.DisposeAsync() ?? ValueTask.CompletedTask;
+        }
+    }
+
+    /// <summary>Writes to one node of a standalone cluster, from the network of its clients.</summary>
+    public static Pulse Start(IFailoverCluster cluster, int node)
+    {
+        var options = new LoadOptions { ReplyTimeout = TimeSpan.FromSeconds(30) };
+        LoadConnection? connection = null;
+        return Pulse.Of("a writer", () => Task.FromResult(Write()), end: () =>
+        {
+            connection?.Dispose();
+            return ValueTask.CompletedTask;
+        });
+
+        string? Write()
+        {
+            connection = connection is { IsLost: false }
+                ? connection
+                : LoadConnection.Open(cluster.At(node), cluster.MakeSocket, options);
+            return connection?.Call(["INCR", "pulse"]) is [{ IsError: false }] ? null : "failed";
         }
     }
 

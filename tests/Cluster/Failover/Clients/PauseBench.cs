@@ -1,5 +1,9 @@
 using System.Diagnostics;
+using System.Globalization;
+using Trefoil.Cluster.Failover.Clusters;
+using Trefoil.Cluster.Failover.Network;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
 using Xunit;
 
 namespace Trefoil.Cluster.Failover.Clients;
@@ -10,9 +14,6 @@ namespace Trefoil.Cluster.Failover.Clients;
 [Interop]
 public sealed class PauseBench
 {
-    /// <summary>A restarted node compiles its code for a moment, which must not count against the next fault.</summary>
-    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
-
     [Fact(Explicit = true)]
     public async Task Standalone()
     {
@@ -22,6 +23,31 @@ public sealed class PauseBench
         await MeasureAsync(trefoil, Loss.Kill, FailoverBench.Rounds, ", not the Raft leader");
         trefoil.PrimaryLeads = null;
         await MeasureAllAsync(trefoil, FailoverBench.Rounds, Loss.Freeze, Loss.Stop, Loss.HandOver);
+    }
+
+    /// <summary>The nodes are in network namespaces, and all packets to and from the primary are dropped.</summary>
+    [Fact(Explicit = true)]
+    public async Task Standalone_cut_off()
+    {
+        await using var cluster = await NetworkCluster.ManagedUpAsync();
+        var results = new List<(TimeSpan, int)>();
+        while (results.Count < FailoverBench.Rounds)
+        {
+            var primary = await Eventually.See(
+                "the cluster", "a primary with two replicas",
+                () => Task.FromResult(Enumerable.Range(1, 3).FirstOrDefault(
+                    node => cluster.Say(node, "INFO", "replication").Split("state=online").Length == 3)),
+                found => found > 0, SeededNodes.Deadline);
+            await using var writer = EagerWriter.Start(cluster, (primary % 3) + 1);
+            var since = await InflictAsync([writer], () => cluster.Lab.IsolateAsync(primary));
+            results.Add((writer.PauseSince(since), writer.ErrorsSince(since).Count));
+            await cluster.Lab.HealAsync();
+            await Eventually.Equals(
+                "the old primary", "up", () => Task.FromResult(cluster.Field(primary, "replication", "master_link_status")),
+                SeededNodes.Deadline);
+        }
+
+        Row("Trefoil", "Cut off", results);
     }
 
     [Fact(Explicit = true)]
@@ -75,6 +101,23 @@ public sealed class PauseBench
         }
     }
 
+    /// <summary>Whether StackExchange.Redis is as slow with Valkey, when a sentinel dies with the primary.</summary>
+    [Fact(Explicit = true)]
+    public async Task Clients_of_Valkey()
+    {
+        using var valkey = new ValkeyContender(downAfterMs: 1000);
+        var results = new List<(TimeSpan, int)>();
+        while (results.Count < Math.Min(5, FailoverBench.Rounds))
+        {
+            var primary = await valkey.SettleAsync();
+            await using var client = await StockClients.DotNetAsync("sentinel", valkey.Sentinels, isTuned: false);
+            var since = await InflictAsync(valkey, primary, Loss.Kill, [client]);
+            results.Add((client.PauseSince(since), client.ErrorsSince(since).Count));
+        }
+
+        Row($"StackExchange.Redis, {valkey.Name}", "Kill", results);
+    }
+
     /// <summary>
     /// Counts the elections under stress, which should be none. The busy loops run 30 s for each round.
     /// </summary>
@@ -118,7 +161,7 @@ public sealed class PauseBench
             FailoverBench.Row(
                 stress, await EpochAsync() == before ? "no election" : "ELECTION",
                 $"longest pause {FailoverBench.Ms(writer.PauseSince(since))} ms",
-                    $"{writer.ErrorsSince(since).Count} errors");
+                $"{writer.ErrorsSince(since).Count} errors");
         }
 
         async Task<ulong> EpochAsync() => (await primary.TopologyAsync()).Shards.Max(shard => shard.Epoch);
@@ -146,19 +189,45 @@ public sealed class PauseBench
         Row(store.Name, $"{loss}{note}", results);
     }
 
-    /// <summary>Returns the time of the fault, once all clients write again.</summary>
     private static async Task<long> InflictAsync(IContender store, int primary, Loss loss, List<Pulse> clients)
     {
-        using var calm = new PeriodicTimer(Calm);
-        await Task.WhenAll(clients.Select(client => client.BeatsAsync()));
-        await calm.WaitForNextTickAsync();
-        var since = Stopwatch.GetTimestamp();
-        await (loss == Loss.HandOver ? store.HandOverAsync(primary)
-            : store.SignalAsync(primary, loss == Loss.Kill ? "-KILL" : loss == Loss.Stop ? "-TERM" : "-STOP"));
-        await (loss is Loss.Kill or Loss.Stop ? store.ReapAsync(primary) : Task.CompletedTask);
-        await Task.WhenAll(clients.Select(client => client.BeatsAsync()));
+        var since = await InflictAsync(clients, async () =>
+        {
+            await (loss == Loss.HandOver ? store.HandOverAsync(primary)
+                : store.SignalAsync(primary, loss == Loss.Kill ? "-KILL" : loss == Loss.Stop ? "-TERM" : "-STOP"));
+            await (loss is Loss.Kill or Loss.Stop ? store.ReapAsync(primary) : Task.CompletedTask);
+        });
         await (loss == Loss.Freeze ? store.SignalAsync(primary, "-CONT") : Task.CompletedTask);
         return since;
+    }
+
+    /// <summary>Returns the time of the fault, once all clients write again.</summary>
+    private static async Task<long> InflictAsync(List<Pulse> clients, Func<Task> fault)
+    {
+        await Task.WhenAll(clients.Select(client => client.BeatsAsync()));
+        await CalmAsync();
+        var since = Stopwatch.GetTimestamp();
+        await fault();
+        await Task.WhenAll(clients.Select(client => client.BeatsAsync()));
+        return since;
+    }
+
+    /// <summary>
+    /// Waits 1 to 5 s, until the machine is half idle. A restarted node compiles for a moment, which must not count
+    /// against the next fault.
+    /// </summary>
+    private static async Task CalmAsync()
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
+        for (var (ticks, idle) = (0, 0.0); ticks < 2 || (ticks < 10 && idle < Environment.ProcessorCount / 4.0); ticks++)
+        {
+            var before = IdleSeconds();
+            await timer.WaitForNextTickAsync();
+            idle = IdleSeconds() - before;
+        }
+
+        static double IdleSeconds() =>
+            double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[1], CultureInfo.InvariantCulture);
     }
 
     private static void Row(string name, string fault, List<(TimeSpan Pause, int Errors)> results)

@@ -10,9 +10,9 @@ internal abstract class PeerProcesses : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
     private readonly Dictionary<int, Process> _running = [];
 
-    public Task SignalAsync(int node, string signal) => Tool.SignalAsync(_running[node].Id, signal);
+    public virtual Task SignalAsync(int node, string signal) => Tool.SignalAsync(_running[node].Id, signal);
 
-    public async Task ReapAsync(int node)
+    public virtual async Task ReapAsync(int node)
     {
         _running.Remove(node, out var process);
         await process!.WaitForExitAsync().WaitAsync(SeededNodes.Deadline);

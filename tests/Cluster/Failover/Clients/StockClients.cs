@@ -40,7 +40,7 @@ internal static class StockClients
         return clients;
     }
 
-    private static async Task<Pulse> DotNetAsync(string mode, int[] ports, bool isTuned)
+    public static async Task<Pulse> DotNetAsync(string mode, int[] ports, bool isTuned)
     {
         var options = ConfigurationOptions.Parse(string.Join(',', ports.Select(port => $"127.0.0.1:{port}")));
         options.ServiceName = mode == "direct" ? null : "mymaster";

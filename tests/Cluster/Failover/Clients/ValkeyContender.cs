@@ -4,7 +4,7 @@ using Trefoil.Cluster.Managed;
 
 namespace Trefoil.Cluster.Failover.Clients;
 
-/// <summary>A Valkey primary with two replicas, and three sentinels that no fault touches.</summary>
+/// <summary>Three machines, each with Valkey and a sentinel. As with Trefoil, a fault hits both.</summary>
 internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IContender
 {
     private readonly int[] _ports = [.. Enumerable.Range(0, 6).Select(_ => Ports.Take())];
@@ -12,6 +12,8 @@ internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IConten
 
     public string Name =>
         downAfterMs is null ? "Valkey with Sentinel" : $"Valkey with Sentinel, down after {downAfterMs} ms";
+
+    public int[] Sentinels => _ports[3..];
 
     public async Task<int> SettleAsync()
     {
@@ -34,11 +36,17 @@ internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IConten
 
     public Pulse Write(int primary) => EagerWriter.Start("pulse", LocateAsync, EagerWriter.Impatience);
 
+    public override Task SignalAsync(int node, string signal) =>
+        Task.WhenAll(base.SignalAsync(node, signal), base.SignalAsync(3 + node, signal));
+
+    public override Task ReapAsync(int node) => Task.WhenAll(base.ReapAsync(node), base.ReapAsync(3 + node));
+
     public Task HandOverAsync(int primary) => EagerWriter.AskAsync(_ports[3], "SENTINEL", "FAILOVER", "mymaster");
 
     private async Task<int> LocateAsync() =>
         await EagerWriter.AskAsync(
-            _ports[3], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster") is { Items: [_, var port] }
+            Sentinels[(_primary + 1) % 3], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
+            is { Items: [_, var port] }
             ? int.Parse(port.Text!, CultureInfo.InvariantCulture)
             : 0;
 
@@ -58,6 +66,11 @@ internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IConten
     private string Configure(int node)
     {
         var file = Path.Combine(DirectoryOf(node), "sentinel.conf");
+        if (File.Exists(file))
+        {
+            return file; // It has the sentinel's id, and what it has learnt.
+        }
+
         File.WriteAllText(file, $"bind 127.0.0.1\nport {_ports[node]}\ndir {DirectoryOf(node)}\n"
             + $"sentinel monitor mymaster 127.0.0.1 {_ports[0]} 2\n"
             + (downAfterMs is null ? "" : $"sentinel down-after-milliseconds mymaster {downAfterMs}\n"
