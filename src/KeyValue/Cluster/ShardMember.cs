@@ -76,6 +76,9 @@ internal sealed class ShardMember : IDisposable
     /// <summary>The last topology in which every slot had an owner, else the newest. CLUSTER SLOTS shows it.</summary>
     public Topology FullMap { get; private set; }
 
+    /// <summary>Whether the shard's last election was planned.</summary>
+    public bool WasHandedOver { get; private set; }
+
     /// <summary>The routing table of <see cref="IClusterSource.Topology"/>.</summary>
     public ClusterView View => ReferenceEquals(_view.Topology, Cluster.Topology) ? _view : Renew();
 
@@ -128,6 +131,11 @@ internal sealed class ShardMember : IDisposable
             (Store.Hidden, Store.IsStandalone) = (view.Hidden, view.IsStandalone);
             ViewChanging?.Invoke(view.Topology);
             HoldsCopy = view.IsReplica || (HoldsCopy && view.Topology.SlotCountOf(view.Self) == 0);
+            if (view.Topology.ShardOf(view.Self) is { IsElecting: true } shard)
+            {
+                WasHandedOver = !shard.Candidate.IsNone && !shard.IsForced;
+            }
+
             var before = _view;
             _view = view;
             ViewChanged?.Invoke(before, view);

@@ -126,7 +126,9 @@ internal sealed class RelayRoute(
     {
         if (!_isReleased)
         {
-            if (State == RouteState.Cluster || !watch.KeepsConnections || Session.Of(client, guard) is not { } session)
+            // After a crash, StackExchange.Redis learns of a promotion soonest when it has to reconnect.
+            if (State == RouteState.Cluster || (State == RouteState.Replica && !member.WasHandedOver)
+                || !watch.KeepsConnections || Session.Of(client, guard) is not { } session)
             {
                 return LoopState.Closing;
             }

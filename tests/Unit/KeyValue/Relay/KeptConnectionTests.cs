@@ -137,6 +137,20 @@ public sealed class KeptConnectionTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(Transports))]
+    public async Task After_a_crash_the_winner_closes_the_connections_that_knew_it_as_a_replica(RespTransport transport)
+    {
+        await using var nodes = await StartAsync(transport);
+        nodes[1].Server.Primary.DataPort = nodes[1].Endpoint.Port;
+        using var client = await nodes[1].ConnectAsync();
+        Assert.StartsWith("-READONLY", await client.CallAsync("SET", "k", "v"), StringComparison.Ordinal);
+
+        Promote(nodes, 1, seenBy: [1, 2]);
+
+        Assert.Equal("", await client.ReadToEndAsync());
+    }
+
     private static async Task<StandaloneNodes> StartAsync(RespTransport transport)
     {
         var nodes = await StandaloneNodes.StartAsync(transport, isUpgraded: true);
