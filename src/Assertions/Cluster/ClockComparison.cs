@@ -37,8 +37,10 @@ public static class ClockComparison
         var sorted = peers.OrderBy(peer => peer.AheadMs).ToList();
         var (low, high) = (sorted[(sorted.Count - 1) / 2], sorted[sorted.Count / 2]);
         var median = Math.Abs(low.AheadMs) <= Math.Abs(high.AheadMs) ? low : high;
-        return Math.Abs(median.AheadMs) - median.WithinMs <= MaxOffsetMs ? null : string.Create(
+        return Agrees(median) ? null : string.Create(
             CultureInfo.InvariantCulture,
             $"this node's clock is {Math.Abs(median.AheadMs)} ms {(median.AheadMs > 0 ? "behind" : "ahead of")} the others', at most {MaxOffsetMs} are allowed: set it");
     }
+
+    internal static bool Agrees(ClockReading peer) => Math.Abs(peer.AheadMs) - peer.WithinMs <= MaxOffsetMs;
 }

@@ -7,12 +7,16 @@ public sealed class ClockWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
+    /// <summary>The most peers that are asked for a verdict.</summary>
+    private const int Jury = 9;
+
     private readonly CancellationTokenSource _stop = new();
     private readonly AssertionCluster _cluster;
     private readonly Func<HostPort, CancellationToken, Task<ClockReading?>> _read;
     private readonly TimeProvider _time;
     private readonly Action<string?> _judged;
     private readonly Task _running;
+    private int _turn;
 
     /// <summary>Starts it.</summary>
     /// <param name="cluster">Whose peers are asked; it is told the verdict.</param>
@@ -21,7 +25,9 @@ public sealed class ClockWatch : IAsyncDisposable
     /// <param name="judged">Told of each change: what is wrong, or null.</param>
     public ClockWatch(AssertionCluster cluster, Func<HostPort, CancellationToken, Task<ClockReading?>> read, TimeProvider time, Action<string?> judged)
     {
+        ArgumentNullException.ThrowIfNull(cluster);
         (_cluster, _read, _time, _judged) = (cluster, read, time, judged);
+        _turn = (int)(cluster.Map.Self.Low % ushort.MaxValue);
         _running = Task.Run(RunAsync);
     }
 
@@ -49,11 +55,19 @@ public sealed class ClockWatch : IAsyncDisposable
         }
     }
 
+    /// <summary>Asks the next two peers. Unless both agree with a clock that was in order, it asks more.</summary>
     private async Task JudgeAsync()
     {
-        var peers = _cluster.Map.Peers.Where(peer => peer is { IsAlive: true, KeepsAssertions: true });
-        var readings = await Task.WhenAll(peers.Select(peer => _read(peer.Rpc, _stop.Token)));
-        var problem = ClockComparison.ProblemOf([.. readings.OfType<ClockReading>()]);
+        var all = _cluster.Map.Peers.Where(peer => peer is { IsAlive: true, KeepsAssertions: true }).ToList();
+        _turn = (_turn + ClockComparison.FewestPeers) % Math.Max(1, all.Count);
+        var peers = all.Skip(_turn).Concat(all.Take(_turn)).Take(Jury).ToList();
+        var readings = await ReadAsync(peers.Take(ClockComparison.FewestPeers));
+        if (_cluster.ClockProblem is not null || readings.Count(ClockComparison.Agrees) < ClockComparison.FewestPeers)
+        {
+            readings.AddRange(await ReadAsync(peers.Skip(ClockComparison.FewestPeers)));
+        }
+
+        var problem = ClockComparison.ProblemOf(readings);
         if (problem is null != _cluster.ClockProblem is null)
         {
             _judged(problem);
@@ -61,4 +75,7 @@ public sealed class ClockWatch : IAsyncDisposable
 
         _cluster.ClockProblem = problem;
     }
+
+    private async Task<List<ClockReading>> ReadAsync(IEnumerable<ClusterPeer> peers) =>
+        [.. (await Task.WhenAll(peers.Select(peer => _read(peer.Rpc, _stop.Token)))).OfType<ClockReading>()];
 }

@@ -30,4 +30,33 @@ public sealed class ClockWatchTests
         Assert.Empty(cluster.NotReady);
         Assert.Equal(2, verdicts.Count);
     }
+
+    [Theory]
+    [InlineData(0, 2, false)]
+    [InlineData(2, 9, false)]
+    [InlineData(9, 9, true)]
+    public async Task Of_many_peers_two_are_asked_unless_one_disagrees(int wrong, int expected, bool hasProblem)
+    {
+        var (clock, asked) = (new RoundClock(), 0);
+        using var service = LoneService.Open(new FakeClock());
+        using var silent = new SilentCluster(service, () => MapOf(new RangeCluster(30, [1, 2, 3]), 1), new FakeClock());
+        await using var watch = new ClockWatch(
+            silent.View, (_, _) => Task.FromResult<ClockReading?>(new(++asked <= wrong ? 600 : 0, 1)), clock, _ => { });
+
+        await clock.RoundEnded.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+
+        Assert.Equal((expected, hasProblem), (asked, silent.View.ClockProblem is not null));
+    }
+
+    /// <summary>Tells when the watch begins its first pause, which never ends.</summary>
+    private sealed class RoundClock : TimeProvider
+    {
+        public TaskCompletionSource RoundEnded { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            RoundEnded.TrySetResult();
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
+    }
 }
