@@ -10,12 +10,19 @@ public static class RangeTargets
     public static IEnumerable<SyncTarget> Of(ClusterMap map)
     {
         ArgumentNullException.ThrowIfNull(map);
+        var owned = map.Ranges.Ranges.Where(range => range.IsOwnedBy(map.Self)).ToList();
+
+        // Watermarks wait for the comparisons with these nodes, so they keep the full rate.
+        var coOwners = owned.SelectMany(range => range.Owners, (_, owner) => owner.Node).ToHashSet();
         foreach (var peer in map.IsAlone ? [] : map.Peers.Where(peer => peer is { IsAlive: true, KeepsAssertions: true }))
         {
-            yield return new SyncTarget(new SyncPair(RangeTrees.Bodiless.Id, peer.Id), IsServing: true);
+            yield return new SyncTarget(new SyncPair(RangeTrees.Bodiless.Id, peer.Id), IsServing: true)
+            {
+                IsGossiped = !coOwners.Contains(peer.Id),
+            };
         }
 
-        foreach (var range in map.Ranges.Ranges.Where(range => range.IsOwnedBy(map.Self)))
+        foreach (var range in owned)
         {
             foreach (var owner in range.Owners.Where(owner => map.Find(owner.Node) is { IsAlive: true }))
             {

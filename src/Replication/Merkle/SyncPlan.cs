@@ -10,7 +10,14 @@ public readonly record struct SyncPair(ulong Set, NodeId Node);
 /// <summary>A comparison that there should be now and then.</summary>
 /// <param name="Pair">What, with whom.</param>
 /// <param name="IsServing">The other node has everything, so this one has not caught up without it.</param>
-public readonly record struct SyncTarget(SyncPair Pair, bool IsServing);
+public readonly record struct SyncTarget(SyncPair Pair, bool IsServing)
+{
+    /// <summary>
+    /// Every node has this set, so changes also arrive through third nodes. All such targets share the routine
+    /// comparisons of two, which keeps a node's work independent of the cluster's size.
+    /// </summary>
+    internal bool IsGossiped { get; init; }
+}
 
 /// <summary>Which sets are compared with whom, and when: at once after a change of owners or a peer's return, else now and then.</summary>
 /// <remarks>Synchronous, one owner, <c>now</c> since any fixed instant. A comparison of equal sets is one question, so "now and then" costs little.</remarks>
@@ -34,6 +41,8 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     private readonly SortedDictionary<SyncPair, Entry> _entries = new(Comparer<SyncPair>.Create(
         (left, right) => left.Set != right.Set ? left.Set.CompareTo(right.Set) : left.Node.CompareTo(right.Node)));
 
+    private int _gossiped;
+
     /// <summary>Comparisons that there are.</summary>
     public int Count => _entries.Count;
 
@@ -42,6 +51,7 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     {
         ArgumentNullException.ThrowIfNull(targets);
         var wanted = new HashSet<SyncPair>(); // asked, never walked
+        _gossiped = 0;
         foreach (var target in targets)
         {
             wanted.Add(target.Pair);
@@ -50,7 +60,10 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
                 _entries[target.Pair] = entry = new Entry { Due = now };
             }
 
-            entry.IsServing = target.IsServing;
+            // A target that must be compared regularly from now on does not wait for its former turn.
+            entry.Due = entry.IsGossiped && !target.IsGossiped && entry.Due > now ? now : entry.Due;
+            (entry.IsServing, entry.IsGossiped) = (target.IsServing, target.IsGossiped);
+            _gossiped += target.IsGossiped ? 1 : 0;
         }
 
         foreach (var gone in _entries.Keys.Where(pair => !wanted.Contains(pair)).ToList())
@@ -96,7 +109,10 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         entry.Failures = isComplete ? 0 : entry.Failures + 1;
         entry.CompleteSince = isComplete ? entry.Began : entry.CompleteSince;
         var pause = isComplete ? _interval : Backoff * (1 << Math.Min(entry.Failures, 7));
-        entry.Due = entry.IsWanted ? now : now + (pause < _interval ? pause : _interval) + (_interval / 2 * random.Fraction() * (isComplete ? 1 : 0));
+        var spread = entry.IsGossiped && _gossiped > 2 && pause >= _interval ? (1.25 * _gossiped) - 2
+            : isComplete ? 0.5 : 0;
+        entry.Due = entry.IsWanted ? now
+            : now + (pause < _interval ? pause : _interval) + (_interval * spread * random.Fraction());
         entry.IsRoutine = isComplete && !entry.IsWanted;
         entry.IsWanted = false;
     }
@@ -185,5 +201,7 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         public bool IsRoutine { get; set; }
 
         public bool IsServing { get; set; }
+
+        public bool IsGossiped { get; set; }
     }
 }

@@ -14,7 +14,7 @@ public sealed record SchemaComparison(ShardNode Peer, SyncSession Session);
 /// <param name="random">Spreads comparisons over time.</param>
 public sealed class SchemaComparisons(Prng random)
 {
-    /// <summary>Between two comparisons with one node, at least; half as much again at most. Where nothing differs it is one question.</summary>
+    /// <summary>The least time between two comparisons with one node. It is longer with more than two peers.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
 
     private readonly SyncPlan _plan = new(random, Interval);
@@ -34,7 +34,8 @@ public sealed class SchemaComparisons(Prng random)
         if (map != _map)
         {
             _map = map;
-            _plan.Update(map.Nodes.Where(node => node.Id != map.Self).Select(node => new SyncTarget(PairOf(node), IsServing: true)), now);
+            var peers = map.Nodes.Where(node => node.Id != map.Self);
+            _plan.Update(peers.Select(node => new SyncTarget(PairOf(node), IsServing: true) { IsGossiped = true }), now);
         }
     }
 

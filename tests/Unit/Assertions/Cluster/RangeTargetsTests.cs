@@ -85,6 +85,40 @@ public sealed class RangeTargetsTests
         Assert.False(_plan.IsCaughtUp(Seconds(2)));
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(60)]
+    public void Nodes_that_share_no_range_are_compared_with_as_often_as_two_whatever_their_number(int members)
+    {
+        _plan.Update(RangeTargets.Of(MapOf(new RangeCluster(members, [1, 2]), 1)), Seconds(0));
+        Work(0);
+        var compared = new List<SyncPair>();
+        for (var second = 1; second <= 37_500; second++)
+        {
+            while (_plan.Begin(Seconds(second)) is { } pair)
+            {
+                compared.Add(pair);
+                _plan.End(pair, isComplete: true, Seconds(second));
+            }
+        }
+
+        Assert.InRange(compared.Count(pair => pair == new SyncPair(RangeTrees.Bodiless.Id, Member(2))), 950, 1050);
+        Assert.InRange(compared.Count(pair => pair.Node != Member(2)), 1800, 2200);
+        Assert.Equal(members - 1, compared.DistinctBy(pair => pair.Node).Count());
+    }
+
+    [Fact]
+    public void A_node_that_becomes_an_owner_of_a_shared_range_is_compared_with_at_once()
+    {
+        _plan.Update(RangeTargets.Of(MapOf(new RangeCluster(60, [1, 2]), 1)), Seconds(0));
+        Work(0);
+
+        _plan.Update(RangeTargets.Of(MapOf(new RangeCluster(60, [1, 2, 3]), 1)), Seconds(1));
+        Work(1);
+
+        Assert.Equal(Seconds(1), _plan.CompleteSince(Member(3)));
+    }
+
     private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
 
     /// <summary>Has all comparisons that are due done; returns those of ranges, beside what has no subject any more.</summary>
