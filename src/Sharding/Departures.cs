@@ -37,9 +37,20 @@ internal static class Departures
         .Where(node => node.MemberId > old.MemberId && SharesAddress(node.Endpoints, old.Endpoints))
         .MaxBy(node => node.MemberId);
 
-    /// <summary>Where a member answers. A successor must not answer for it, so it then has no ports.</summary>
-    public static NodeEndpoints EndpointsOf(this Topology topology, NodeRecord node) =>
-        topology.SuccessorOf(node) is null ? node.Endpoints : WithoutPorts(node.Endpoints);
+    /// <summary>Looks up where members answer. A successor must not answer for one, which then has no ports.</summary>
+    public static Func<NodeRecord, NodeEndpoints> Endpoints(this Topology topology)
+    {
+        var newest = new Dictionary<(string Host, int Port), ulong>(topology.Nodes.Count); // looked up, never walked
+        foreach (var node in topology.Nodes.Where(node => node.Endpoints.RpcPort != 0))
+        {
+            newest[KeyOf(node)] = Math.Max(node.MemberId, newest.GetValueOrDefault(KeyOf(node)));
+        }
+
+        return node =>
+            newest.GetValueOrDefault(KeyOf(node)) > node.MemberId ? WithoutPorts(node.Endpoints) : node.Endpoints;
+
+        static (string, int) KeyOf(NodeRecord node) => (node.Endpoints.Host, node.Endpoints.RpcPort);
+    }
 
     public static bool SharesAddress(NodeEndpoints one, NodeEndpoints other) =>
         one.RpcPort != 0 && one.RpcPort == other.RpcPort && one.Host == other.Host;

@@ -110,13 +110,17 @@ public sealed class ClusterMap
         return living;
     }
 
-    private static IReadOnlyList<ClusterPeer> PeersOf(NodeId self, Topology topology, Func<NodeId, bool> isAlive) =>
-    [
-        .. from node in topology.Nodes
-           where node.Id != self
-           let at = topology.EndpointsOf(node)
-           select new ClusterPeer(
-               node.Id, new HostPort(at.Host, at.ApiPort), new HostPort(at.Host, at.RpcPort), isAlive(node.Id),
-               node.KeepsAssertions),
-    ];
+    private static IReadOnlyList<ClusterPeer> PeersOf(NodeId self, Topology topology, Func<NodeId, bool> isAlive)
+    {
+        var endpointsOf = topology.Endpoints();
+        return
+        [
+            .. from node in topology.Nodes
+               where node.Id != self
+               let at = endpointsOf(node)
+               select new ClusterPeer(
+                   node.Id, new HostPort(at.Host, at.ApiPort), new HostPort(at.Host, at.RpcPort), isAlive(node.Id),
+                   node.KeepsAssertions),
+        ];
+    }
 }

@@ -86,14 +86,14 @@ public sealed class ShardRouter
     public static ShardRouter? Of(Topology topology, NodeId self)
     {
         ArgumentNullException.ThrowIfNull(topology);
-        var states = ShardStates.Of(topology);
+        var (states, endpointsOf) = (ShardStates.Of(topology), topology.Endpoints());
         return topology.Placement is not { } placement ? null : new ShardRouter(
             self,
             placement,
             PointSettings.ModeOf(topology),
             topology.Nodes
                 .Where(node => node.KeepsTimeSeries || node.Id == self || topology.TimeSeries.Ranges.Any(shard => shard.IsOwnedBy(node.Id)))
-                .Select(node => new ShardNode(node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.RespPort).ToString(), topology.EndpointsOf(node))),
+                .Select(node => new ShardNode(node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.RespPort).ToString(), endpointsOf(node))),
             topology.TimeSeries.Ranges.Select(shard => ShardOf(topology, shard, states[shard.Shard])))
         {
             MinCopies = topology.MinCopies(RangeKind.TimeSeries),

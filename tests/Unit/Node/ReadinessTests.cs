@@ -76,7 +76,7 @@ public sealed class ReadinessTests
 
         Move(moving, At(down));
 
-        Assert.Equal(At(down), Topology.EndpointsOf(Topology.Find(Member(moving))!));
+        Assert.Equal(At(down), Topology.Endpoints()(Topology.Find(Member(moving))!));
         Assert.Equal(new NodeEndpoints(At(down).Host), Topology.Find(Member(down))!.Endpoints);
         Assert.Null(Topology.SuccessorOf(Topology.Find(Member(down))!));
     }
@@ -94,8 +94,8 @@ public sealed class ReadinessTests
     {
         _cluster.Do(id => new TopologyCommand.AddNode(id, Record(4) with { Endpoints = At(3) }, []));
 
-        Assert.Equal(0, Topology.EndpointsOf(Topology.Find(Member(3))!).RpcPort);
-        Assert.Equal(At(3), Topology.EndpointsOf(Topology.Find(Member(4))!));
+        Assert.Equal(0, Topology.Endpoints()(Topology.Find(Member(3))!).RpcPort);
+        Assert.Equal(At(3), Topology.Endpoints()(Topology.Find(Member(4))!));
     }
 
     [Fact]
