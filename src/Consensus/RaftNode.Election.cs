@@ -9,6 +9,7 @@ public sealed partial class RaftNode
     private TimeSpan _leaderHeardAt;
     private TimeSpan? _abstainUntil;
     private bool _transferCampaign;
+    private ulong _yieldedIn;
 
     /// <summary>A voter that lost a torn tail and has not caught up yet.</summary>
     /// <remarks>A sole voter has nobody to catch up with, so waiting would gain nothing; unless its log says that it may be
@@ -152,9 +153,11 @@ public sealed partial class RaftNode
     {
         var grant = m.Term > Term && !IsAbstaining && _log.IsUpToDate(m.LastIndex, m.LastTerm);
         _after.Add(new RaftMessage.PreVoteReply(Id, m.From, grant ? m.Term : Term, grant, CommitPoint));
-        if (grant && Role == Role.PreCandidate && m.From < Id)
+
+        // Both could win their pre-vote and split the vote. Yield only once, since the other may be unable to win.
+        if (grant && Role == Role.PreCandidate && m.From < Id && _yieldedIn != Term + 1)
         {
-            Role = Role.Follower; // Both could win their pre-vote, and would then split the vote.
+            (Role, _yieldedIn) = (Role.Follower, Term + 1);
         }
     }
 

@@ -40,13 +40,16 @@ public sealed class RaftThesisTests
     }
 
     [Fact]
-    public void A_pre_candidate_that_hears_no_answer_does_not_keep_the_others_from_electing()
+    public void A_pre_candidate_that_hears_no_answer_interrupts_another_only_once()
     {
         var group = RaftGroup.LedByOne(1, 2, 3, 4, 5);
-        group.Isolate(1);
-        Array.ForEach<ulong>([3, 4, 5], other => group.CutOneWay(other, 2));
-        group.Run(2000);
-        Assert.InRange(group.Leader.Id, 3UL, 5UL);
+        var node = group[3].Node;
+        foreach (var role in new[] { Role.Follower, Role.PreCandidate })
+        {
+            node.Campaign(group.Now);
+            group.Inject(new RaftMessage.PreVote(2, 3, 2, node.LastIndex, 1, default));
+            Assert.Equal(role, node.Role);
+        }
     }
 
     [Fact]
