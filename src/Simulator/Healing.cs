@@ -130,7 +130,7 @@ internal sealed class Healing(Simulation world)
     }
 
     /// <summary>Describes what has not converged; null if everything has.</summary>
-    private string? Problem()
+    public string? Problem()
     {
         foreach (var node in Running())
         {

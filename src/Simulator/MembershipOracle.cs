@@ -12,7 +12,7 @@ internal sealed class MembershipOracle(Simulation world)
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<NodeId, Incarnation> _said = [];
-    private readonly Dictionary<int, View> _views = [];
+    private readonly Dictionary<int, IReadOnlyList<Member>> _views = [];
     private readonly Dictionary<int, TimeSpan> _since = [];
 
     /// <summary>Forgets a node's previous view when its process starts or it moves to another cluster.</summary>
@@ -32,19 +32,30 @@ internal sealed class MembershipOracle(Simulation world)
         }
 
         var members = node.Swim.Members;
-        if (_views.TryGetValue(node.Index, out var before) && ReferenceEquals(before.Members, members))
+        var before = _views.GetValueOrDefault(node.Index) ?? [];
+        if (ReferenceEquals(before, members))
         {
             return;
         }
 
-        var beliefs = new Dictionary<NodeId, Member>();
-        foreach (var member in members.Where(member => member.Id != self.Id))
+        // Both lists are sorted by id, and only what has changed needs a check.
+        var at = 0;
+        foreach (var member in members)
         {
-            Check(node, member, before);
-            beliefs.Add(member.Id, member);
+            while (at < before.Count && before[at].Id < member.Id)
+            {
+                at++;
+            }
+
+            Member? known = at < before.Count && before[at].Id == member.Id ? before[at] : null;
+            if (member.Id != self.Id && member != known)
+            {
+                Check(node, member, known);
+            }
         }
 
-        _views[node.Index] = new View(members, beliefs);
+        CheckRemoved(node, members);
+        _views[node.Index] = members;
         world.Counts.Add(SimulationCounts.Progress.BeliefsJudged, members.Count - 1);
     }
 
@@ -60,25 +71,31 @@ internal sealed class MembershipOracle(Simulation world)
     private bool IsSettled(SimulatedNode node) =>
         world.Now - world.HealingSince > Quiet && world.Now - _since.GetValueOrDefault(node.Index) > Quiet;
 
-    private void Check(SimulatedNode node, Member member, View? before)
+    private void Check(SimulatedNode node, Member member, Member? before)
     {
         if (!_said.TryGetValue(member.Id, out var said) || member.Incarnation > said)
         {
             throw new OracleViolation($"n{node.Index} believes in incarnation {member.Incarnation} of {Narrator.Short(member.Id)}, which has never been more than {said}");
         }
 
-        if (before is not null && before.Beliefs.TryGetValue(member.Id, out var known) && member.ComparePrecedence(known) < 0)
+        if (before is { } known && member.ComparePrecedence(known) < 0)
         {
             throw new OracleViolation(
                 $"n{node.Index} goes back from {known.State} {known.Incarnation} to {member.State} {member.Incarnation} of {Narrator.Short(member.Id)}");
         }
-
-        var topology = node.Control.Topology;
-        if (member.IsLive && topology.ClusterId == node.Identity.Cluster && topology.Removed.Any(removed => removed.Id == member.Id) && topology.Find(member.Id) is null)
-        {
-            throw new OracleViolation($"n{node.Index} believes in {Narrator.Short(member.Id)}, which its topology has removed");
-        }
     }
 
-    private sealed record View(IReadOnlyList<Member> Members, Dictionary<NodeId, Member> Beliefs);
+    private static void CheckRemoved(SimulatedNode node, IReadOnlyList<Member> members)
+    {
+        var topology = node.Control.Topology;
+        foreach (var member in topology.Removed.Count > 0 && topology.ClusterId == node.Identity.Cluster ? members : [])
+        {
+            if (member.IsLive && member.Id != node.Swim.Self.Id && topology.Find(member.Id) is null
+                && topology.Removed.Any(removed => removed.Id == member.Id))
+            {
+                throw new OracleViolation(
+                    $"n{node.Index} believes in {Narrator.Short(member.Id)}, which its topology has removed");
+            }
+        }
+    }
 }

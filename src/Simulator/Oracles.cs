@@ -186,12 +186,14 @@ internal sealed class Oracles(Simulation world)
     public void Published(SimulatedNode node, Topology topology)
     {
         Leases.Shown(node, topology);
-        if (!topology.ClusterId.IsNone)
+
+        // A large run compares the topologies of the members without a log only when it has converged.
+        if (!topology.ClusterId.IsNone && (world.Lifecycle is not { IsLarge: true } || node.Control.Raft is not null))
         {
+            _membershipsDue |= topology.Version > Of(topology.ClusterId).Latest.Version;
             Of(topology.ClusterId).Show(topology);
             Ranges.Shown(topology);
             Shards.Shown(topology);
-            _membershipsDue = true;
         }
     }
 

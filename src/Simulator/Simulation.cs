@@ -1,3 +1,4 @@
+using System.Globalization;
 using Trefoil.KeyValue.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -34,6 +35,7 @@ public sealed class Simulation
         var count = options.Nodes > 0 ? options.Nodes : 3 + random.Below(5);
         Plan = FaultPlan.Draw(random.Fork(), options.FaultPhase, count, options.Ranges);
         Plan = options.Scenario?.Over(Plan, options.Seed) ?? Plan;
+        Plan = options.Scenario?.Lifecycle == ClusterLifecycle.Large ? LargeCluster.Defaults(Plan) : Plan;
         Plan = options.CrashStep is null ? Plan : Plan.Quiet();
         Plan = options.Ranges ? Plan with { Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. RangeOperators.SettingsOf(options.Seed)] } } : Plan;
         Network = new VirtualNetwork(this, random.Fork(), count + ClientTraffic.Machines);
@@ -110,11 +112,18 @@ public sealed class Simulation
 
     internal IReadOnlyList<SimulatedNode> Nodes { get; }
 
+    internal List<Phase> Phases { get; } = [];
+
     /// <summary>Runs one seed to the end. The result includes any oracle violation or exception.</summary>
     public static SimulationResult Run(SimulationOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Nodes, 32, nameof(options));
+        return RunAnySize(options);
+    }
+
+    internal static SimulationResult RunAnySize(SimulationOptions options)
+    {
         var world = new Simulation(options);
         string? failure = null;
         string? oracle = null;
@@ -137,11 +146,19 @@ public sealed class Simulation
             failure is null ? [] : world._trace.Tail())
         {
             Oracle = oracle,
+            Phases = world.Phases,
         };
     }
 
     internal SimulatedNode? NodeAt(string host)
     {
+        // Most nodes keep their first host, 10.0.0.(index + 1).
+        if (int.TryParse(host.AsSpan(host.LastIndexOf('.') + 1), CultureInfo.InvariantCulture, out var number)
+            && Nodes.ElementAtOrDefault(number - 1) is { Gone: false } first && first.Host == host)
+        {
+            return first;
+        }
+
         foreach (var node in Nodes)
         {
             if (node.Host == host && !(node.Gone && Nodes.Any(next => next.Host == host && !next.Gone)))
@@ -161,7 +178,7 @@ public sealed class Simulation
 
     internal void RunUntil(TimeSpan end)
     {
-        var budget = (long)(((end - Now).TotalSeconds + 1) * MaxEventsPerSecond);
+        var budget = (long)(((end - Now).TotalSeconds + 1) * MaxEventsPerSecond * Math.Max(1, Nodes.Count / 32));
         while (Queue.Next <= end)
         {
             Now = Queue.Next > Now ? Queue.Next : Now;
@@ -177,6 +194,12 @@ public sealed class Simulation
 
     private void Run()
     {
+        if (Lifecycle is { IsLarge: true })
+        {
+            new LargeCluster(this, Lifecycle).Run();
+            return;
+        }
+
         if (Lifecycle is null)
         {
             Workload.Start();

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Trefoil.Simulator.Clients;
 
 namespace Trefoil.Simulator;
 
@@ -14,6 +15,8 @@ public sealed record SimulationResult(
 {
     /// <summary>The oracle that objected; null if none did, also when the code under test threw.</summary>
     internal string? Oracle { get; init; }
+
+    internal IReadOnlyList<Phase> Phases { get; init; } = [];
 }
 
 /// <summary>An oracle saw what must never be. Ends the run; never leaves it.</summary>

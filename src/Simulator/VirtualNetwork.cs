@@ -31,6 +31,7 @@ internal sealed class VirtualNetwork
         (_world, _random) = (world, random);
         _links = new Link[machines, machines];
         _slow = new TimeSpan[machines];
+        Sent = new (long, long)[machines];
         for (var from = 0; from < machines; from++)
         {
             for (var to = 0; to < machines; to++)
@@ -44,6 +45,9 @@ internal sealed class VirtualNetwork
 
     /// <summary>Machines, clients included.</summary>
     public int Machines => _slow.Length;
+
+    /// <summary>By machine. Only messages that are encoded have bytes, which anti-entropy calls are not.</summary>
+    public (long Messages, long Bytes)[] Sent { get; }
 
     /// <summary>Each link draws how it is from now on.</summary>
     public void Redraw(FaultPlan plan)
@@ -72,6 +76,7 @@ internal sealed class VirtualNetwork
     public void Send(TimeSpan departure, int from, int to, Action arrive, Channel channel = Channel.Datagram)
     {
         var link = _links[from, to];
+        Sent[from].Messages++;
         if (link.Cuts > 0)
         {
             return;
@@ -104,6 +109,7 @@ internal sealed class VirtualNetwork
         Channel channel = Channel.Control)
     {
         var link = _links[from, to];
+        Sent[from].Bytes += bytes.Length;
         if (link.Cuts > 0 || !Happens(link.Corruption))
         {
             Send(departure, from, to, () => arrive(bytes), channel);

@@ -25,6 +25,9 @@ internal sealed class ClusterLifecycle
     /// <summary>A standalone cluster is founded, and then one machine after another fails.</summary>
     public const string Outages = "outages";
 
+    /// <summary>See <see cref="LargeCluster"/>. Scenario files cannot name it.</summary>
+    public const string Large = "large";
+
     private const int OperatedNodes = 4;
     private static readonly TimeSpan StepLimit = TimeSpan.FromMinutes(10);
 
@@ -44,15 +47,18 @@ internal sealed class ClusterLifecycle
         var (seed, nodes) = (world.Options.Seed, world.Nodes.Count);
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
         (_isOperated, _isStandalone, _hasOutages) = (kind == Operations, kind is Standalone or Outages, kind == Outages);
-        _isManaged = _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
+        IsLarge = kind == Large;
+        _isManaged = IsLarge || _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
         _isSharded = !_isStandalone && seed % 2 == 0;
-        _listed = _isScaling ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
+        _listed = IsLarge ? 3 : _isScaling ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
     }
 
-    private List<SimulatedNode> Present => [.. _world.Nodes.Where(node => node is { Life: > 0, Gone: false })];
+    public bool IsLarge { get; }
 
-    private SimulatedNode? Leader => Present.Where(node => node.Up && node.Control.Raft is { Role: Role.Leader })
+    public SimulatedNode? Leader => Present.Where(node => node.Up && node.Control.Raft is { Role: Role.Leader })
         .MaxBy(node => node.Control.Topology.Version);
+
+    private List<SimulatedNode> Present => [.. _world.Nodes.Where(node => node is { Life: > 0, Gone: false })];
 
     public IReadOnlyList<HostPort> SeedsOf(SimulatedNode node) =>
         [.. (_isOperated ? Present : _world.Nodes.Take(_listed)).Where(seed => seed != node).Select(seed => seed.RespAddress)];
@@ -62,7 +68,7 @@ internal sealed class ClusterLifecycle
         Bootstrap = !_isManaged || SeedsOf(node).Count == 0,
         IsManaged = _isManaged,
         IsSharded = _isSharded,
-        FoundingLevel = _isOperated || _isStandalone ? FeatureLevel.Newest : FeatureLevel.First,
+        FoundingLevel = IsLarge || _isOperated || _isStandalone ? FeatureLevel.Newest : FeatureLevel.First,
     };
 
     public void Elected(SimulatedNode node)
@@ -209,7 +215,7 @@ internal sealed class ClusterLifecycle
         return map.ShardCount == 0 || map.Ranges.Any(range => range.Serving < Math.Min(topology.Nodes.Count, wanted));
     }
 
-    private void AwaitLayout()
+    public void AwaitLayout()
     {
         var nodes = Present;
         Await(topology =>
@@ -218,7 +224,8 @@ internal sealed class ClusterLifecycle
             : Leader!.Control.Raft!.Configuration is var voters
                 && (voters.IsJoint || voters.Incoming.Count < VoterController.TargetCount(nodes.Count))
                 ? "the voters are incomplete"
-            : (_isOperated || _hasOutages) && LacksCopies(topology, RangeKind.Assertions) ? "claims lack copies"
+            : (IsLarge || _isOperated || _hasOutages) && LacksCopies(topology, RangeKind.Assertions)
+                ? "claims lack copies"
             : _world.Points.FollowsTopology && LacksCopies(topology, RangeKind.TimeSeries) ? "points lack copies"
             : _isManaged ? PlacementOracle.Problem(topology, ShardsFor(topology))
             : null);
@@ -230,7 +237,7 @@ internal sealed class ClusterLifecycle
         _isSharded ? Math.Clamp(topology.Nodes.Count / 3, 1, topology.Shards.Count) : 1;
 
     /// <summary>Runs until the leader's topology has no problem, proposing the remedy whenever it is allowed.</summary>
-    private void Await(
+    public void Await(
         Func<Topology, string?> problemOf, TopologyCommand? remedy = null, Func<Topology, bool>? isAllowed = null)
     {
         for (var end = _world.Now + StepLimit; ;)

@@ -15,6 +15,7 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
 
     private readonly Dictionary<ulong, SetDigest> _given = []; // by range; looked up, never walked
     private SyncPlan _plan = new(random);
+    private ClusterMap? _planned;
     private int _underWay;
     private bool _isGiving;
 
@@ -22,7 +23,7 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
 
     public void Start()
     {
-        (_plan, _underWay, _isGiving) = (new SyncPlan(random), 0, false);
+        (_plan, _planned, _underWay, _isGiving) = (new SyncPlan(random), null, 0, false);
         _given.Clear();
         node.Claims.After(Tick * random.Fraction(), Turn);
     }
@@ -40,7 +41,11 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         var map = node.Claims.Map;
         Trees.Follow(map.Ranges);
         Trees.Build();
-        _plan.Update(RangeTargets.Of(map), node.Clock.Now);
+        if (map != _planned)
+        {
+            _plan.Update(RangeTargets.Of(_planned = map), node.Clock.Now);
+        }
+
         Begin(map);
         Give(map);
     }

@@ -2,6 +2,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
+using Trefoil.Membership;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Storage;
@@ -27,6 +28,8 @@ internal sealed class SimulatedClaims
     private readonly MemoryOrderedStore _ordered = new();
     private readonly List<Record> _held = []; // what others were told is durable here
     private AssertionStore? _store;
+    private ClusterMap? _map;
+    private IReadOnlyList<Member>? _mapped;
 
     public SimulatedClaims(SimulatedNode node, Simulation world)
     {
@@ -47,8 +50,20 @@ internal sealed class SimulatedClaims
     public SimulatedHints Hints { get; }
 
     /// <summary>This node's view of range ownership and peer liveness.</summary>
-    public ClusterMap Map =>
-        new(_node.Identity.Node, _node.Control.Topology, id => _node.Swim.Members.Any(member => member.Id == id && member.IsLive), answersAlone: true);
+    public ClusterMap Map
+    {
+        get
+        {
+            var (self, topology, members) = (_node.Identity.Node, _node.Control.Topology, _node.Swim.Members);
+            if (_map?.Self != self || !ReferenceEquals(_map.Topology, topology) || !ReferenceEquals(_mapped, members))
+            {
+                var living = members.Where(member => member.IsLive).Select(member => member.Id).ToHashSet();
+                (_map, _mapped) = (new(self, topology, living.Contains, answersAlone: true), members);
+            }
+
+            return _map;
+        }
+    }
 
     /// <summary>Recovers from the disk at process start.</summary>
     /// <exception cref="OracleViolation">A record that was acknowledged as durable is missing.</exception>

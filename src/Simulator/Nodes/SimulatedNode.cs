@@ -23,7 +23,6 @@ internal sealed partial class SimulatedNode
     private readonly MemoryDisk _disk = new();
     private readonly List<ControlEffect> _effects = [];
     private readonly List<SwimEffect> _swimEffects = [];
-    private readonly string _zone;
     private ControlNode? _control;
     private ControlStore? _store;
     private Swim? _swim;
@@ -38,7 +37,8 @@ internal sealed partial class SimulatedNode
         _random = random;
         Index = index;
         Host = $"10.0.0.{index + 1}";
-        _zone = random.Chance(0.5) ? $"zone-{index % 3}" : "";
+        var isLarge = world.Options.Scenario?.Lifecycle == Clients.ClusterLifecycle.Large;
+        Zone = random.Chance(0.5) || isLarge ? $"zone-{index % 3}" : "";
         Clock = new SimulatedClock(() => world.Now, world.Plan, new Prng(world.Options.Seed + (ulong)index));
         Hang = new DiskHang(this, world);
         Keys = new SimulatedKeys(this, world, random.Fork());
@@ -56,6 +56,8 @@ internal sealed partial class SimulatedNode
     public int Index { get; }
 
     public string Host { get; private set; }
+
+    public string Zone { get; }
 
     /// <summary>The host of the next process; null keeps the current one.</summary>
     public string? NextHost { get; set; }
@@ -151,9 +153,10 @@ internal sealed partial class SimulatedNode
         var lifecycle = _world.Lifecycle;
         var config = lifecycle?.ConfigOf(this) ?? _world.Plan.Control;
         Discovery = lifecycle is null ? null : new SimulatedSeeds(this, _disk, lifecycle.SeedsOf(this), _random.Fork());
-        _control = new ControlNode(config, restore, endpoints, _zone, _random.Fork(), Clock.Now);
+        _control = new ControlNode(config, restore, endpoints, Zone, _random.Fork(), Clock.Now);
         _swim = new Swim(
-            SwimConfig.Local, Identity.Node, address, Simulation.ClusterName, Identity.Cluster, Identity.BootEpoch, _random.Fork());
+            lifecycle is { IsLarge: true } ? SwimConfig.Lan : SwimConfig.Local, Identity.Node, address,
+            Simulation.ClusterName, Identity.Cluster, Identity.BootEpoch, _random.Fork());
         _swim.Join(Seeds(_control.Topology));
         _swim.Expected.Set(MemberDirectory.SwimMembers(_control.Topology));
         Up = true;
