@@ -24,12 +24,12 @@ MIB = 1 << 20
 Figures = dict[str, float]
 
 
-def wait(what: str, condition: Callable[[], bool]) -> None:
-    until = time.monotonic() + DEADLINE
+def wait(what: str, condition: Callable[[], bool], deadline: float = DEADLINE, pause: float = 0.05) -> None:
+    until = time.monotonic() + deadline
     while not condition():
         if time.monotonic() > until:
-            sys.exit(f"{what}: not within {DEADLINE} s")
-        time.sleep(0.05)
+            sys.exit(f"{what}: not within {deadline} s")
+        time.sleep(pause)
 
 
 def is_free(port: int) -> bool:
@@ -96,16 +96,19 @@ Loader = Callable[[list[Node], range], None]
 
 
 @contextmanager
-def cluster(program: str, *flags: str) -> Iterator[list[Node]]:
-    base = next(first for first in range(24000, 32000, 15) if all(map(is_free, range(first, first + 15))))
-    bases = range(base, base + 15, 5)
+def cluster(program: str, *flags: str, count: int = 3) -> Iterator[list[Node]]:
+    ports = count * len(PORTS)
+    base = next(first for first in range(24000, 32000, ports) if all(map(is_free, range(first, first + ports))))
+    bases = range(base, base + ports, len(PORTS))
+    deadline, pause = DEADLINE * max(1, count / 6), 0.05 if count <= 3 else 2
     with tempfile.TemporaryDirectory(prefix="trefoil-bench-") as folder:
-        seeds = ",".join(f"127.0.0.1:{at}" for at in bases)
+        seeds = ",".join(f"127.0.0.1:{at}" for at in bases[:3])
         nodes = [Node(program, Path(folder, str(at)), at, seeds, *flags) for at in bases]
         try:
-            wait("readiness", lambda: all(node.is_ready() for node in nodes))
+            wait("readiness", lambda: all(node.is_ready() for node in nodes), deadline, pause)
             check = [program, "cluster", "check", "--node", f"127.0.0.1:{base}"]
-            wait("three copies", lambda: b"all is well" in subprocess.run(check, capture_output=True).stdout)
+            wait("three copies", lambda: b"all is well" in subprocess.run(check, capture_output=True).stdout,
+                 deadline, pause)
             yield nodes
         finally:
             for node in nodes:
