@@ -289,7 +289,8 @@ public sealed class ControlNode
         {
             _termsLed++;
             _nextHousekeeping = _local.Now;
-            _plansFrom = _local.Now + (Topology.Shards.Any(shard => shard.ReplicaSet.Count > 1) ? PlanningDelay : default);
+            var isReplicated = Topology.Shards.Any(shard => shard.ReplicaSet.Count > 1);
+            _plansFrom = isReplicated ? _local.Now + PlanningDelay : _local.Now;
             _deltas.OnBecameLeader();
             _proposals.ResendAll();
         }

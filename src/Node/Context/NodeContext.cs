@@ -70,7 +70,8 @@ internal sealed record NodeContext(
 
     public StartFailure PortFailure(string setting, int port, IOException error, string? optional = null) =>
         StartFailure.Failed(
-            $"port {port} ({SettingsOf(port, setting)}) on {Config.Bind} cannot be used: {error.Message.TrimEnd('.')}; choose another"
+            $"port {port} ({SettingsOf(port, setting)}) on {Config.Bind} cannot be used: "
+            + $"{error.Message.TrimEnd('.')}; choose another"
             + (optional is null ? "" : $", or start with {optional} = false"));
 
     /// <summary>Ends the process.</summary>

@@ -34,8 +34,8 @@ public sealed class SchemaComparisons(Prng random)
         if (map != _map)
         {
             _map = map;
-            var peers = map.Nodes.Where(node => node.Id != map.Self);
-            _plan.Update(peers.Select(node => new SyncTarget(PairOf(node), IsServing: true) { IsGossiped = true }), now);
+            var pairs = map.Nodes.Where(node => node.Id != map.Self).Select(PairOf);
+            _plan.Update(pairs.Select(pair => new SyncTarget(pair, IsServing: true) { IsGossiped = true }), now);
         }
     }
 

@@ -43,8 +43,8 @@ public sealed class PauseBench
             results.Add((writer.PauseSince(since), writer.ErrorsSince(since).Count));
             await cluster.Lab.HealAsync();
             await Eventually.Equals(
-                "the old primary", "up", () => Task.FromResult(cluster.Field(primary, "replication", "master_link_status")),
-                SeededNodes.Deadline);
+                "the old primary", "up",
+                () => Task.FromResult(cluster.Field(primary, "replication", "master_link_status")), SeededNodes.Deadline);
         }
 
         Row("Trefoil", "Cut off", results);
@@ -219,7 +219,8 @@ public sealed class PauseBench
     private static async Task CalmAsync()
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
-        for (var (ticks, idle) = (0, 0.0); ticks < 2 || (ticks < 10 && idle < Environment.ProcessorCount / 4.0); ticks++)
+        var enough = Environment.ProcessorCount * timer.Period.TotalSeconds / 2;
+        for (var (ticks, idle) = (0, 0.0); ticks < 2 || (ticks < 10 && idle < enough); ticks++)
         {
             var before = IdleSeconds();
             await timer.WaitForNextTickAsync();

@@ -37,7 +37,8 @@ public sealed class HandOverRedirectTests : IDisposable
     {
         Assert.Equal("", _replica.Session.Call("SET a 1"));
 
-        _cluster.Commit(id => new TopologyCommand.Promote(id, Shard.Id, Shard.Epoch, _cluster.Ids[2], Shard.ReplicaSet));
+        _cluster.Commit(id =>
+            new TopologyCommand.Promote(id, Shard.Id, Shard.Epoch, _cluster.Ids[2], Shard.ReplicaSet));
 
         Assert.Equal($"-MOVED 15495 {AddressOf(2)}\r\n", _replica.Session.Resume());
     }
