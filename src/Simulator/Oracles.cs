@@ -190,10 +190,10 @@ internal sealed class Oracles(Simulation world)
         // A large run compares the topologies of the members without a log only when it has converged.
         if (!topology.ClusterId.IsNone && (world.Lifecycle is not { IsLarge: true } || node.Control.Raft is not null))
         {
-            _membershipsDue |= topology.Version > Of(topology.ClusterId).Latest.Version;
             Of(topology.ClusterId).Show(topology);
             Ranges.Shown(topology);
             Shards.Shown(topology);
+            _membershipsDue = true;
         }
     }
 
