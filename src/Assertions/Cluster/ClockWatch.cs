@@ -8,7 +8,7 @@ public sealed class ClockWatch : IAsyncDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     /// <summary>The most peers that are asked for a verdict.</summary>
-    private const int Jury = 9;
+    private const int MaxPeers = 9;
 
     private readonly CancellationTokenSource _stop = new();
     private readonly AssertionCluster _cluster;
@@ -60,7 +60,7 @@ public sealed class ClockWatch : IAsyncDisposable
     {
         var all = _cluster.Map.Peers.Where(peer => peer is { IsAlive: true, KeepsAssertions: true }).ToList();
         _turn = (_turn + ClockComparison.FewestPeers) % Math.Max(1, all.Count);
-        var peers = all.Skip(_turn).Concat(all.Take(_turn)).Take(Jury).ToList();
+        var peers = all.Skip(_turn).Concat(all.Take(_turn)).Take(MaxPeers).ToList();
         var readings = await ReadAsync(peers.Take(ClockComparison.FewestPeers));
         if (_cluster.ClockProblem is not null || readings.Count(ClockComparison.Agrees) < ClockComparison.FewestPeers)
         {
