@@ -28,7 +28,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
     public async Task<Topology> TopologyAsync(CancellationToken cancellation)
     {
         HostPort[] members = _known is null ? [seed]
-            : [.. _known.Nodes.OrderBy(node => node.Id == _silent).Select(AddressOf).Append(seed).Distinct()];
+            : [.. _known.Machines.OrderBy(node => node.Id == _silent).Select(AddressOf).Append(seed).Distinct()];
         BackupFailure? first = null;
 
         // Any one member may be cut off with an old topology, so two are asked.
@@ -43,7 +43,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
             catch (BackupFailure failure) when (failure.IsTransient)
             {
                 first ??= failure;
-                _silent = _known?.Nodes.FirstOrDefault(node => AddressOf(node) == member)?.Id ?? _silent;
+                _silent = _known?.Machines.FirstOrDefault(node => AddressOf(node) == member)?.Id ?? _silent;
             }
         }
 
@@ -94,7 +94,8 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
 
     /// <summary>A lone node is reached at the seed address: it may advertise another port or be
     /// containerized.</summary>
-    private HostPort AddressOf(NodeRecord node) => node.Id == _alone ? seed : node.ApiAddress();
+    private HostPort AddressOf(NodeRecord node) =>
+        node.MachineId == _alone ? seed : (_known?.MachineOf(node) ?? node).ApiAddress();
 
     private async Task LearnAsync(HostPort member, CancellationToken cancellation)
     {
@@ -115,7 +116,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
             throw new BackupFailure($"{member} sent a topology that this program cannot read. Use the node's version of trefoil.");
         }
 
-        if (topology.Nodes.Count == 0)
+        if (topology.Machines.Count == 0)
         {
             throw new BackupFailure($"{member} has not joined a cluster yet.") { IsTransient = true };
         }
@@ -127,7 +128,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
                 throw new BackupFailure($"{member} now belongs to another cluster.") { IsTransient = true };
             }
 
-            _alone = _known is null && topology.Nodes is [var only] ? only.Id : _alone;
+            _alone = _known is null && topology.Machines is [var only] ? only.Id : _alone;
             _known = _known is null || topology.Version >= _known.Version ? topology : _known;
         }
     }

@@ -23,9 +23,12 @@ internal sealed class ClusterLifecycle(
         var state = isForming ? PlacementSettings.Forming : PlacementSettings.Auto;
         var mode = config.IsSharded ? PlacementSettings.ShardedKey : PlacementSettings.StandaloneKey;
         TopologyCommand[] slots = [new TopologyCommand.AssignSlots(default, local.Id, [SlotRange.All])];
+        TopologyCommand[] shards = config.Shards.Length == 0 ? []
+            : [new TopologyCommand.SetSetting(default, KeyMembers.ShardsKey, config.Shards)];
         TopologyCommand[] first = !config.IsManaged ? [] :
         [
             .. config.Settings.Select(setting => new TopologyCommand.SetSetting(default, setting.Key, setting.Value)),
+            .. shards,
             new TopologyCommand.SetSetting(default, mode, "true"),
             new TopologyCommand.SetSetting(default, PlacementSettings.Key, state),
             .. isForming ? [] : slots,

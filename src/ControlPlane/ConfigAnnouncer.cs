@@ -1,13 +1,20 @@
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.ControlPlane;
 
-/// <summary>Brings this node's start-up configuration into the topology: cluster settings and its addresses.</summary>
+/// <summary>Brings this node's configuration into the topology: cluster settings, addresses and key members.</summary>
 internal sealed class ConfigAnnouncer(
     LocalMember local, RaftGroup group, Proposals proposals, NodeEndpoints endpoints, string zone)
 {
     // The last topology in which no setting was missing.
     private Topology? _complete;
+
+    // The same for key members and their ports.
+    private Topology? _hosting;
+
+    /// <summary>See <see cref="ControlInput.CanHost"/>.</summary>
+    public IReadOnlyList<int> MemberPorts { get; set => (field, _hosting) = (value, null); } = [];
 
     /// <summary>The leader proposes each setting once: what an operator changes later stays.</summary>
     public void ProposeSettings()
@@ -45,6 +52,36 @@ internal sealed class ConfigAnnouncer(
             && !proposals.Has<TopologyCommand.UpdateNode>())
         {
             proposals.Propose(new TopologyCommand.UpdateNode(local.NextRequest(), local.Id, endpoints, zone));
+        }
+    }
+
+    /// <summary>Adds the key members that placement needs, and corrects the ports of those that exist.</summary>
+    public void ProposeMembers(bool isOffered)
+    {
+        var topology = local.Topology;
+        if (MemberPorts.Count == 0 || isOffered || ReferenceEquals(_hosting, topology)
+            || topology.Find(local.Id) is null)
+        {
+            return;
+        }
+
+        var members = topology.MembersOn(local.Id).ToList();
+        var wanted = topology.IsDraining(local.Id) ? 1 : topology.MembersPerMachine();
+        _hosting = topology;
+        foreach (var (ordinal, port) in MemberPorts.Select((port, index) => (index + 1, port)))
+        {
+            var present = members.Find(member => member.Ordinal == ordinal);
+            if (present is null ? ordinal >= wanted : present.Endpoints.RespPort == port)
+            {
+                continue;
+            }
+
+            _hosting = null;
+            if (!proposals.Has<TopologyCommand.HostMember>(host => host.Ordinal == ordinal))
+            {
+                var id = present?.Id ?? NodeId.Draw(local.Random);
+                proposals.Propose(new TopologyCommand.HostMember(local.NextRequest(), local.Id, ordinal, id, port));
+            }
         }
     }
 }

@@ -17,7 +17,7 @@ public sealed record Contacts(ulong Version, IReadOnlyList<HostPort> Addresses)
     /// <summary>The members that have been there longest: a large cluster grows without everybody writing its identity again.</summary>
     internal static Contacts Of(Topology topology, NodeId self)
     {
-        HostPort[] others = [.. topology.Nodes.Where(node => node.Id != self).OrderBy(node => node.MemberId).Take(Most).Select(MemberDirectory.ControlAddress)];
+        HostPort[] others = [.. topology.Machines.Where(node => node.Id != self).OrderBy(node => node.MemberId).Take(Most).Select(MemberDirectory.ControlAddress)];
         return others.Length == 0 ? None : new Contacts(topology.Version, others);
     }
 

@@ -62,8 +62,11 @@ public sealed record ControlConfig
     /// <summary>Whether the first cluster that this node founds is managed.</summary>
     internal bool IsManaged { get; init; }
 
-    /// <summary>Whether that cluster has one shard per three nodes. Otherwise it is standalone.</summary>
+    /// <summary>Whether that cluster is sharded. Otherwise it is standalone.</summary>
     internal bool IsSharded { get; init; }
+
+    /// <summary>That cluster's setting <c>shards</c>; empty for none.</summary>
+    internal string Shards { get; init; } = "";
 
     /// <summary>The wall clock at time zero, in milliseconds since 1970. Only used to timestamp records.</summary>
     internal long StartedAtMs { get; init; }

@@ -12,7 +12,11 @@ public abstract record ControlEffect
     }
 
     /// <summary>Send to a peer, at most once, best effort: everything that matters is retried by the core.</summary>
-    public sealed record Send(HostPort To, ClusterId Cluster, ControlMessage Message) : ControlEffect;
+    public sealed record Send(HostPort To, ClusterId Cluster, ControlMessage Message) : ControlEffect
+    {
+        /// <summary>The hosted key member that is the sender; none for the node itself.</summary>
+        internal NodeId Member { get; init; }
+    }
 
     /// <summary>Make durable before performing what follows. A failure is fatal to the process.</summary>
     public sealed record Persist(RaftWrite Write) : ControlEffect;
@@ -41,6 +45,9 @@ public abstract record ControlEffect
     {
         /// <summary>Until then the leader promotes no successor, whatever the replicas have promised.</summary>
         internal TimeSpan Promised { get; init; }
+
+        /// <summary>The hosted key member that holds it; none for the node itself.</summary>
+        internal NodeId Member { get; init; }
     }
 
     /// <summary>SWIM: this id was removed by the topology; ban it until admitted.</summary>

@@ -12,6 +12,9 @@ public abstract record ControlInput
     {
     }
 
+    /// <summary>For an input about a shard: the hosted key member that it is from. None for the node itself.</summary>
+    internal NodeId Member { get; init; }
+
     /// <summary>A peer said something. <paramref name="From"/> is who it says it is, checked against the cluster by the core.</summary>
     public sealed record Peer(PeerIdentity From, ControlMessage Message) : ControlInput;
 
@@ -48,6 +51,9 @@ public abstract record ControlInput
 
     /// <summary>This primary lacks its replicas' promises, and needs the leader's now.</summary>
     internal sealed record RenewLease : ControlInput;
+
+    /// <summary>The announced RESP ports on which this process can host key members, by ordinal from 1.</summary>
+    internal sealed record CanHost(IReadOnlyList<int> Ports) : ControlInput;
 
     /// <summary>This node keeps ranges of a kind, and its store is open; or it does not.</summary>
     public sealed record KeepsRanges(RangeKind Kind, bool Keeps) : ControlInput

@@ -38,7 +38,7 @@ public sealed class ControlNode
     private readonly LeaseGranter _leases;
     private readonly Proposals _proposals;
     private readonly ShardElections _elections;
-    private readonly ShardMember _shard;
+    private readonly ShardMembers _shards;
     private readonly JoinOffer _offer;
     private readonly JoinHost _host;
     private readonly ClusterLifecycle _lifecycle;
@@ -69,7 +69,7 @@ public sealed class ControlNode
         _leases = new(_local, _group);
         _proposals = new(_local, _members, _group, _voters, _leases);
         _elections = new(_local, _members, _group, _leases, _proposals);
-        _shard = new(_local, _group, _elections);
+        _shards = new(_local, _group, _elections);
         _offer = new(_local);
         _host = new(_local, _proposals, _offer);
         _lifecycle = new(_local, _members, _group, _proposals, _offer, ForgetCluster);
@@ -120,10 +120,11 @@ public sealed class ControlNode
             case ControlInput.Fenced fenced: _meetings.TakeKeyCount(fenced.Keys); break;
             case ControlInput.Health health: _members.SetHealth(health.Node, health.State); break;
             case ControlInput.VersionSeen seen: _deltas.PullIfBehind(seen.Node, seen.Version); break;
-            case ControlInput.LogFenced fenced: _shard.TakeFence(fenced); break;
-            case ControlInput.EpochDeclined declined: _shard.DeclineEpoch(declined); break;
-            case ControlInput.PrimaryMissed missed: _shard.TakeMissed(missed); break;
-            case ControlInput.RenewLease: _shard.RenewLease(); break;
+            case ControlInput.LogFenced fenced: _shards.Of(input)?.TakeFence(fenced); break;
+            case ControlInput.EpochDeclined declined: _shards.Of(input)?.DeclineEpoch(declined); break;
+            case ControlInput.PrimaryMissed missed: _shards.Of(input)?.TakeMissed(missed); break;
+            case ControlInput.RenewLease: _shards.Of(input)?.RenewLease(); break;
+            case ControlInput.CanHost host: _announcer.MemberPorts = host.Ports; break;
             case ControlInput.KeepsRanges told: _ranges[(int)told.Kind].Configure(told); break;
             case ControlInput.StepDown: _group.TransferLeadership(); break;
             case ControlInput.DiskStalled disk: _local.IsDiskStalled = disk.IsStalled; break;
@@ -207,7 +208,7 @@ public sealed class ControlNode
             case ControlMessage.Full full: _deltas.TakeSnapshot(from, full.Snapshot); break;
             case ControlMessage.Expelled expelled: _lifecycle.AcceptExpulsion(expelled); break;
             case ControlMessage.LeaseRequest request: _elections.TakeLeaseRequest(from, request); break;
-            case ControlMessage.LeaseGrant grant: _shard.TakeLease(grant); break;
+            case ControlMessage.LeaseGrant grant: _shards.TakeLease(grant); break;
             case ControlMessage.ShardPosition told: _elections.TakePosition(from.Node, told); break;
             case ControlMessage.PrimaryMissed missed: _elections.TakeMissed(from.Node, missed); break;
         }
@@ -217,16 +218,20 @@ public sealed class ControlNode
     private void Settle()
     {
         DrainRaft();
-        _shard.ReportMissed();
+        _shards.All.ForEach(static member => member.ReportMissed());
         _elections.Decide();
-        _shard.RequestLease(IsOffered);
+        foreach (var member in _shards.All)
+        {
+            member.RequestLease(IsOffered);
+        }
+
         _leases.StartRound();
         DrainRaft();
         foreach (var (to, grant) in _leases.TakeGrants())
         {
-            if (to.Node == _local.Id)
+            if (Topology.MachineOf(to.Node) == _local.Id)
             {
-                _shard.TakeLease(grant);
+                _shards.TakeLease(grant);
             }
             else
             {
@@ -237,7 +242,7 @@ public sealed class ControlNode
         _deltas.Push();
         if (_publisher.IsBehind)
         {
-            _shard.RememberEpoch();
+            _shards.All.ForEach(static member => member.RememberEpoch());
             _publisher.Publish();
         }
 
@@ -257,9 +262,10 @@ public sealed class ControlNode
         _lifecycle.ExpireReset();
         _deltas.Tick();
         _elections.ReplaceSilentPrimaries();
-        _shard.RepeatReport();
+        _shards.All.ForEach(static member => member.RepeatReport());
         _announcer.ProposeSettings();
         _announcer.ProposeEndpoints(IsOffered);
+        _announcer.ProposeMembers(IsOffered);
         if (_local.Now >= _plansFrom)
         {
             _voters.Tick();
@@ -301,7 +307,7 @@ public sealed class ControlNode
         _members.ForgetAddresses();
         _group.ForgetCluster();
         _voters.ForgetCluster();
-        _shard.ForgetCluster();
+        _shards.ForgetCluster();
         _deltas.ForgetCluster();
         _publisher.ForgetCluster();
     }

@@ -135,7 +135,7 @@ internal sealed class DeltaSync(
     private void SendToObservers(ulong from, IReadOnlyList<Delta> entries)
     {
         ControlMessage? message = null;
-        foreach (var node in local.Topology.Nodes)
+        foreach (var node in local.Topology.Machines)
         {
             if (node.Id != local.Id && !group.Node!.Configuration.IsMember(node.MemberId) && members.IsAlive(node.Id))
             {

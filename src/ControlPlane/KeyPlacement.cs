@@ -66,7 +66,7 @@ internal sealed class KeyPlacement(
     }
 
     private bool LacksVoters() => group.Node!.Configuration is { IsJoint: true } or { Incoming.Count: 1 }
-        && local.Topology.Nodes.Count(node => ConditionOf(node.Id) != NodeCondition.Lost) >= 3;
+        && local.Topology.Machines.Count(node => ConditionOf(node.Id) != NodeCondition.Lost) >= 3;
 
     private NodeCondition ConditionOf(NodeId node) => members.AwaySince(node) is not { } since
         ? members.IsAlive(node) ? NodeCondition.Up : NodeCondition.Down

@@ -32,7 +32,7 @@ internal sealed class LocalMember(
     public Topology Topology => Machine.Topology;
 
     /// <summary>Alone in its cluster, or in none yet.</summary>
-    public bool IsLone => Topology.Nodes.Count <= 1 && !HasLostTopology;
+    public bool IsLone => Topology.Machines.Count <= 1 && !HasLostTopology;
 
     /// <summary>The saved topology was damaged, and this node has not caught up with what it knew before.</summary>
     public bool HasLostTopology => Topology.Version < Identity.Contacts.Version;
@@ -58,7 +58,8 @@ internal sealed class LocalMember(
             : _effects.Count,
         effect);
 
-    public void Send(HostPort to, ControlMessage message) => Emit(new ControlEffect.Send(to, Cluster, message));
+    public void Send(HostPort to, ControlMessage message, NodeId hosted = default) =>
+        Emit(new ControlEffect.Send(to, Cluster, message) { Member = hosted });
 
     public void Note(ControlEvent what, string detail) => Emit(new ControlEffect.Note(what, detail));
 

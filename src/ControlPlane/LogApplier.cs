@@ -93,7 +93,8 @@ internal sealed class LogApplier(
             case TopologyCommand.AddNode join when local.Topology.Find(join.Record.Id) is not null:
                 local.Emit(new ControlEffect.Admit(join.Record.Id));
                 break;
-            case TopologyCommand.RemoveNode removal when before.Find(removal.Node) is { } removed:
+            case TopologyCommand.RemoveNode removal
+                when before.Find(removal.Node) is { IsHosted: false } removed:
                 FollowRemoval(removed);
                 break;
         }
@@ -150,14 +151,14 @@ internal sealed class LogApplier(
     private void FollowReplacement(Topology before)
     {
         var after = local.Topology;
-        foreach (var gone in before.Nodes.Where(node => node.Id != local.Id && after.Find(node.Id) is null))
+        foreach (var gone in before.Machines.Where(node => node.Id != local.Id && after.Find(node.Id) is null))
         {
             Forget(gone.Id);
             local.Emit(new ControlEffect.Evict(gone.Id));
         }
 
         members.BanRemoved();
-        foreach (var came in after.Nodes.Where(node => before.Find(node.Id) is null))
+        foreach (var came in after.Machines.Where(node => before.Find(node.Id) is null))
         {
             local.Emit(new ControlEffect.Admit(came.Id));
         }

@@ -4,6 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.ControlPlane;
 
 /// <summary>What this node has observed of the other members: their health and their current addresses.</summary>
+/// <remarks>A hosted key member has those of its node.</remarks>
 internal sealed class MemberDirectory(LocalMember local)
 {
     private readonly SortedDictionary<NodeId, (PeerHealth State, TimeSpan Since)> _health = [];
@@ -19,15 +20,22 @@ internal sealed class MemberDirectory(LocalMember local)
     // When each member's last message arrived. A failed connection removes its entry.
     private readonly SortedDictionary<NodeId, TimeSpan> _heardAt = [];
 
-    public IEnumerable<NodeRecord> Others => local.Topology.Nodes.Where(node => node.Id != local.Id);
+    public IEnumerable<NodeRecord> Others => local.Topology.Machines.Where(node => node.Id != local.Id);
 
     public static HostPort ControlAddress(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.RpcPort);
 
+    /// <summary>Where a key member's messages go, and its id if it is hosted there; null for a stranger.</summary>
+    public static (HostPort Address, NodeId Hosted)? RouteTo(Topology topology, NodeId member) =>
+        topology.Find(member) is { } node
+            ? (ControlAddress(topology.MachineOf(node)), node.IsHosted ? member : NodeId.None)
+            : null;
+
     public static List<(NodeId Id, HostPort Address)> SwimMembers(Topology topology) =>
-        [.. topology.Nodes.Select(node => (node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort)))];
+        [.. topology.Machines.Select(node => (node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort)))];
 
     public void Heard(NodeId member, HostPort address)
     {
+        member = local.Topology.MachineOf(member);
         var node = local.Topology.Find(member);
         if (node is not null)
         {
@@ -47,8 +55,8 @@ internal sealed class MemberDirectory(LocalMember local)
     public void Refused(NodeId member) => _heardAt.Remove(member);
 
     /// <summary>Whether a member is silent, or a connection to it has failed since its last message.</summary>
-    public bool IsMissed(NodeId member) =>
-        member != local.Id && (!_heardAt.TryGetValue(member, out var at) || local.Now - at >= FailoverTimes.Silence);
+    public bool IsMissed(NodeId member) => local.Topology.MachineOf(member) is var node && node != local.Id
+        && (!_heardAt.TryGetValue(node, out var at) || local.Now - at >= FailoverTimes.Silence);
 
     public HostPort AddressOf(NodeRecord node)
     {
@@ -64,8 +72,8 @@ internal sealed class MemberDirectory(LocalMember local)
 
     public bool IsReported(NodeId node) => node == local.Id || _health.ContainsKey(node);
 
-    public bool IsAlive(NodeId node) => node == local.Id
-        || !_health.TryGetValue(node, out var health) || health.State is PeerHealth.Alive or PeerHealth.Unknown;
+    public bool IsAlive(NodeId member) => local.Topology.MachineOf(member) is var node && (node == local.Id
+        || !_health.TryGetValue(node, out var health) || health.State is PeerHealth.Alive or PeerHealth.Unknown);
 
     public TimeSpan? DeadSince(NodeId node) =>
         _health.TryGetValue(node, out var health) && health.State == PeerHealth.Dead ? health.Since : null;
@@ -73,6 +81,7 @@ internal sealed class MemberDirectory(LocalMember local)
     /// <summary>Since when a member has been dead or, if it was never reported, missed.</summary>
     public TimeSpan? AwaySince(NodeId node)
     {
+        node = local.Topology.MachineOf(node);
         if (IsReported(node))
         {
             return DeadSince(node);

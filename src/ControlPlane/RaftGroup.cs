@@ -100,7 +100,7 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
 
     public void ReportUnreachable(HostPort address)
     {
-        foreach (var node in local.Topology.Nodes.Where(node => members.AddressOf(node) == address))
+        foreach (var node in local.Topology.Machines.Where(node => members.AddressOf(node) == address))
         {
             members.Refused(node.Id);
             if (IsLeader)
@@ -150,7 +150,7 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
         : KeepsLog ? NodeId.None : LeaderHint;
 
     /// <summary>Sends to another node that leads. The message is dropped if there is none.</summary>
-    public void SendToLeader(ControlMessage message)
+    public void SendToLeader(ControlMessage message, NodeId hosted = default)
     {
         var leader = Leader();
         if (leader.IsNone && !KeepsLog)
@@ -162,7 +162,7 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
 
         if (leader != local.Id && local.Topology.Find(leader) is { } node)
         {
-            local.Send(members.AddressOf(node), message);
+            local.Send(members.AddressOf(node), message, hosted);
         }
     }
 
@@ -174,7 +174,7 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
             return _beaconVoters;
         }
 
-        var (configuration, nodes) = (Node!.Configuration, local.Topology.Nodes);
+        var (configuration, nodes) = (Node!.Configuration, local.Topology.Machines);
         if (!ReferenceEquals(configuration, _votersOf.Configuration) || !ReferenceEquals(nodes, _votersOf.Nodes))
         {
             _votersOf = (configuration, nodes);
@@ -195,7 +195,7 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
 
     private NodeRecord? RecordOf(ulong member)
     {
-        foreach (var node in local.Topology.Nodes)
+        foreach (var node in local.Topology.Machines)
         {
             if (node.MemberId == member)
             {

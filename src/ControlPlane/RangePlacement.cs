@@ -55,7 +55,7 @@ internal sealed class RangePlacement(
     private void AssignOwners(Topology topology)
     {
         var map = topology.MapOf(kind);
-        var seen = (map, topology.Nodes, topology.Settings);
+        var seen = (map, topology.Machines, topology.Settings);
         var isQuiet = seen == _checked;
         if ((local.Now < _nextCheck && isQuiet) || IsChanging())
         {
@@ -65,8 +65,8 @@ internal sealed class RangePlacement(
         (_checked, _nextCheck) = (seen, local.Now + CheckInterval);
 
         // While a cluster forms, the first node with points would be their only owner until others have caught up.
-        var isForming = kind == RangeKind.TimeSeries && topology.Nodes.Count > 1 && !isQuiet;
-        if (map.ShardCount == 0 && (isForming || !topology.Nodes.Any(node => node.Keeps(kind))))
+        var isForming = kind == RangeKind.TimeSeries && topology.Machines.Count > 1 && !isQuiet;
+        if (map.ShardCount == 0 && (isForming || !topology.Machines.Any(node => node.Keeps(kind))))
         {
             return;
         }
@@ -101,7 +101,7 @@ internal sealed class RangePlacement(
     /// <summary>Commits which nodes are unreachable, so that all members agree on time-series primaries.</summary>
     private void MarkAway()
     {
-        foreach (var node in local.Topology.Nodes)
+        foreach (var node in local.Topology.Machines)
         {
             var isAway = node.KeepsTimeSeries && local.Now - members.AwaySince(node.Id) >= AwayAfter;
             if (node.IsAway != isAway && !proposals.Has<TopologyCommand.MarkAway>(mark => mark.Node == node.Id))
@@ -114,7 +114,7 @@ internal sealed class RangePlacement(
     private List<RangeCandidate> Candidates(Topology topology, TimeSpan replaceAfter) =>
     [
         // A leaving node is an owner only for as long as the nodes that stay lack copies.
-        .. from node in topology.Nodes
+        .. from node in topology.Machines
            where node.Keeps(kind) && (!topology.IsLeaving(node.Id) || topology.RangesNeeding(node.Id) > 0)
            let isGone = local.Now - members.AwaySince(node.Id) >= replaceAfter
            let isAlive = !isGone && members.IsAlive(node.Id) && !voters.IsLeaving(node.Id)

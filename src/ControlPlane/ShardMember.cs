@@ -3,16 +3,23 @@ using Trefoil.Sharding;
 
 namespace Trefoil.ControlPlane;
 
-/// <summary>This node's part in its own shard: it reports its log position, and as primary renews its lease.</summary>
-/// <remarks>If this node is the leader, its messages go straight to <paramref name="elections"/>.</remarks>
-internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElections elections)
+/// <summary>A key member's part in its shard: it reports its log position, and as primary renews its lease.</summary>
+/// <remarks>
+/// If this node is the leader, its messages go straight to <paramref name="elections"/>. <paramref name="hosted"/> is
+/// none for the node's own member.
+/// </remarks>
+internal sealed class ShardMember(
+    LocalMember local, RaftGroup group, ShardElections elections, NodeId hosted = default, int ordinal = 0)
 {
+    /// <summary>A grant does not name its member, so the token of a request has the ordinal from this bit.</summary>
+    public const int OrdinalShift = 56;
+
     private const int MaxOpenRequests = 16;
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(200);
 
     // Unanswered lease requests by token, and when each was sent.
     private readonly SortedDictionary<ulong, TimeSpan> _requests = [];
-    private ulong _leaseToken;
+    private ulong _leaseToken = (ulong)ordinal << OrdinalShift;
     private ulong _requestedEpoch;
     private TimeSpan _nextRequest;
 
@@ -25,9 +32,13 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
     // This replica's last report of a missed primary, and who got it.
     private (ulong Epoch, TimeSpan At, NodeId Leader) _missed;
 
-    private ShardRecord? Shard => local.Cluster.IsNone ? null : local.Topology.ShardOf(local.Id);
+    public NodeId Hosted => hosted;
 
-    private ShardRecord? LedShard => Shard is { IsElecting: false } shard && shard.Primary == local.Id ? shard : null;
+    private NodeId Id => hosted.IsNone ? local.Id : hosted;
+
+    private ShardRecord? Shard => local.Cluster.IsNone ? null : local.Topology.ShardOf(Id);
+
+    private ShardRecord? LedShard => Shard is { IsElecting: false } shard && shard.Primary == Id ? shard : null;
 
     private TimeSpan Lease => ClusterLease.LengthIn(local.Topology, local.Config);
 
@@ -58,11 +69,11 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
         var request = new ControlMessage.LeaseRequest(shard.Id, shard.Epoch, mayBegin, _leaseToken);
         if (group.IsLeader)
         {
-            elections.TakeLeaseRequest(new PeerIdentity(local.Id, local.Cluster, default), request);
+            elections.TakeLeaseRequest(new PeerIdentity(Id, local.Cluster, default), request);
         }
         else
         {
-            group.SendToLeader(request);
+            group.SendToLeader(request, hosted);
         }
     }
 
@@ -71,8 +82,11 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
         group.NoteLeaderHeard();
         if (_requests.Remove(grant.Token, out var sent) && LedShard?.Epoch == grant.Epoch)
         {
-            local.Emit(
-                new ControlEffect.Lease(grant.Epoch, sent + Lease) { Promised = sent + FailoverTimes.LeaderPromise });
+            local.Emit(new ControlEffect.Lease(grant.Epoch, sent + Lease)
+            {
+                Promised = sent + FailoverTimes.LeaderPromise,
+                Member = hosted,
+            });
         }
     }
 
@@ -93,11 +107,11 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
         var message = new ControlMessage.PrimaryMissed(_missed.Epoch);
         if (group.IsLeader)
         {
-            elections.TakeMissed(local.Id, message);
+            elections.TakeMissed(Id, message);
         }
         else
         {
-            group.SendToLeader(message);
+            group.SendToLeader(message, hosted);
         }
     }
 
@@ -138,7 +152,7 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
     public void RememberEpoch()
     {
         if (Shard is { IsElecting: false } shard && _savedEpoch != shard.Epoch
-            && (shard.Epoch == _reportedEpoch) == (shard.Primary == local.Id))
+            && (shard.Epoch == _reportedEpoch) == (shard.Primary == Id))
         {
             _savedEpoch = shard.Epoch;
             local.SaveTopology(durable: true);
@@ -162,11 +176,11 @@ internal sealed class ShardMember(LocalMember local, RaftGroup group, ShardElect
         var message = new ControlMessage.ShardPosition(shard.Id, shard.Epoch, position);
         if (group.IsLeader)
         {
-            elections.TakePosition(local.Id, message);
+            elections.TakePosition(Id, message);
         }
         else if (!IsCutOff(shard))
         {
-            group.SendToLeader(message);
+            group.SendToLeader(message, hosted);
         }
     }
 

@@ -102,7 +102,7 @@ internal sealed class VoterChanges(LocalMember local, MemberDirectory members, R
 
     private List<VoterCandidate> Candidates() =>
     [
-        .. local.Topology.Nodes.Select(node => new VoterCandidate(
+        .. local.Topology.Machines.Select(node => new VoterCandidate(
             node.MemberId,
             node.Id,
             node.Zone,

@@ -17,7 +17,7 @@ public sealed record SeenCluster(Topology Topology, IReadOnlyCollection<NodeId> 
     /// <summary>The RESP addresses of the members that are not thought dead.</summary>
     internal List<HostPort> LiveNodes =>
     [
-        .. Topology.Nodes.Where(node => !Dead.Contains(node.Id))
+        .. Topology.Machines.Where(node => !Dead.Contains(node.Id))
             .Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.RespPort)).Distinct(),
     ];
 

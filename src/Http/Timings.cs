@@ -38,16 +38,20 @@ internal sealed class Timings
         return _parts[^1];
     }
 
+    /// <summary>A view of several histograms as one.</summary>
+    public static Timings Sum(IEnumerable<Timings> parts) => new() { _parts = [.. parts] };
+
     /// <summary>A copy of the buckets. They are not cumulative.</summary>
     public TimingBucket[] Read()
     {
         TimingBucket[] sum = [.. _buckets];
         foreach (var part in _parts)
         {
+            var buckets = part._parts.Length == 0 ? part._buckets : part.Read();
             for (var i = 0; i < sum.Length; i++)
             {
-                sum[i].Count += part._buckets[i].Count;
-                sum[i].Nanos += part._buckets[i].Nanos;
+                sum[i].Count += buckets[i].Count;
+                sum[i].Nanos += buckets[i].Nanos;
             }
         }
 

@@ -64,7 +64,7 @@ internal static class NodeGateway
             {
                 var topology = _cluster.Topology;
                 return _seen ??= SeenCluster.Empty.With(
-                    topology, [.. topology.Nodes.Select(node => node.Id).Where(id => id != _cluster.Self && _cluster.HealthOf(id).State == NodeLiveness.Dead)]);
+                    topology, [.. topology.Machines.Select(node => node.Id).Where(id => id != _cluster.Self && _cluster.HealthOf(id).State == NodeLiveness.Dead)]);
             }
         }
 

@@ -94,7 +94,7 @@ public sealed class NodeHost : IAsyncDisposable
         for (var repairs = 0; ; repairs++)
         {
             var (host, failure) = await StartOnceAsync(config, security, log, time, cancellation);
-            if (failure?.Damaged is not { } store || repairs == ModelStore.All.Count)
+            if (failure?.Damaged is not { } store || repairs == ModelStore.All.Count + KeyMembers.MaxPerMachine)
             {
                 return (host, failure);
             }
@@ -189,7 +189,7 @@ public sealed class NodeHost : IAsyncDisposable
         {
             node.Status.Stop();
             await Task.Delay(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time, CancellationToken.None);
-            await (node.Control?.Departure.RunAsync() ?? Task.CompletedTask);
+            await (node.Control?.Departure.RunAsync(node.Control.Roles.Values) ?? Task.CompletedTask);
             await node.HttpLimits.Drain!.RunAsync(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time);
         });
         if (node.Cluster is ConsensusClusterSource member)

@@ -41,6 +41,7 @@ public sealed partial class ReplicaNode
         ArgumentNullException.ThrowIfNull(config);
         ArgumentNullException.ThrowIfNull(log);
         (Self, _config, _log, _now) = (self, config, log, now);
+        _counter = config.FirstNumber;
         _own = new OwnCopy(log, config.Ack);
         _promises = new Promises(self, now);
         _log.Follow();

@@ -84,6 +84,9 @@ public sealed record ReplicationConfig
     /// <summary>The driver performs <see cref="ReplicaEffect.Promised"/>, so promises may be asked for.</summary>
     internal bool UsesPromises { get; init; }
 
+    /// <summary>Where session numbers start, for a member that is started again within one incarnation.</summary>
+    internal uint FirstNumber { get; init; }
+
     /// <summary>
     /// These settings for a node's driver, whose pause returns only when running commands have ended.
     /// </summary>

@@ -52,7 +52,9 @@ public sealed record ShardView(
             IsVacant = topology.IsVacant(shard),
             MinCopies = topology.MinCopies(shard),
             Standbys = [.. members.Where(topology.IsStandby)],
-            Preferred = PrimaryPreference.Above(topology, members, self),
+            Preferred = shard.Primary == self && topology.SuccessorIn(shard) is { } successor
+                ? [successor]
+                : PrimaryPreference.Above(topology, members, self),
             HasCandidate = !shard.Candidate.IsNone,
         };
     }

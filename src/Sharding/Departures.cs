@@ -23,7 +23,7 @@ internal static class Departures
 
     /// <summary>True on a removed node until it is given slots or other members.</summary>
     public static bool IsRemoved(this Topology topology) =>
-        topology is { AssignedSlots: 0, Nodes.Count: <= 1 } && topology.SettingOf(RemovedKey) is not null;
+        topology is { AssignedSlots: 0, Machines.Count: <= 1 } && topology.SettingOf(RemovedKey) is not null;
 
     public static int RangesOwnedBy(this Topology topology, NodeId node) =>
         Enum.GetValues<RangeKind>().Sum(kind => topology.MapOf(kind).Ranges.Count(range => range.IsOwnedBy(node)));

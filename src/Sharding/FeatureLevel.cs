@@ -72,6 +72,9 @@ internal static class FeatureLevel
     /// </summary>
     public const int KeptConnections = 3;
 
+    /// <summary>Several key members in a process, and the command that detaches a replica.</summary>
+    public const int KeyMembers = 3;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 3;
 

@@ -58,6 +58,15 @@ public sealed record NodeRecord
     /// <summary>True unless it copies another node.</summary>
     public bool IsPrimary => PrimaryId.IsNone;
 
+    /// <summary>0 for a node. From 1, the number of a key member that a node hosts beside its own.</summary>
+    internal int Ordinal { get; init; }
+
+    /// <summary>It only holds keys, in another node's process. Of its ports it has only the RESP port.</summary>
+    internal bool IsHosted => Ordinal > 0;
+
+    /// <summary>The node in whose process it runs, which may be itself.</summary>
+    internal NodeId MachineId { get => IsHosted ? field : Id; init; }
+
     /// <summary>Whether ranges of this kind may be given to it.</summary>
     public bool Keeps(RangeKind kind) => kind == RangeKind.Assertions ? KeepsAssertions : KeepsTimeSeries;
 

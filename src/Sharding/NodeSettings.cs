@@ -32,7 +32,9 @@ internal static class NodeSettings
     public static NodeId? OwnerOf(string key) =>
         key.Split('.') is [var name, var id] && Names.Contains(name) && NodeId.TryParse(id, out var node) ? node : null;
 
-    public static string? Of(Topology topology, string name, NodeId node) => topology.SettingOf(KeyOf(name, node));
+    /// <summary>A hosted key member has its node's values.</summary>
+    public static string? Of(Topology topology, string name, NodeId node) =>
+        topology.SettingOf(KeyOf(name, topology.MachineOf(node)));
 
     public static int? NumberOf(Topology topology, string name, NodeId node) =>
         int.TryParse(Of(topology, name, node), CultureInfo.InvariantCulture, out var number) ? number : null;

@@ -49,21 +49,22 @@ internal static class PlacementSettings
     public static bool IsStandalone(this Topology topology) => topology.SettingOf(StandaloneKey) is not null;
 
     public static bool IsDraining(this Topology topology, NodeId node) =>
-        topology.SettingOf(DrainPrefix + node) is not null;
+        topology.SettingOf(DrainPrefix + topology.MachineOf(node)) is not null;
 
     /// <summary>True once no data model depends on a draining node.</summary>
     public static bool IsDrained(this Topology topology, NodeId node)
     {
-        if (!topology.IsDraining(node) || topology.ShardOf(node) is not { } shard || topology.RangesNeeding(node) > 0)
+        if (!topology.IsDraining(node) || topology.ShardOf(node) is null || topology.RangesNeeding(node) > 0)
         {
             return false;
         }
 
         // When only one node stays, a draining node remains the second copy until it is removed.
-        var isLastSpare = topology.Nodes.Count(other => !topology.IsDraining(other.Id)) < 2;
-        return !topology.HoldsKeys(shard)
-            || (topology.IsStandby(node) && !shard.IsElecting && !topology.IsDraining(shard.Primary)
-                && (isLastSpare || !shard.ReplicaSet.Contains(node)));
+        var isLastSpare = topology.StayingMachines() < 2;
+        return topology.MembersOn(node).All(member => topology.ShardOf(member.Id) is { } shard
+            && (!topology.HoldsKeys(shard)
+                || (topology.IsStandby(member.Id) && !shard.IsElecting && !topology.IsDraining(shard.Primary)
+                    && (isLastSpare || !shard.ReplicaSet.Contains(member.Id)))));
     }
 
     /// <summary>How many of a draining node's claim and point ranges still lack copies on the nodes that stay.</summary>
@@ -89,7 +90,7 @@ internal static class PlacementSettings
     public static int MinCopies(this Topology topology) => topology.SettingOf(Key) switch
     {
         Forming => 2,
-        Auto when topology.Nodes.Count >= Copies => 2,
+        Auto when topology.Machines.Count >= Copies => 2,
         _ => 1,
     };
 

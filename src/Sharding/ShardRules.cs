@@ -51,6 +51,11 @@ internal static class ShardRules
             return Refuse(topology, Refusals.ShardFull);
         }
 
+        if (topology.MembersOf(shard).Any(member => member.MachineId == node.MachineId))
+        {
+            return Refuse(topology, KeyMemberRules.SameMachine);
+        }
+
         var next = Left(topology, node.Id);
         next = Changed(next, node with { PrimaryId = primary.Id, ShardId = shard.Id });
         return (next with { Marks = next.Marks.Without(node.Id) }, CommandResult.Ok);

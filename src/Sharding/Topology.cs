@@ -52,6 +52,7 @@ public sealed record Topology
     public ulong NextMemberId { get; internal init; } = 1;
 
     /// <summary>The members, sorted by <see cref="NodeRecord.Id"/>.</summary>
+    /// <remarks>With the setting <c>shards</c>, these include the further key members that a process hosts.</remarks>
     public IReadOnlyList<NodeRecord> Nodes => Members;
 
     /// <summary>Removed within the last minute, oldest first.</summary>
@@ -84,7 +85,16 @@ public sealed record Topology
     /// <summary>The id that the next range of any kind gets: above every id ever given.</summary>
     internal ulong NextRangeId { get; init; } = 1;
 
-    internal NodeRecord[] Members { get; init; } = [];
+    /// <summary>The nodes that are processes: <see cref="Nodes"/> without the hosted key members.</summary>
+    internal IReadOnlyList<NodeRecord> Machines { get; private init; } = [];
+
+    internal NodeRecord[] Members
+    {
+        get;
+        init => (field, Machines) = (
+            value,
+            Array.Exists(value, node => node.IsHosted) ? Array.FindAll(value, node => !node.IsHosted) : value);
+    } = [];
 
     internal SlotMap Slots { get; init; } = SlotMap.Unassigned(0);
 
@@ -245,7 +255,7 @@ public sealed record Topology
 
     /// <summary>One line for logs.</summary>
     public override string ToString() =>
-        $"{ClusterName} version {Version}: {Members.Length} nodes, {AssignedSlots} of {HashSlot.Count} slots";
+        $"{ClusterName} version {Version}: {Machines.Count} nodes, {AssignedSlots} of {HashSlot.Count} slots";
 
     /// <summary>A map that is not made by commands: from a file, or of one node.</summary>
     internal static Topology Fixed(

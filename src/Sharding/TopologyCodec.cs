@@ -30,10 +30,19 @@ internal static class TopologyCodec
     /// <summary>As <see cref="FormatWithRanges"/>, then who keeps time series, and their shards.</summary>
     private const byte FormatWithTimeSeries = 6;
 
-    public const byte NewestFormat = FormatWithTimeSeries;
+    /// <summary>The hosted key members, then a topology in one of the formats above.</summary>
+    private const byte FormatWithKeyMembers = 7;
+
+    public const byte NewestFormat = FormatWithKeyMembers;
 
     public static void Write(ByteWriter writer, Topology topology)
     {
+        if (topology.HasHostedMembers())
+        {
+            writer.Byte(FormatWithKeyMembers);
+            KeyMemberCodec.Write(writer, topology);
+        }
+
         var hasTimeSeries = TimeSeriesCodec.IsNeeded(topology);
         var hasRanges = hasTimeSeries || RangeCodec.IsNeeded(topology);
         writer.Byte(hasTimeSeries ? FormatWithTimeSeries : hasRanges ? FormatWithRanges : FormatWithMigrations);
@@ -86,7 +95,9 @@ internal static class TopologyCodec
     {
         topology = null;
         var format = reader.Byte();
-        if (format is < Format or > NewestFormat)
+        var hosted = format == FormatWithKeyMembers ? KeyMemberCodec.Read(ref reader) : [];
+        format = format == FormatWithKeyMembers ? reader.Byte() : format;
+        if (format is < Format or > FormatWithTimeSeries)
         {
             reader.Fail();
             return false;
@@ -125,14 +136,13 @@ internal static class TopologyCodec
             read = TimeSeriesCodec.ReadPart(ref reader, read);
         }
 
-        if (reader.Failed || !IsConsistent(read))
+        topology = reader.Failed || !IsConsistent(read) ? null : KeyMemberCodec.Apply(read, hosted);
+        if (topology is null)
         {
             reader.Fail();
-            return false;
         }
 
-        topology = read;
-        return true;
+        return topology is not null;
     }
 
     public static void WriteNode(ByteWriter writer, NodeRecord node)

@@ -156,6 +156,13 @@ public abstract record TopologyCommand(RequestId Request)
     /// <param name="Refusal">Why the cluster stays standalone; empty if it becomes sharded.</param>
     internal sealed record EndStandalone(RequestId Request, NodeId Shard, ulong Epoch, ulong Asked, string Refusal)
         : TopologyCommand(Request);
+
+    /// <summary>A node adds a key member, or gives the one with this ordinal another port.</summary>
+    internal sealed record HostMember(RequestId Request, NodeId Machine, int Ordinal, NodeId Member, int RespPort)
+        : TopologyCommand(Request);
+
+    /// <summary>Makes a replica the primary of a new, empty shard. It then deletes its keys.</summary>
+    internal sealed record Detach(RequestId Request, NodeId Node) : TopologyCommand(Request);
 }
 
 /// <summary>Slots that go to one node.</summary>

@@ -49,6 +49,8 @@ public static class TopologyCommandCodec
         DefineTimeSeries = 31,
         MarkAway = 32,
         EndStandalone = 33,
+        HostMember = 34,
+        Detach = 35,
     }
 
     /// <summary>The command as bytes of their own.</summary>
@@ -243,6 +245,17 @@ public static class TopologyCommandCodec
                 writer.Varint(end.Asked);
                 writer.Text(end.Refusal);
                 break;
+            case TopologyCommand.HostMember host:
+                Start(writer, Kind.HostMember, host);
+                writer.Node(host.Machine);
+                writer.Byte((byte)host.Ordinal);
+                writer.Node(host.Member);
+                writer.UInt16((ushort)host.RespPort);
+                break;
+            case TopologyCommand.Detach detach:
+                Start(writer, Kind.Detach, detach);
+                writer.Node(detach.Node);
+                break;
             default:
                 WriteMigrationCommand(writer, command);
                 break;
@@ -379,6 +392,9 @@ public static class TopologyCommandCodec
             request, reader.Node(), reader.Varint(), reader.Node(), ShardRecordCodec.ReadReplicaSet(ref reader)),
         Kind.EndStandalone => new TopologyCommand.EndStandalone(
             request, reader.Node(), reader.Varint(), reader.Varint(), reader.Text(TopologyCodec.MaxValueBytes)),
+        Kind.HostMember => new TopologyCommand.HostMember(
+            request, reader.Node(), reader.Byte(), reader.Node(), reader.UInt16()),
+        Kind.Detach => new TopologyCommand.Detach(request, reader.Node()),
         _ => ReadMigrationCommand(kind, request, ref reader),
     };
 

@@ -19,6 +19,7 @@ public sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<str
     {
         ArgumentNullException.ThrowIfNull(topology);
         ArgumentNullException.ThrowIfNull(kept);
+        kept = [.. topology.Nodes.Where(node => kept.Contains(node.MachineId)).Select(node => node.Id)];
         var losses = new List<string>
         {
             string.Create(CultureInfo.InvariantCulture, $"changes of the topology after version {topology.Version}, the newest that this node knows"),
@@ -33,6 +34,10 @@ public sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<str
         foreach (var gone in topology.Nodes.Where(node => !kept.Contains(node.Id)))
         {
             next = TopologyRules.Without(next, gone.Id);
+        }
+
+        foreach (var gone in topology.Machines.Where(node => !kept.Contains(node.Id)))
+        {
             losses.Add($"member {gone.RespId} ({gone.Endpoints.Host}:{gone.Endpoints.RespPort}): removed; before it may come back it must be reset");
         }
 
@@ -45,9 +50,10 @@ public sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<str
     /// than the survivor's <paramref name="own"/>.
     /// </summary>
     internal static int SlotsOverlooked(Topology plan, Topology own, NodeId survivor) =>
-        own.Version + AddedVersions <= plan.Version || own.ShardOf(survivor) is not { } shard ? 0
-        : Enumerable.Range(0, HashSlot.Count)
-            .Count(slot => own.Owns(shard.Primary, slot) && plan.OwnerOf(slot) is null);
+        own.Version + AddedVersions <= plan.Version ? 0
+        : own.MembersOn(survivor).Select(member => own.FindShard(member.ShardId)).OfType<ShardRecord>()
+            .Sum(shard => Enumerable.Range(0, HashSlot.Count)
+                .Count(slot => own.Owns(shard.Primary, slot) && plan.OwnerOf(slot) is null));
 
     private static Topology Survivors(Topology topology, ShardRecord shard, IReadOnlyCollection<NodeId> kept, List<string> losses)
     {

@@ -47,6 +47,8 @@ internal static class TopologyRules
             TopologyCommand.BumpEpoch bump => Bump(topology, bump),
             TopologyCommand.SetSetting set => Set(topology, set),
             TopologyCommand.EndStandalone end => StandaloneRules.End(topology, end),
+            TopologyCommand.HostMember host => KeyMemberRules.Host(topology, host),
+            TopologyCommand.Detach detach => KeyMemberRules.Detach(topology, detach),
             TopologyCommand.Replicate replicate => ShardRules.Replicate(topology, replicate),
             TopologyCommand.ChangeReplicaSet change => ShardRules.ChangeReplicaSet(topology, change),
             TopologyCommand.BeginElection begin => ShardRules.BeginElection(topology, begin),
@@ -105,19 +107,25 @@ internal static class TopologyRules
             return Refuse(topology, problem);
         }
 
-        if (topology.Find(add.Record.Id) is { } present)
+        return topology.Find(add.Record.Id) switch
         {
-            return Readd(topology, present, add.Record);
-        }
+            null => Insert(topology, add.Record, add.Claims),
+            { IsHosted: true } hosted => Refuse(topology, KeyMemberRules.NotANode(topology, hosted)),
+            var present => Readd(topology, present, add.Record),
+        };
+    }
 
+    /// <summary>Adds a member in a shard of its own, with those of its claimed slots that nobody owns.</summary>
+    public static (Topology, CommandResult) Insert(Topology topology, NodeRecord added, IReadOnlyList<SlotRange> claims)
+    {
         if (topology.Members.Length == Topology.MaxNodes)
         {
             return Refuse(topology, Refusals.TooManyNodes);
         }
 
-        var taken = topology.Members.Any(node => node.ConfigEpoch == add.Record.ConfigEpoch);
-        var epoch = taken ? topology.CurrentEpoch + 1 : add.Record.ConfigEpoch;
-        var record = Fresh(add.Record) with { MemberId = topology.NextMemberId, ConfigEpoch = epoch };
+        var taken = topology.Members.Any(node => node.ConfigEpoch == added.ConfigEpoch);
+        var epoch = taken ? topology.CurrentEpoch + 1 : added.ConfigEpoch;
+        var record = Fresh(added) with { MemberId = topology.NextMemberId, ConfigEpoch = epoch };
         var position = ~topology.IndexOf(record.Id);
         var next = WithMembers(topology, [.. topology.Members[..position], record, .. topology.Members[position..]]) with
         {
@@ -125,7 +133,7 @@ internal static class TopologyRules
             CurrentEpoch = Math.Max(topology.CurrentEpoch, epoch),
             Removed = [.. topology.Removed.Where(removed => removed.Id != record.Id)],
         };
-        var unowned = add.Claims.SelectMany(range => Enumerable.Range(range.Start, range.Count))
+        var unowned = claims.SelectMany(range => Enumerable.Range(range.Start, range.Count))
             .Where(slot => next.Slots[slot] == 0)
             .Select(slot => new SlotRange(slot, slot))
             .ToArray();
@@ -138,12 +146,12 @@ internal static class TopologyRules
     private static (Topology, CommandResult) Readd(Topology topology, NodeRecord present, NodeRecord record)
     {
         var again = present with { MemberId = topology.NextMemberId, Endpoints = record.Endpoints, Zone = record.Zone };
-        var next = topology with
+        var next = KeyMemberRules.Moved(topology, again).Aggregate(topology, With) with
         {
-            Members = [.. topology.Members.Select(node => node.Id == present.Id ? again : node)],
             NextMemberId = again.MemberId + 1,
         };
-        return (RangeRules.Emptied(ShardRules.Emptied(next, again.Id), again.Id), new CommandResult.Done(again.MemberId));
+        next = next.MembersOn(again.Id).Select(member => member.Id).Aggregate(next, ShardRules.Emptied);
+        return (RangeRules.Emptied(next, again.Id), new CommandResult.Done(again.MemberId));
     }
 
     private static (Topology, CommandResult) Remove(Topology topology, TopologyCommand.RemoveNode remove)
@@ -157,17 +165,20 @@ internal static class TopologyRules
                 : Refuse(topology, Refusals.UnknownNode(NodeRecord.RespIdOf(remove.Node)));
         }
 
-        if (topology.Members.Length == 1)
+        if (topology.Members[position].IsHosted)
+        {
+            return Refuse(topology, KeyMemberRules.NotANode(topology, topology.Members[position]));
+        }
+
+        if (topology.Machines.Count == 1)
         {
             return Refuse(topology, Refusals.ForgetLast);
         }
 
         var skipped = Math.Max(0, remembered.Length + 1 - TopologyCodec.MaxRemoved);
-        topology = RangeRules.Left(ShardRules.Left(topology, remove.Node), remove.Node);
-        var next = WithMembers(topology, [.. topology.Members[..position], .. topology.Members[(position + 1)..]]) with
+        var next = topology.MembersOn(remove.Node).Select(member => member.Id).Aggregate(topology, Without) with
         {
             Removed = [.. remembered.Skip(skipped), new RemovedNode(remove.Node, remove.NowMs)],
-            Marks = topology.Marks.Without(remove.Node),
         };
         var undrain = new TopologyCommand.SetSetting(default, PlacementSettings.DrainPrefix + remove.Node, "");
         return next.IsDraining(remove.Node) && FeatureLevel.Of(next) >= FeatureLevel.NodeLifecycle
@@ -179,12 +190,15 @@ internal static class TopologyRules
     public static Topology Without(Topology topology, NodeId node)
     {
         topology = RangeRules.Left(ShardRules.Left(topology, node), node);
-        return WithMembers(topology, [.. topology.Members.Where(member => member.Id != node)]);
+        return WithMembers(topology, [.. topology.Members.Where(member => member.Id != node)]) with
+        {
+            Marks = topology.Marks.Without(node),
+        };
     }
 
     private static (Topology, CommandResult) Update(Topology topology, TopologyCommand.UpdateNode update)
     {
-        if (topology.Find(update.Node) is not { } node)
+        if (topology.Find(update.Node) is not { IsHosted: false } node)
         {
             return Unknown(topology, update.Node);
         }
@@ -204,7 +218,8 @@ internal static class TopologyRules
         var displaced = FeatureLevel.Of(topology) < FeatureLevel.NodeLifecycle ? [] : topology.Nodes
             .Where(other => other.Id != node.Id && Departures.SharesAddress(other.Endpoints, update.Endpoints))
             .Select(other => other with { Endpoints = Departures.WithoutPorts(other.Endpoints) });
-        return (displaced.Append(updated).Aggregate(topology, With), CommandResult.Ok);
+        var changed = displaced.Append(updated).SelectMany(machine => KeyMemberRules.Moved(topology, machine));
+        return (changed.Aggregate(topology, With), CommandResult.Ok);
     }
 
     private static (Topology, CommandResult) Assign(Topology topology, TopologyCommand.AssignSlots assign)
@@ -302,7 +317,8 @@ internal static class TopologyRules
         }
 
         if ((RangeSettings.Problem(set.Key, set.Value) ?? PointSettings.Problem(set.Key, set.Value)
-            ?? FeatureLevel.Problem(topology, set) ?? UserSettings.Problem(topology, set)) is { } problem)
+            ?? FeatureLevel.Problem(topology, set) ?? UserSettings.Problem(topology, set)
+            ?? KeyMemberRules.Problem(topology, set)) is { } problem)
         {
             return Refuse(topology, problem);
         }

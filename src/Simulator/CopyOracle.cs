@@ -11,7 +11,7 @@ internal sealed class CopyOracle(Simulation world)
     /// <summary>Checks that no two nodes serve the same shard or execute commands on the same slot.</summary>
     public void CheckServers()
     {
-        var serving = world.Nodes.Where(node => node.Keys.Answers && node.Keys.IsFresh).ToList();
+        var serving = world.Members.Where(node => node.Keys.Answers && node.Keys.IsFresh).ToList();
         for (var i = 0; i < serving.Count; i++)
         {
             for (var j = i + 1; j < serving.Count; j++)
@@ -49,11 +49,11 @@ internal sealed class CopyOracle(Simulation world)
     /// <summary>Checks that nodes at the same LSN and epoch hold the same keys.</summary>
     public void Compare()
     {
-        foreach (var shard in world.Nodes.Where(node => node.Up && node.Replica.Shard is not null).GroupBy(node => (node.Replica.Cluster, node.Replica.Shard!.Id)))
+        foreach (var shard in world.Members.Where(node => node.Up && node.Replica.Shard is not null).GroupBy(node => (node.Replica.Cluster, node.Replica.Shard!.Id)))
         {
             foreach (var level in shard.GroupBy(node => (node.Keys.Storage.Log.LastLsn, Epoch: node.Keys.Replica.History.LastEpoch(shard.Key.Cluster))))
             {
-                SimulatedNode[] same = [.. level.Where(node => level.Key.Epoch > 0 && node.Keys.Storage.Log.IsConsistent)];
+                SimulatedMember[] same = [.. level.Where(node => level.Key.Epoch > 0 && node.Keys.Storage.Log.IsConsistent)];
                 var first = same.Length > 1 ? same[0].Keys.Digest() : "";
                 if (same.Skip(1).FirstOrDefault(node => node.Keys.Digest() != first) is { } other)
                 {
@@ -72,7 +72,7 @@ internal sealed class CopyOracle(Simulation world)
     public string? Problem()
     {
         CheckServers();
-        foreach (var node in world.Nodes.Where(node => node.Keys.Answers && node.Replica.Topology.Nodes.Count > 1))
+        foreach (var node in world.Members.Where(node => node.Keys.Answers && node.Replica.Topology.Machines.Count > 1))
         {
             if ((OpenSlot(node) ?? OpenMigration(node) ?? Lagging(node)) is { } problem)
             {
@@ -80,13 +80,13 @@ internal sealed class CopyOracle(Simulation world)
             }
         }
 
-        var silent = world.Nodes.FirstOrDefault(node => node.Up && !node.Control.IsOffered && node.Replica.Shard is { } shard && shard.Primary == node.Identity.Node && !node.Keys.Answers);
+        var silent = world.Members.FirstOrDefault(node => node.Up && !node.Node.Control.IsOffered && node.Replica.Shard is { } shard && shard.Primary == node.Id && !node.Keys.Answers);
         return silent is null ? null : $"n{silent.Index} is a primary and does not answer";
     }
 
     /// <summary>Finds a slot left open between two live shards or towards a lost node. Skipped once half of the owners
     /// are lost, since nothing is served then.</summary>
-    private string? OpenSlot(SimulatedNode node)
+    private string? OpenSlot(SimulatedMember node)
     {
         var topology = node.Replica.Topology;
         var owners = topology.Shards.Where(shard => topology.SlotCountOf(shard.Primary) > 0).ToList();
@@ -95,8 +95,8 @@ internal sealed class CopyOracle(Simulation world)
             return null;
         }
 
-        bool Answers(NodeId id) => world.Nodes.Any(each => each.Identity.Node == id && each.Keys.Answers && each.Replica.Cluster == node.Replica.Cluster);
-        bool IsGone(NodeId id) => world.Nodes.Any(each => each.Identity.Node == id && each.Gone);
+        bool Answers(NodeId id) => world.Members.Any(each => each.Id == id && each.Keys.Answers && each.Replica.Cluster == node.Replica.Cluster);
+        bool IsGone(NodeId id) => world.Members.Any(each => each.Id == id && each.Node.Gone);
         foreach (var mark in topology.Marks.Where(mark => Answers(mark.Holder) && (Answers(mark.Peer) || IsGone(mark.Peer))))
         {
             return $"slot {mark.Slot} is still open";
@@ -105,19 +105,19 @@ internal sealed class CopyOracle(Simulation world)
         return null;
     }
 
-    private string? OpenMigration(SimulatedNode node)
+    private string? OpenMigration(SimulatedMember node)
     {
-        var answering = world.Nodes.Where(each => each.Keys.Answers && each.Replica.Cluster == node.Replica.Cluster)
+        var answering = world.Members.Where(each => each.Keys.Answers && each.Replica.Cluster == node.Replica.Cluster)
             .Select(each => each.Replica.Shard!.Id).ToList();
         return node.Replica.Topology.Migrations.FirstOrDefault(record => !record.IsClean && answering.Contains(record.Source)
             && (record.State == MigrationState.Running || record.Cleaner == record.Source || answering.Contains(record.Target))) is { } open
             ? $"migration {open.Id} is {open.State} and not clean" : null;
     }
 
-    private string? Lagging(SimulatedNode node)
+    private string? Lagging(SimulatedMember node)
     {
         var (shard, topology, digest) = (node.Replica.Shard!, node.Replica.Topology, node.Keys.Digest());
-        foreach (var copy in world.Nodes.Where(copy => copy.Up && copy.Replica.Cluster == node.Replica.Cluster && copy.Replica.Shard?.Id == shard.Id))
+        foreach (var copy in world.Members.Where(copy => copy.Up && copy.Replica.Cluster == node.Replica.Cluster && copy.Replica.Shard?.Id == shard.Id))
         {
             var (here, there) = (copy.Keys.Replica.LastLsn, node.Keys.Replica.LastLsn);
             if (here != there)

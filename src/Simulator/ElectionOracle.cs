@@ -16,9 +16,10 @@ internal sealed class ElectionOracle(Simulation world)
     {
         switch (input)
         {
-            case ControlInput.LogFenced fenced when node.Control.Topology.ShardOf(node.Identity.Node) is { } shard:
-                _told[(node.Identity.Node, fenced.Epoch)] = fenced.Position;
-                Hear(node, shard.Id, fenced.Epoch, node.Identity.Node);
+            case ControlInput.LogFenced fenced when node.Members.Find(fenced.Member) is { } member
+                && node.Control.Topology.ShardOf(member.Id) is { } shard:
+                _told[(member.Id, fenced.Epoch)] = fenced.Position;
+                Hear(node, shard.Id, fenced.Epoch, member.Id);
                 break;
             case ControlInput.Peer { Message: ControlMessage.ShardPosition position } peer:
                 Hear(node, position.Shard, position.Epoch, peer.From.Node);

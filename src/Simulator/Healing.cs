@@ -110,7 +110,7 @@ internal sealed class Healing(Simulation world)
     private void MeetTheLone()
     {
         var largest = LivingClusters().Where(Works)
-            .OrderByDescending(id => MembersOf(id).Count).ThenByDescending(id => MembersOf(id)[0].Control.Topology.Nodes.Count)
+            .OrderByDescending(id => MembersOf(id).Count).ThenByDescending(id => MembersOf(id)[0].Control.Topology.Machines.Count)
             .ThenBy(id => id.High).FirstOrDefault();
         var members = MembersOf(largest);
         if (members.Count == 0)
@@ -118,7 +118,7 @@ internal sealed class Healing(Simulation world)
             return;
         }
 
-        foreach (var node in Running().Where(node => node.Identity.Cluster != largest && node.Control.Topology.Nodes.Count == 1))
+        foreach (var node in Running().Where(node => node.Identity.Cluster != largest && node.Control.Topology.Machines.Count == 1))
         {
             if (world.Options.Shards && node.Keys.Store.TotalCount > 0)
             {
@@ -141,7 +141,7 @@ internal sealed class Healing(Simulation world)
         }
 
         var working = LivingClusters().Where(Works).ToList();
-        var lone = working.Count(id => MembersOf(id) is [{ Control: { Topology.Nodes.Count: 1, IsOffered: false } }]);
+        var lone = working.Count(id => MembersOf(id) is [{ Control: { Topology.Machines.Count: 1, IsOffered: false } }]);
         if (lone > 0 && working.Count > 1)
         {
             return $"{lone} nodes are alone beside {working.Count - lone} other clusters";

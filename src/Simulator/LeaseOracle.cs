@@ -1,3 +1,4 @@
+using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Nodes;
@@ -10,7 +11,7 @@ internal sealed class LeaseOracle(Simulation world)
 {
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), List<Belief>> _beliefs = [];
     private readonly Dictionary<(int Node, uint Life, ulong Token), TimeSpan> _asked = [];
-    private readonly Dictionary<int, TimeSpan> _granted = [];
+    private readonly Dictionary<(int Node, int Ordinal), TimeSpan> _granted = [];
 
     /// <summary>Records a lease request. The lease starts now by the holder's clock, not at the reply.</summary>
     public void Asked(SimulatedNode node, ulong token) => _asked[(node.Index, node.Life, token)] = node.Clock.Now;
@@ -19,15 +20,18 @@ internal sealed class LeaseOracle(Simulation world)
     {
         if (_asked.Remove((node.Index, node.Life, token), out var asked))
         {
-            _granted[node.Index] = asked > _granted.GetValueOrDefault(node.Index) ? asked : _granted.GetValueOrDefault(node.Index);
+            var holder = (node.Index, (int)(token >> ShardMember.OrdinalShift));
+            _granted[holder] = asked > _granted.GetValueOrDefault(holder) ? asked : _granted.GetValueOrDefault(holder);
         }
     }
 
     /// <summary>Checks the lease expiry that the holder assumes, by its own clock.</summary>
     /// <exception cref="OracleViolation">It counts the lease from later than its request.</exception>
-    public void CheckBegin(SimulatedNode node, TimeSpan until)
+    public void CheckBegin(SimulatedMember member, TimeSpan until)
     {
-        if (!_granted.Remove(node.Index, out var asked) || node.Control.Raft is { Role: Consensus.Role.Leader })
+        var node = member.Node;
+        if (!_granted.Remove((node.Index, member.Ordinal), out var asked)
+            || node.Control.Raft is { Role: Consensus.Role.Leader })
         {
             return; // Whoever leads asks itself, without a message.
         }
@@ -41,7 +45,7 @@ internal sealed class LeaseOracle(Simulation world)
     }
 
     /// <summary>Records that the node may serve its shard until <paramref name="until"/>.</summary>
-    public void Given(SimulatedNode node, ulong epoch, TimeSpan until, TimeSpan now)
+    public void Given(SimulatedMember member, ulong epoch, TimeSpan until, TimeSpan now)
     {
         if (until <= now)
         {
@@ -49,7 +53,8 @@ internal sealed class LeaseOracle(Simulation world)
         }
 
         // // The epoch differs if, since its request, the node applied a newer topology in which it is a replica.
-        if (node.Control.Topology is not { } topology || topology.ShardOf(node.Identity.Node) is not { } shard || shard.Epoch != epoch)
+        if (member.Node.Control.Topology is not { } topology || topology.ShardOf(member.Id) is not { } shard
+            || shard.Epoch != epoch)
         {
             return;
         }
@@ -60,17 +65,17 @@ internal sealed class LeaseOracle(Simulation world)
             _beliefs[key] = beliefs = [];
         }
 
-        beliefs.RemoveAll(belief => belief.Until <= now || (belief.Node == node.Index && belief.Life == node.Life));
-        beliefs.Add(new Belief(node.Index, node.Life, epoch, until));
+        beliefs.RemoveAll(belief => belief.Until <= now || (belief.Member == member && belief.Life == member.Life));
+        beliefs.Add(new Belief(member, member.Life, epoch, until));
     }
 
     /// <summary>Called when the node has got a lease or a promise.</summary>
     /// <exception cref="OracleViolation">Another node may serve its shard too.</exception>
-    public void CheckPromised(SimulatedNode node)
+    public void CheckPromised(SimulatedMember member)
     {
         foreach (var ((_, shard), beliefs) in _beliefs)
         {
-            if (beliefs.Count < 2 || beliefs.Find(belief => belief.Node == node.Index) is not { } own || !Holds(own))
+            if (beliefs.Count < 2 || beliefs.Find(belief => belief.Member == member) is not { } own || !Holds(own))
             {
                 continue;
             }
@@ -78,8 +83,8 @@ internal sealed class LeaseOracle(Simulation world)
             if (beliefs.Find(belief => belief != own && Holds(belief)) is { } other)
             {
                 throw new OracleViolation(
-                    $"n{node.Index} may answer for shard {Narrator.Short(shard)} in epoch {own.Epoch} until "
-                    + $"{own.Until.TotalSeconds:F4} s, and so may n{other.Node} in epoch {other.Epoch} until "
+                    $"n{member.Index} may answer for shard {Narrator.Short(shard)} in epoch {own.Epoch} until "
+                    + $"{own.Until.TotalSeconds:F4} s, and so may n{other.Member.Index} in epoch {other.Epoch} until "
                     + $"{other.Until.TotalSeconds:F4} s");
             }
 
@@ -88,29 +93,33 @@ internal sealed class LeaseOracle(Simulation world)
         }
 
         bool Holds(Belief belief) =>
-            belief.Until > world.Now && (!world.Options.Shards || world.Nodes[belief.Node].Keys.IsFresh);
+            belief.Until > world.Now && (!world.Options.Shards || belief.Member.Keys.IsFresh);
     }
 
     /// <summary>Drops the node's lease if its topology has another epoch or the node is no longer primary.</summary>
     public void Shown(SimulatedNode node, Topology topology)
     {
-        var shard = topology.ShardOf(node.Identity.Node);
         foreach (var beliefs in _beliefs.Values)
         {
-            beliefs.RemoveAll(belief => belief.Node == node.Index
-                && (shard is null || shard.IsElecting || shard.Epoch != belief.Epoch || shard.Primary != node.Identity.Node));
+            beliefs.RemoveAll(belief => belief.Member.Node == node
+                && (topology.ShardOf(belief.Member.Id) is not { IsElecting: false } shard
+                    || shard.Epoch != belief.Epoch || shard.Primary != belief.Member.Id));
         }
     }
 
     /// <summary>Drops the leases of a process that has ended.</summary>
     public void Ended(SimulatedNode node)
     {
-        _granted.Remove(node.Index);
+        foreach (var member in node.Members.All)
+        {
+            _granted.Remove((node.Index, member.Ordinal));
+        }
+
         foreach (var beliefs in _beliefs.Values)
         {
-            beliefs.RemoveAll(belief => belief.Node == node.Index);
+            beliefs.RemoveAll(belief => belief.Member.Node == node);
         }
     }
 
-    private sealed record Belief(int Node, uint Life, ulong Epoch, TimeSpan Until);
+    private sealed record Belief(SimulatedMember Member, uint Life, ulong Epoch, TimeSpan Until);
 }

@@ -88,8 +88,8 @@ internal sealed class Oracles(Simulation world)
     {
         switch (input)
         {
-            case ControlInput.LogFenced fenced:
-                Shards.Fenced(node, fenced.Cluster, fenced.Epoch);
+            case ControlInput.LogFenced fenced when node.Members.Find(fenced.Member) is { } member:
+                Shards.Fenced(member, fenced.Cluster, fenced.Epoch);
                 break;
             case ControlInput.Peer { Message: ControlMessage.LeaseGrant grant }:
                 Leases.Answered(node, grant.Token);
@@ -302,7 +302,7 @@ internal sealed class Oracles(Simulation world)
                 continue;
             }
 
-            foreach (var member in cluster.Latest.Nodes)
+            foreach (var member in cluster.Latest.Machines)
             {
                 if (!IsAware(cluster, member))
                 {

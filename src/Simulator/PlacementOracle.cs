@@ -16,17 +16,39 @@ internal static class PlacementOracle
             return $"slots are divided as [{string.Join(", ", slots)}], not evenly among {shards} shards";
         }
 
-        var copies = Math.Min(3, topology.Nodes.Count);
+        var copies = Math.Min(3, topology.Machines.Count);
         if (owners.Find(shard => shard.IsElecting || shard.Mode != ReplicationMode.Quorum
             || shard.ReplicaSet.Count != copies || shard.ReplicaSet.Any(topology.IsStandby)) is { } weak)
         {
             return $"shard {Narrator.Short(weak.Id)} has {weak.ReplicaSet.Count} of {copies} copies, mode {weak.Mode}";
         }
 
-        // A zone can give each shard one node; no layout does better than that.
+        if (topology.PlacesByMachine() && MachineProblem(topology, owners) is { } uneven)
+        {
+            return uneven;
+        }
+
+        // A zone can give each shard one member; no layout does better than that.
         var possible = topology.Nodes.GroupBy(Zone).Sum(zone => Math.Min(zone.Count(), shards));
         var spread = owners.Sum(shard => shard.ReplicaSet.Select(id => Zone(topology.Find(id)!)).Distinct().Count());
         return spread < Math.Min(possible, copies * shards) ? "copies could be spread over more zones" : null;
+    }
+
+    /// <summary>Zones come first, so with a fixed number of shards they may leave the machines uneven.</summary>
+    private static string? MachineProblem(Topology topology, List<ShardRecord> owners)
+    {
+        var primaries = topology.Machines.Select(node => owners.Count(shard => IsOn(shard.Primary, node))).ToList();
+        var copies = topology.Machines
+            .Select(node => owners.Sum(shard => shard.ReplicaSet.Count(member => IsOn(member, node)))).ToList();
+        var mustBeEven = topology.FixedShards() is null || topology.Machines.All(node => node.Zone.Length == 0);
+        return owners.Exists(shard => shard.ReplicaSet.DistinctBy(topology.MachineOf).Count() < shard.ReplicaSet.Count)
+                ? "a shard has two copies in one process"
+            : topology.Nodes.Count(node => !node.IsPrimary) > copies.Sum() - owners.Count ? "a spare still replicates"
+            : mustBeEven && (copies.Max() - copies.Min() > 1 || primaries.Max() - primaries.Min() > 1)
+                ? $"the machines have [{string.Join(", ", primaries)}] primaries, [{string.Join(", ", copies)}] copies"
+            : null;
+
+        bool IsOn(NodeId member, NodeRecord node) => topology.MachineOf(member) == node.Id;
     }
 
     private static string Zone(NodeRecord node) => node.Zone.Length > 0 ? node.Zone : node.Endpoints.Host;

@@ -61,6 +61,9 @@ public sealed record Scenario
     /// <summary>founding, scaling, operations, standalone or outages; null for a manually built cluster.</summary>
     internal string? Lifecycle { get; init; }
 
+    /// <summary>With a lifecycle, the founder's setting <c>shards</c>.</summary>
+    internal string? Shards { get; init; }
+
     internal IReadOnlyList<PlanSetting> Faults { get; init; } = [];
 
     /// <summary>The options of one seed of this scenario.</summary>

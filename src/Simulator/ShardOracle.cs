@@ -18,7 +18,7 @@ internal sealed class ShardOracle(Simulation world)
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), ulong> _mayHaveLost = [];
     private readonly Dictionary<int, (uint Life, ClusterId Cluster, ulong Epoch)> _fenced = [];
 
-    public IReplicatedLog Watch(SimulatedNode node, IReplicatedLog log) => new WatchedLog(this, node, log);
+    public IReplicatedLog Watch(SimulatedMember node, IReplicatedLog log) => new WatchedLog(this, node, log);
 
     /// <summary>Forgets shards that have ended: a later one may get the same id, and starts with another log.</summary>
     public void Shown(Topology topology)
@@ -39,7 +39,7 @@ internal sealed class ShardOracle(Simulation world)
     }
 
     /// <summary>Called when a primary's core releases the replies up to this LSN.</summary>
-    public void Acknowledged(SimulatedNode node, ulong epoch, ulong lsn)
+    public void Acknowledged(SimulatedMember node, ulong epoch, ulong lsn)
     {
         if (node.Replica.Shard is { Mode: not ReplicationMode.Asynchronous } shard && lsn != ulong.MaxValue && shard.Epoch == epoch)
         {
@@ -56,12 +56,12 @@ internal sealed class ShardOracle(Simulation world)
 
     /// <summary>A migration target proposes to own slots whose keys are in its log up to this LSN. For their clients
     /// this counts as an acknowledgement (correctness.md, 7).</summary>
-    public void Completes(SimulatedNode node, ShardRecord shard, ulong lsn) =>
+    public void Completes(SimulatedMember node, ShardRecord shard, ulong lsn) =>
         RequireCopies(node, shard, EpochAt(node.Keys.Replica.History, lsn), lsn);
 
     /// <summary>An acknowledged record must be on as many members of the committed replica set as the mode requires,
     /// regardless of which are alive (correctness.md, 1).</summary>
-    private void RequireCopies(SimulatedNode node, ShardRecord shard, ulong epoch, ulong lsn)
+    private void RequireCopies(SimulatedMember node, ShardRecord shard, ulong epoch, ulong lsn)
     {
         if (world.Churns || lsn == 0)
         {
@@ -70,7 +70,7 @@ internal sealed class ShardOracle(Simulation world)
 
         var holders = shard.ReplicaSet.Count(member => Holds(member, epoch, lsn));
         var required = RequiredAcks.Of(shard.Mode, shard.ReplicaSet.Count);
-        if (world.Lifecycle is not null && node.Replica.Topology is { Nodes.Count: >= 3 } topology
+        if (world.Lifecycle is not null && node.Replica.Topology is { Machines.Count: >= 3 } topology
             && topology.SlotCountOf(shard.Primary) > 0)
         {
             required = Math.Max(required, 2); // The promise of a managed cluster.
@@ -85,9 +85,9 @@ internal sealed class ShardOracle(Simulation world)
 
     private bool Holds(NodeId member, ulong epoch, ulong lsn)
     {
-        foreach (var node in world.Nodes)
+        foreach (var node in world.Members)
         {
-            if (node.Identity.Node == member)
+            if (node.Id == member)
             {
                 return Math.Max(_said.GetValueOrDefault(node.Index), _saidAndLost.GetValueOrDefault(node.Index)) >= lsn
                     || (node.Up && node.Keys.Replica.LastLsn >= lsn && EpochAt(node.Keys.Replica.History, lsn) == epoch);
@@ -98,10 +98,10 @@ internal sealed class ShardOracle(Simulation world)
     }
 
     /// <summary>Records a node's promise to the control plane to accept nothing from earlier epochs.</summary>
-    public void Fenced(SimulatedNode node, ClusterId cluster, ulong epoch) => _fenced[node.Index] = (node.Life, cluster, epoch);
+    public void Fenced(SimulatedMember node, ClusterId cluster, ulong epoch) => _fenced[node.Index] = (node.Life, cluster, epoch);
 
     /// <summary>Records the LSN that a replica acknowledged to its primary, which must survive a crash.</summary>
-    public void Said(SimulatedNode node, ulong lsn)
+    public void Said(SimulatedMember node, ulong lsn)
     {
         _said[node.Index] = lsn;
         _saidAndLost.Remove(node.Index);
@@ -111,10 +111,10 @@ internal sealed class ShardOracle(Simulation world)
     public void ReportedLoss(ClusterId cluster, NodeId shard, ulong epoch) => _mayHaveLost[(cluster, shard)] = epoch;
 
     /// <summary>Forgets a node's acknowledged LSN, because its data is replaced or its disk was damaged.</summary>
-    public void Unsaid(SimulatedNode node) => _said.Remove(node.Index);
+    public void Unsaid(SimulatedMember node) => _said.Remove(node.Index);
 
     /// <summary>Checks a recovered log. It may lack acknowledged records only if it is marked incomplete.</summary>
-    public void Started(SimulatedNode node, ulong lastLsn, AckMark mark)
+    public void Started(SimulatedMember node, ulong lastLsn, AckMark mark)
     {
         if (_said.Remove(node.Index, out var said))
         {
@@ -131,9 +131,9 @@ internal sealed class ShardOracle(Simulation world)
         }
     }
 
-    private void Begins(SimulatedNode node, IReplicatedLog log, ClusterId cluster, ulong epoch)
+    private void Begins(SimulatedMember node, IReplicatedLog log, ClusterId cluster, ulong epoch)
     {
-        if (!_begun.TryAdd((cluster, epoch), node.Identity.Node))
+        if (!_begun.TryAdd((cluster, epoch), node.Id))
         {
             throw new OracleViolation($"epoch {epoch} of {Narrator.Short(cluster)} is begun by n{node.Index} a second time");
         }
@@ -168,7 +168,7 @@ internal sealed class ShardOracle(Simulation world)
         }
     }
 
-    private void Appended(SimulatedNode node, IReplicatedLog log, ulong lsn, ReadOnlySpan<byte> record)
+    private void Appended(SimulatedMember node, IReplicatedLog log, ulong lsn, ReadOnlySpan<byte> record)
     {
         if (node.Replica.Shard is not { } shard)
         {
@@ -189,10 +189,10 @@ internal sealed class ShardOracle(Simulation world)
         }
 
         world.Counts.Add(SimulationCounts.Progress.RecordsJudged);
-        world.Atomicity?.CheckRecord(node);
+        world.Atomicity?.CheckRecord(node.Node);
     }
 
-    private void Installs(SimulatedNode node)
+    private void Installs(SimulatedMember node)
     {
         Unsaid(node);
         world.Counts.Add(SimulationCounts.Progress.KeySnapshotsInstalled);
@@ -211,7 +211,7 @@ internal sealed class ShardOracle(Simulation world)
         return 0;
     }
 
-    private sealed class WatchedLog(ShardOracle oracle, SimulatedNode node, IReplicatedLog log) : PassingLog(log)
+    private sealed class WatchedLog(ShardOracle oracle, SimulatedMember node, IReplicatedLog log) : PassingLog(log)
     {
         public override ulong BeginEpoch(ClusterId cluster, ulong epoch)
         {

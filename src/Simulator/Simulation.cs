@@ -112,6 +112,9 @@ public sealed class Simulation
 
     internal IReadOnlyList<SimulatedNode> Nodes { get; }
 
+    /// <summary>The key members of all machines.</summary>
+    internal IEnumerable<SimulatedMember> Members => Nodes.SelectMany(node => node.Members.All);
+
     internal List<Phase> Phases { get; } = [];
 
     /// <summary>Runs one seed to the end. The result includes any oracle violation or exception.</summary>

@@ -29,7 +29,9 @@ internal static class Check
 
     private static IEnumerable<Finding> Members(ClusterView view)
     {
-        foreach (var member in view.Members)
+        // A node that is down gets one finding, not one for each of its key members.
+        foreach (var member in view.Members.Where(member => view.MachineOf(member) is var machine
+            && (machine.Id == member.Id || machine.Health == "ok")))
         {
             var who = $"{member.Address} ({member.Role}, {member.Id})";
             if (HasSuccessor(view, member))

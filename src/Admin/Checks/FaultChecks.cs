@@ -9,7 +9,7 @@ internal static class FaultChecks
 
     public static IEnumerable<Finding> Of(ClusterView view)
     {
-        foreach (var member in view.Members.Where(member => member.Stall is not null))
+        foreach (var member in view.Machines.Where(member => member.Stall is not null))
         {
             yield return new Finding(
                 Severity.Error, "disk-stalled", $"{member.Address}: {member.Stall}.",
@@ -17,8 +17,8 @@ internal static class FaultChecks
         }
 
         // A machine that is switched off is unreachable too, but gets a separate finding.
-        var running = view.Members.Where(member => member.Report is not null || member.Health == "silent").ToList();
-        foreach (var (index, one) in running.Index())
+        var running = view.Machines.Where(member => member.Report is not null || member.Health == "silent").ToList();
+        foreach (var (index, one) in running.Exists(member => member.CutOffFrom.Count > 0) ? running.Index() : [])
         {
             foreach (var other in running.Skip(index + 1).Where(other => Misses(one, other) || Misses(other, one)))
             {

@@ -8,7 +8,7 @@ internal static class ModelChecks
 {
     public static IEnumerable<Finding> Of(ClusterView view)
     {
-        foreach (var member in view.Members.Where(member => member.Damage is not null))
+        foreach (var member in view.Machines.Where(member => member.Damage is not null))
         {
             yield return new Finding(Severity.Error, "store-damaged", $"{member.Address}: {member.Damage}");
         }

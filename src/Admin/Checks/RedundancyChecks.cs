@@ -1,5 +1,6 @@
 using Trefoil.Admin.Snapshots;
 using Trefoil.ControlPlane;
+using Trefoil.Sharding;
 
 namespace Trefoil.Admin.Checks;
 
@@ -17,16 +18,36 @@ internal static class RedundancyChecks
 
     private static IEnumerable<Finding> Managed(ClusterView view)
     {
-        if (view.Members.Count == 2)
+        if (view.Machines.Count == 2)
         {
             yield return new Finding(
                 Severity.Warning, "two-nodes", "Two nodes have one Raft voter: without it, neither serves keys.", StartAnother);
+        }
+
+        if (view.Topology is not { } topology || !topology.PlacesByMachine())
+        {
+            yield break;
+        }
+
+        foreach (var machine in topology.LackingMembers().Where(machine => view.IsUp(machine.Id)))
+        {
+            yield return new Finding(
+                Severity.Warning, "members-missing",
+                $"{view.NameOf(machine.RespId)} has not opened the ports for all the shards that it should hold.",
+                "If this persists, its log names the port. Free it, or restart the node with other member_ports.");
+        }
+
+        if (topology.FixedShards() is { } wanted && topology.MostShards() is var most && most < wanted)
+        {
+            yield return new Finding(
+                Severity.Warning, "shards-missing",
+                $"The setting shards is {wanted}, but these nodes can hold only {most}.", StartAnother);
         }
     }
 
     private static IEnumerable<Finding> Draining(ClusterView view)
     {
-        foreach (var member in view.Members.Where(view.IsDraining))
+        foreach (var member in view.Machines.Where(view.IsDraining))
         {
             yield return new Finding(
                 Severity.Note, "draining", $"{member.Address} is being drained.",
@@ -85,10 +106,10 @@ internal static class RedundancyChecks
                 Severity.Warning, "voters-away", $"{away.Count} of {voters.Count} voters are unreachable: {string.Join(", ", away.Select(view.NameOf))}.",
                 "Topology changes and failovers need a majority of them.");
         }
-        else if (voters.Count < VoterController.TargetCount(view.Members.Count))
+        else if (voters.Count < VoterController.TargetCount(view.Machines.Count))
         {
             yield return new Finding(
-                Severity.Warning, "few-voters", $"{voters.Count} of {VoterController.TargetCount(view.Members.Count)} voters are in place.", "The cluster adds the rest automatically.");
+                Severity.Warning, "few-voters", $"{voters.Count} of {VoterController.TargetCount(view.Machines.Count)} voters are in place.", "The cluster adds the rest automatically.");
         }
     }
 

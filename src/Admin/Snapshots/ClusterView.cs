@@ -10,6 +10,16 @@ namespace Trefoil.Admin.Snapshots;
 /// <param name="Members">Primaries by first slot, those without slots last, each followed by its replicas.</param>
 internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Members)
 {
+    private readonly ILookup<string, MemberView> _byId = Members.ToLookup(member => member.Id);
+    private readonly ILookup<string, MemberView> _byPrimary = Members.ToLookup(member => member.PrimaryId);
+
+    public IReadOnlyList<MemberView> Members
+    {
+        get;
+        init => (field, _byId, _byPrimary) =
+            (value, value.ToLookup(member => member.Id), value.ToLookup(member => member.PrimaryId));
+    } = Members;
+
     /// <summary>The full topology; null unless requested, and in a static cluster.</summary>
     public Topology? Topology { get; init; }
 
@@ -23,6 +33,9 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
         [.. Reports.SelectMany(report => report.ShardStates.In(state)).Distinct().Order()];
 
     public IEnumerable<MemberView> Primaries => Members.Where(member => member.IsPrimary);
+
+    /// <summary>The members that are nodes. Only <see cref="Topology"/> tells them from hosted key members.</summary>
+    public IReadOnlyList<MemberView> Machines => [.. Members.Where(member => RecordOf(member)?.IsHosted != true)];
 
     public IEnumerable<NodeReport> Reports => Members.Select(member => member.Report).OfType<NodeReport>();
 
@@ -56,28 +69,39 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
     public static ClusterView From(IReadOnlyList<NodeReport> reports, IReadOnlyDictionary<string, string> failures)
     {
         var best = reports.MaxBy(report => report.TopologyVersion)!;
+        var byId = reports.ToLookup(report => report.Id);
         var members = best.Nodes.Select(line =>
         {
-            var report = reports.FirstOrDefault(candidate => candidate.Id == line.Id);
+            var report = byId[line.Id].FirstOrDefault();
             return new MemberView(line, report, report is null ? failures.GetValueOrDefault(line.Id, "it was not queried") : null);
         }).ToList();
-        var primaries = members.Where(member => member.IsPrimary || members.All(other => other.Id != member.PrimaryId))
+        var (ids, replicas) = (members.Select(each => each.Id).ToHashSet(), members.ToLookup(each => each.PrimaryId));
+        var primaries = members.Where(member => member.IsPrimary || !ids.Contains(member.PrimaryId))
             .OrderBy(member => member.Ranges.Count == 0 ? HashSlot.Count : member.Ranges[0].Start)
             .ThenBy(member => member.Address.Host, StringComparer.Ordinal).ThenBy(member => member.Address.Port);
         return new ClusterView(best,
         [
-            .. primaries.SelectMany(primary => members.Where(member => member.PrimaryId == primary.Id && member != primary)
+            .. primaries.SelectMany(primary => replicas[primary.Id].Where(member => member != primary)
                 .OrderBy(replica => replica.Address.Host, StringComparer.Ordinal).ThenBy(replica => replica.Address.Port).Prepend(primary)),
         ]);
     }
 
-    public MemberView? Find(string id) => Members.FirstOrDefault(member => member.Id == id);
+    public MemberView? Find(string id) => _byId[id].FirstOrDefault();
 
     public NodeRecord? RecordOf(MemberView member) => Topology?.FindByRespId(member.Id);
 
+    /// <summary>The node that hosts a member, which may be the member itself.</summary>
+    public MemberView MachineOf(MemberView member) =>
+        (RecordOf(member) is { IsHosted: true } record ? Find(NodeRecord.RespIdOf(record.MachineId)) : null) ?? member;
+
+    /// <summary>A node and the key members that it hosts.</summary>
+    public IEnumerable<MemberView> MembersOn(MemberView machine) =>
+        RecordOf(machine) is not { } record ? [machine]
+        : Topology!.MembersOn(record.Id).Select(member => Find(member.RespId)).OfType<MemberView>();
+
     public bool IsUp(NodeId node) => Find(NodeRecord.RespIdOf(node)) is { Report: not null, Line.IsDead: false };
 
-    public IEnumerable<MemberView> ReplicasOf(MemberView primary) => Members.Where(member => member.PrimaryId == primary.Id);
+    public IEnumerable<MemberView> ReplicasOf(MemberView primary) => _byPrimary[primary.Id];
 
     /// <summary>Whether a replica is in its shard's in-sync replica set; true if that set is unknown.</summary>
     public bool Counts(MemberView replica) =>
@@ -109,6 +133,10 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
             _ => (null, $"'{name}' could be {string.Join(" or ", found.Select(member => $"{member.Address} ({member.Id})"))}: use a longer id prefix."),
         };
     }
+
+    /// <summary>As <see cref="Resolve"/>, but a hosted key member stands for its node.</summary>
+    public (MemberView? Member, string? Problem) ResolveMachine(string name) =>
+        Resolve(name) is var found && found.Member is { } member ? (MachineOf(member), null) : found;
 
     private const int ShortestPrefix = 4;
 

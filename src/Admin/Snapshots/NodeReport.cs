@@ -26,7 +26,7 @@ internal sealed record NodeReport(
         ["INFO", "server", "memory", "replication", "cluster", "raft", "keyspace"], ["CLUSTER", "GETSLOTMIGRATIONS"],
     ];
 
-    public NodeLine Self => Nodes.First(line => line.IsMyself);
+    public NodeLine Self { get => field ?? Nodes.First(line => line.IsMyself); private init; }
 
     public string Id => Self.Id;
 
@@ -77,8 +77,13 @@ internal sealed record NodeReport(
     public bool IsSynced => Info.GetValueOrDefault("master_link_status") == "up" && Info.GetValueOrDefault("master_sync_in_progress", "0") == "0";
 
     /// <summary>Slot ownership in a form that can be compared between nodes.</summary>
-    public string Signature => string.Join('|', Nodes.Where(line => line.Ranges.Count > 0).OrderBy(line => line.Id, StringComparer.Ordinal)
-        .Select(line => $"{line.Id}:{SlotRanges.Show(line.Ranges)}"));
+    public string Signature
+    {
+        get => field ??= string.Join('|', Nodes.Where(line => line.Ranges.Count > 0)
+            .OrderBy(line => line.Id, StringComparer.Ordinal)
+            .Select(line => $"{line.Id}:{SlotRanges.Show(line.Ranges)}"));
+        private init;
+    }
 
     /// <summary>Parses the replies to <see cref="Questions"/>, or returns what is wrong with them.</summary>
     public static (NodeReport? Report, string? Problem) Read(HostPort asked, IReadOnlyList<RespReply> replies)
@@ -89,12 +94,26 @@ internal sealed record NodeReport(
         }
 
         var nodes = NodeList.Read(replies[0].Text ?? "", asked);
-        var info = InfoFields.Read(replies[2].Text);
-        var keys = KeysIn(info.GetValueOrDefault("db0", "")) + OtherDatabasesIn(info).Sum(database => database.Keys);
         return nodes.Count(line => line.IsMyself) != 1
             ? (null, "its CLUSTER NODES has no line about itself")
-            : (new NodeReport(
-                asked, keys, nodes, InfoFields.Read(replies[1].Text), info, MigrationRow.ReadAll(replies[3])), null);
+            : (Of(asked, nodes, replies), null);
+    }
+
+    /// <summary>Another node's report, with this one's member list; null unless both have the same topology.</summary>
+    /// <remarks>The replies are to <see cref="Questions"/>, but with CLUSTER MYID in place of the first.</remarks>
+    public NodeReport? ReadLike(HostPort asked, IReadOnlyList<RespReply> replies) =>
+        !replies.SkipLast(1).Any(reply => reply.IsError) && Of(asked, Nodes, replies) is var other
+        && other.TopologyVersion == TopologyVersion && other.KnownNodes == KnownNodes
+        && other.Voters.SequenceEqual(Voters)
+        && Nodes.FirstOrDefault(line => line.Id == replies[0].Text) is { } self
+            ? other with { Self = self, Signature = Signature }
+            : null;
+
+    private static NodeReport Of(HostPort asked, IReadOnlyList<NodeLine> nodes, IReadOnlyList<RespReply> replies)
+    {
+        var info = InfoFields.Read(replies[2].Text);
+        var keys = KeysIn(info.GetValueOrDefault("db0", "")) + OtherDatabasesIn(info).Sum(database => database.Keys);
+        return new(asked, keys, nodes, InfoFields.Read(replies[1].Text), info, MigrationRow.ReadAll(replies[3]));
     }
 
     private static IEnumerable<(int Index, long Keys)> OtherDatabasesIn(IReadOnlyDictionary<string, string> info) =>

@@ -115,7 +115,7 @@ public sealed class ClusterMap
         var endpointsOf = topology.Endpoints();
         return
         [
-            .. from node in topology.Nodes
+            .. from node in topology.Machines
                where node.Id != self
                let at = endpointsOf(node)
                select new ClusterPeer(

@@ -56,7 +56,7 @@ internal sealed class ClaimCensus(IClusterLink link, TimeProvider time, Topology
     {
         var topology = await link.TopologyAsync(cancellation);
         var census = new ClaimCensus(link, time, topology);
-        var asked = topology.Nodes.Where(node => topology.Ranges.ShardCount == 0 || IsCounted(topology, node))
+        var asked = topology.Machines.Where(node => topology.Ranges.ShardCount == 0 || IsCounted(topology, node))
             .OrderBy(node => node.Id).Select(node => (node, census.StatusAsync(node, cancellation))).ToList();
         foreach (var (node, status) in asked)
         {

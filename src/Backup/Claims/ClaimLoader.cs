@@ -89,13 +89,13 @@ internal sealed class ClaimLoader(IClusterLink link, Action<long> restored, Canc
     private async Task MergeEverywhereAsync(Topology topology, ReadOnlyMemory<byte> request)
     {
         var off = 0;
-        await Task.WhenAll(topology.Nodes.Select(async node =>
+        await Task.WhenAll(topology.Machines.Select(async node =>
         {
             try
             {
                 await CallAsync(node, request);
             }
-            catch (BackupFailure failure) when (failure.Status == 404 && Interlocked.Increment(ref off) < topology.Nodes.Count)
+            catch (BackupFailure failure) when (failure.Status == 404 && Interlocked.Increment(ref off) < topology.Machines.Count)
             {
                 // The model is off on this node, and may be on elsewhere.
             }

@@ -21,7 +21,8 @@ internal static class KeyMessages
         this IClusterLink link, NodeRecord node, string call, ByteWriter request, CancellationToken cancellation)
     {
         var path = call is KeyCallNames.Import or KeyCallNames.Stage ? "/v1/restore/" : "/v1/backup/";
-        var answer = await link.CallAsync(node, path + call, request.WrittenMemory, cancellation);
+        path += KeyCallNames.At(call, node.IsHosted ? node.Id : NodeId.None);
+        var answer = await link.CallAsync(node, path, request.WrittenMemory, cancellation);
         RequireAnswer(answer is [KeyCallNames.Version, ..]);
         return answer.AsMemory(1);
     }

@@ -24,7 +24,7 @@ internal static class PointChanges
             topology, "backup/points/changes", node => Request(cursor.LsnOf(node)),
             static (ref reader) => (Map: OwnerMap.Read(ref reader), Page: ChangePage.Read(ref reader)), cancellation);
         var map = PointNodes.Newest(answers.Select(answer => answer.Answer.Map));
-        cursor.ForgetExcept(topology.Nodes.Select(node => node.Id));
+        cursor.ForgetExcept(topology.Machines.Select(node => node.Id));
         answers.ForEach(answer => cursor.Add(answer.Node.Id, answer.Answer.Page));
         if (stored.IsEmpty && !cursor.TryStart(map))
         {

@@ -41,7 +41,7 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
         Topology topology, string path, Func<NodeId, ReadOnlyMemory<byte>> body, BodyReader<T> read,
         CancellationToken cancellation)
     {
-        var calls = topology.Nodes
+        var calls = topology.Machines
             .Select(
                 node => (node, CallAsync(node, path, body(node.Id), read, node.IsAway ? ForAway : ForAll, cancellation)))
             .ToList();

@@ -30,7 +30,7 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
         patience.CancelAfter(ReportPatience);
         try
         {
-            var nodes = (await link.TopologyAsync(patience.Token)).Nodes;
+            var nodes = (await link.TopologyAsync(patience.Token)).Machines;
             await Task.WhenAll(nodes.Select(node =>
                 link.CallAsync(node, "/v1/backup/cluster/report", writer.WrittenMemory, patience.Token)));
         }
@@ -44,7 +44,7 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
     private Task<byte[]> CallAnyAsync(string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) => link.RetryAsync(
         async topology =>
         {
-            foreach (var node in topology.Nodes.SkipLast(1))
+            foreach (var node in topology.Machines.SkipLast(1))
             {
                 try
                 {
@@ -56,7 +56,7 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
                 }
             }
 
-            return await link.CallAsync(topology.Nodes[^1], path, body, cancellation);
+            return await link.CallAsync(topology.Machines[^1], path, body, cancellation);
         },
         cancellation);
 }

@@ -135,7 +135,7 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
         {
             using var client = new AssertClient(ApiOf(node), time, Access);
             var (bytes, failure) = await client.SendAsync(ClusterConnection.TopologyPath, [], "application/octet-stream", cancellation);
-            var isPlaced = failure is null && Topology.TryDecode(bytes, out var topology) && topology.Nodes.Count == nodes
+            var isPlaced = failure is null && Topology.TryDecode(bytes, out var topology) && topology.Machines.Count == nodes
                 && topology.Shards.Any(shard => topology.SlotCountOf(shard.Primary) > 0 && shard.ReplicaSet.Count == copies)
                 && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).All(range => range.Serving >= copies);
             if (!isPlaced || (await client.SendAsync("/readyz", null, "", cancellation)).Failure is not null)

@@ -50,9 +50,16 @@ internal static class ClusterCommand
             Description = "One shard per three nodes. This ends standalone mode for good. Without it a manual cluster "
                 + "merges all keys into one shard.",
         };
+        var shards = new Option<string?>("--shards")
+        {
+            Description = "One shard per machine (auto), or this many. Each node then holds copies of several, on "
+                + "further ports. This ends standalone mode for good.",
+            HelpName = "auto|N",
+        };
         return common.Changing(
-            "manage", "Turn on automatic placement of slots and replicas, as with 'trefoil start'.", [sharded],
-            (parsed, session, cancellation) => ManagedVerbs.ManageAsync(session, parsed.GetValue(sharded), cancellation));
+            "manage", "Turn on automatic placement of slots and replicas, as with 'trefoil start'.", [shards, sharded],
+            (parsed, session, cancellation) =>
+                ManagedVerbs.ManageAsync(session, parsed.GetValue(sharded), parsed.GetValue(shards), cancellation));
     }
 
     private static Command Add(ClusterOptions common)

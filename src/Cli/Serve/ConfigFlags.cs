@@ -13,7 +13,7 @@ internal sealed class ConfigFlags
     private static readonly string[] Common =
     [
         "data_dir", "log_level", "bind", "resp_port", "api_port", "gateway_port", "line_protocol_port", "announce_host",
-        "seeds", "secret", "zone", "sharded", "insecure", "requirepass_file", "password", "certs_dir", "maxmemory",
+        "seeds", "secret", "zone", "shards", "sharded", "insecure", "requirepass_file", "password", "certs_dir", "maxmemory",
         "sentinel_port",
     ];
 

@@ -16,6 +16,13 @@ internal sealed class PlacementController
     private Topology? _seen;
     private TimeSpan _nextCheck;
     private TimeSpan _nextMigration;
+    private TimeSpan _nextHandOver;
+
+    // The nodes' health when the last topology needed no step, and no pause was running.
+    private NodeCondition[]? _settled;
+
+    /// <summary>How long primaries stay where others have put them. A node that handed over may be stopping.</summary>
+    public TimeSpan HandBackDelay { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The next step, if one is due. Its command has no request id yet.</summary>
     public PlacementStep? Tick(TimeSpan now, long wallMs, Topology topology, Func<NodeId, NodeCondition> condition)
@@ -25,23 +32,53 @@ internal sealed class PlacementController
             return null;
         }
 
+        _nextCheck = now + Interval;
+        NodeCondition[] health = [.. topology.Machines.Select(node => condition(node.Id))];
+        if (ReferenceEquals(topology, _seen) && _settled is not null && _settled.SequenceEqual(health))
+        {
+            return null;
+        }
+
+        Pause(now, topology);
+        _seen = topology;
+        var step = Steps(new PlacementLayout(topology, condition), now, wallMs).FirstOrDefault(step =>
+            step is not null && TopologyRules.Decide(topology, step.Command).Result is CommandResult.Done);
+        _settled = step is null && now >= _nextMigration && now >= _nextHandOver ? health : null;
+        return step;
+    }
+
+    private IEnumerable<PlacementStep?> Steps(PlacementLayout layout, TimeSpan now, long wallMs)
+    {
+        var replicas = new ReplicaPlacement(layout);
+        Func<IEnumerable<PlacementStep?>>[] stages =
+        [
+            () => Settings(layout),
+            () => Superseded(layout, wallMs),
+            replicas.Repairs,
+            () => [SlotPlacement.Assign(layout)],
+            () => now >= _nextMigration ? SlotPlacement.Moves(layout, wallMs) : [],
+            () => [PrimaryPlacement.Next(layout, mayHandOver: now >= _nextHandOver)],
+            replicas.Improvements,
+        ];
+        return stages.SelectMany(stage => stage());
+    }
+
+    /// <summary>Starts the pauses after an aborted migration, and after an election that was not asked for.</summary>
+    private void Pause(TimeSpan now, Topology topology)
+    {
         if (_seen is not null && topology.Migrations.Any(move =>
             move.State == MigrationState.Aborted && _seen.FindMigration(move.Id)?.State != MigrationState.Aborted))
         {
             _nextMigration = now + PauseAfterAbort;
         }
 
-        (_seen, _nextCheck) = (topology, now + Interval);
-        var layout = new PlacementLayout(topology, condition);
-        var replicas = new ReplicaPlacement(layout);
-        return Settings(layout)
-            .Concat(Superseded(layout, wallMs))
-            .Concat(replicas.Repairs())
-            .Append(SlotPlacement.Assign(layout))
-            .Concat(now >= _nextMigration ? SlotPlacement.Moves(layout, wallMs) : [])
-            .Concat(replicas.Improvements())
-            .FirstOrDefault(step =>
-                step is not null && TopologyRules.Decide(topology, step.Command).Result is CommandResult.Done);
+        if (topology.PlacesByMachine() && (_seen is null || topology.Shards.Any(IsUnasked)))
+        {
+            _nextHandOver = now + HandBackDelay;
+        }
+
+        bool IsUnasked(ShardRecord shard) => _seen.FindShard(shard.Id) is { } before && before.Epoch != shard.Epoch
+            && before.ReplicaSet.Count > 1 && _seen.SuccessorIn(before) is null;
     }
 
     private static IEnumerable<PlacementStep?> Settings(PlacementLayout layout)
@@ -55,8 +92,8 @@ internal sealed class PlacementController
 
         var isOpen = !topology.IsUnopened();
         var isReplicated = layout.Active.TrueForAll(shard => shard.ReplicaSet.Count >= 2);
-        if ((state == Converting && (isReplicated || (topology.Nodes.Count < Copies && layout.Active.Count == 1)))
-            || (state == Forming && (topology.Removed.Count > 0 || (topology.Nodes.Count >= Copies && isOpen))))
+        if ((state == Converting && (isReplicated || (topology.Machines.Count < Copies && layout.Active.Count == 1)))
+            || (state == Forming && (topology.Removed.Count > 0 || (topology.Machines.Count >= Copies && isOpen))))
         {
             yield return PlacementStep.Set("require two copies of every write from three nodes on", Key, Auto);
         }
@@ -64,7 +101,8 @@ internal sealed class PlacementController
         foreach (var (key, _) in topology.Settings)
         {
             if ((NodeOf(key, DrainPrefix) is { } drained && topology.Find(drained) is null)
-                || (NodeOf(key, StandbyPrefix) is { } standby && !topology.IsStandby(standby)))
+                || (NodeOf(key, StandbyPrefix) is { } standby && !topology.IsStandby(standby))
+                || (NodeOf(key, KeyMembers.EmptyingPrefix) is { } spare && topology.Find(spare)?.IsPrimary != true))
             {
                 yield return PlacementStep.Set($"clear the unused mark {key}", key, "");
             }
@@ -79,10 +117,10 @@ internal sealed class PlacementController
     {
         var topology = layout.Topology;
         return
-            from old in topology.Nodes
+            from old in topology.Machines
             where !layout.IsUp(old.Id) && topology.SuccessorOf(old) is { } successor && layout.IsUp(successor.Id)
-            let shard = topology.ShardOf(old.Id)!
-            where !topology.HoldsKeys(shard) || !shard.ReplicaSet.Contains(old.Id)
+            where topology.MembersOn(old.Id).All(member => topology.ShardOf(member.Id) is { } shard
+                && (!topology.HoldsKeys(shard) || !shard.ReplicaSet.Contains(member.Id)))
             where topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).All(range =>
                 !range.IsOwnedBy(old.Id) || range.Owners.Any(owner => owner.IsServing && layout.IsUp(owner.Node)))
             select new PlacementStep(

@@ -28,23 +28,44 @@ internal sealed class PlacementLayout
 {
     private readonly Func<NodeId, NodeCondition> _condition;
 
+    // These are looked up, never walked.
+    private readonly ILookup<NodeId, NodeRecord> _members;
+    private readonly ILookup<NodeId, NodeRecord> _assigned;
+    private readonly HashSet<NodeId> _active;
+    private readonly HashSet<NodeId> _targets;
+    private readonly ILookup<NodeId, NodeRecord> _copies;
+
     public PlacementLayout(Topology topology, Func<NodeId, NodeCondition> condition)
     {
-        (Topology, _condition) = (topology, condition);
-
-        // Dead nodes count until they are removed: a failure alone must not start a resharding.
-        var staying = topology.Nodes.Count(node => !topology.IsDraining(node.Id));
-        WantedShards = topology.IsSharded() ? Math.Max(1, staying / PlacementSettings.Copies) : 1;
+        (Topology, _condition, IsByMachine) = (topology, condition, topology.PlacesByMachine());
+        _members = topology.Nodes.ToLookup(node => node.ShardId);
+        _assigned = topology.Nodes.Where(node => Stays(node) && !IsLost(node.Id)).ToLookup(node => node.ShardId);
+        var staying = Math.Max(1, topology.StayingMachines());
+        Copies = IsByMachine ? Math.Min(staying, PlacementSettings.Copies) : PlacementSettings.Copies;
+        WantedShards = IsByMachine
+            ? Math.Min(topology.FixedShards() ?? staying, topology.MostShards())
+            : topology.IsSharded() ? Math.Max(1, staying / Copies) : 1;
         Active = [.. Ranked(topology.Shards.Where(topology.HoldsKeys))];
+        _active = [.. Active.Select(shard => shard.Id)];
 
-        var spares = topology.Nodes.Count(node =>
-            IsUsable(node.Id) && (topology.IsStandby(node.Id) || !Active.Contains(topology.ShardOf(node.Id)!)));
-        var empty = Ranked(topology.Shards.Where(shard => !Active.Contains(shard) && IsUsable(shard.Primary)));
-        var affordable = Math.Max(Active.Count == 0 ? 1 : 0, spares / PlacementSettings.Copies);
-        Targets = [.. Active.Concat(empty.Take(affordable)).Take(WantedShards)];
+        var affordable = IsByMachine
+            ? (topology.Nodes.Count(node => !topology.IsDraining(node.Id) && !IsLost(node.Id)) / Copies) - Active.Count
+            : topology.Nodes.Count(node =>
+                IsUsable(node.Id) && (topology.IsStandby(node.Id) || !_active.Contains(node.ShardId))) / Copies;
+        var count = Math.Min(WantedShards, Active.Count + Math.Max(Active.Count == 0 ? 1 : 0, affordable));
+        Targets = [.. Active.Concat(EmptyShards()).Take(count)];
+        LacksEmptyPrimary = Targets.Count < count;
+        _targets = [.. Targets.Select(shard => shard.Id)];
+        _copies = Targets.SelectMany(Assigned).ToLookup(node => node.MachineId);
     }
 
     public Topology Topology { get; }
+
+    /// <summary>See <see cref="KeyMembers.PlacesByMachine"/>.</summary>
+    public bool IsByMachine { get; }
+
+    /// <summary>How many members make a shard complete.</summary>
+    public int Copies { get; }
 
     public int WantedShards { get; }
 
@@ -54,28 +75,44 @@ internal sealed class PlacementLayout
     /// <summary>Shards that should own slots. Any other active shard is being emptied.</summary>
     public List<ShardRecord> Targets { get; }
 
+    /// <summary>There are members for another shard, but all of them are replicas.</summary>
+    public bool LacksEmptyPrimary { get; }
+
     /// <summary>The failure domain: the zone, or the host where no zone is set.</summary>
     public static string DomainOf(NodeRecord node) => Zones.Of(node.Zone, node.Endpoints.Host);
 
     public static int Overlap(NodeRecord node, IEnumerable<NodeRecord> group) =>
         Zones.Overlap(node, group.Where(other => other.Id != node.Id), DomainOf);
 
+    public bool IsActive(NodeId shard) => _active.Contains(shard);
+
+    public bool IsTarget(NodeId shard) => _targets.Contains(shard);
+
     public bool IsUp(NodeId node) => _condition(node) == NodeCondition.Up;
+
+    public bool IsLost(NodeId node) => _condition(node) == NodeCondition.Lost;
 
     public bool IsUsable(NodeId node) => IsUp(node) && !Topology.IsDraining(node);
 
-    public bool HasPrimary(ShardRecord shard) => !shard.IsElecting && IsUp(shard.Primary);
+    public bool HasPrimary(ShardRecord shard) =>
+        !shard.IsElecting && IsUp(shard.Primary) && !Topology.IsEmptying(shard.Primary);
 
     public bool IsInSync(NodeRecord node) => IsUp(node.Id) && Topology.ShardOf(node.Id)!.ReplicaSet.Contains(node.Id);
 
+    public IEnumerable<NodeRecord> MembersOf(NodeId shard) => _members[shard];
+
     /// <summary>The members that count towards a shard's three copies.</summary>
-    public List<NodeRecord> Assigned(ShardRecord shard) =>
-    [
-        .. Topology.MembersOf(shard).Where(node => Stays(node) && _condition(node.Id) != NodeCondition.Lost),
-    ];
+    public List<NodeRecord> Assigned(ShardRecord shard) => [.. _assigned[shard.Id]];
+
+    /// <summary>How many target shards have a copy on this member's machine.</summary>
+    public int CopiesBeside(NodeRecord node) => _copies[node.MachineId].Count();
+
+    /// <summary>False if the shard has another member in this one's process.</summary>
+    public bool MayJoin(NodeRecord node, ShardRecord shard) =>
+        !_members[shard.Id].Any(other => other.Id != node.Id && other.MachineId == node.MachineId);
 
     public bool IsComplete(ShardRecord shard) =>
-        HasPrimary(shard) && Assigned(shard) is { Count: PlacementSettings.Copies } nodes && nodes.All(IsInSync);
+        HasPrimary(shard) && Assigned(shard) is var nodes && nodes.Count == Copies && nodes.TrueForAll(IsInSync);
 
     public string NameOf(NodeId node) =>
         Topology.Find(node) is { Endpoints: var at } ? new HostPort(at.Host, at.RespPort).ToString() : node.ToString();
@@ -84,7 +121,17 @@ internal sealed class PlacementLayout
 
     /// <summary>Best first. Placement adds nodes and slots to the best shards, so the order is stable.</summary>
     private IEnumerable<ShardRecord> Ranked(IEnumerable<ShardRecord> shards) => shards
-        .OrderByDescending(shard => Math.Min(PlacementSettings.Copies, Topology.MembersOf(shard).Count(Stays)))
+        .OrderByDescending(shard => Math.Min(PlacementSettings.Copies, _members[shard.Id].Count(Stays)))
         .ThenByDescending(shard => Topology.SlotCountOf(shard.Primary))
         .ThenBy(shard => Topology.Find(shard.Primary)!.MemberId);
+
+    /// <summary>Those that have replicas come first, then those on the machines with the fewest primaries.</summary>
+    private IEnumerable<ShardRecord> EmptyShards()
+    {
+        var empty = Ranked(Topology.Shards.Where(shard => !IsActive(shard.Id) && IsUsable(shard.Primary))).ToList();
+        var before = Active.Concat(empty).ToLookup(shard => Topology.MachineOf(shard.Primary), shard => shard.Id);
+        return !IsByMachine ? empty : empty.OrderBy(shard => _members[shard.Id].Count() > 1
+            ? -1
+            : before[Topology.MachineOf(shard.Primary)].TakeWhile(other => other != shard.Id).Count());
+    }
 }

@@ -15,12 +15,14 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
     /// <summary>Runs the controller to its end, after applying <paramref name="changes"/>.</summary>
     public static PlacementPreview Of(Topology topology, Func<NodeId, bool> isUp, params Setting[] changes)
     {
+        var isNodeUp = isUp;
+        isUp = member => isNodeUp(topology.MachineOf(member));
         foreach (var (key, value) in changes)
         {
             Apply(new TopologyCommand.SetSetting(default, key, value));
         }
 
-        var (controller, steps) = (new PlacementController(), new List<PlacementStep>());
+        var (controller, steps) = (new PlacementController { HandBackDelay = default }, new List<PlacementStep>());
         for (var i = 0; i < MaxCommands && topology.IsManaged(); i++)
         {
             if (Reactions(topology, isUp).Any(Apply))
@@ -50,13 +52,29 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
         }
     }
 
-    /// <summary>What primaries and elections would commit by themselves.</summary>
+    private static NodeId Wanted(Topology topology, ShardRecord shard) =>
+        shard.Candidate.IsNone ? topology.SuccessorIn(shard) ?? shard.Primary : shard.Candidate;
+
+    /// <summary>What nodes, primaries and elections would commit by themselves.</summary>
     private static IEnumerable<TopologyCommand> Reactions(Topology topology, Func<NodeId, bool> isUp)
     {
+        foreach (var machine in topology.LackingMembers().Where(machine => isUp(machine.Id)))
+        {
+            var ordinal = topology.MembersOn(machine.Id).Count();
+            var port = Math.Min(ushort.MaxValue, KeyMembers.DefaultPort(machine.Endpoints.RespPort, ordinal));
+            var id = new NodeId(~machine.Id.High, machine.Id.Low + (ulong)ordinal);
+            yield return new TopologyCommand.HostMember(default, machine.Id, ordinal, id, port);
+        }
+
+        foreach (var spare in topology.Nodes.Where(node => topology.IsEmptying(node.Id) && isUp(node.Id)))
+        {
+            yield return new TopologyCommand.SetSetting(default, KeyMembers.EmptyingPrefix + spare.Id, "");
+        }
+
         foreach (var shard in topology.Shards.Where(shard => shard.ReplicaSet.Any(isUp)))
         {
             var live = topology.MembersOf(shard).Select(node => node.Id).Where(isUp)
-                .OrderBy(topology.IsStandby).ThenBy(node => node != shard.Primary).ToList();
+                .OrderBy(topology.IsStandby).ThenBy(node => node != Wanted(topology, shard)).ToList();
             var size = Math.Max(topology.MinCopies(shard), live.Count(node => !topology.IsStandby(node)));
             NodeId[] set = [.. live.Take(size).Order()];
             if (shard.IsElecting)

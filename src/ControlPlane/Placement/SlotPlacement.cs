@@ -26,9 +26,11 @@ internal static class SlotPlacement
         var largestFirst = layout.Targets.OrderByDescending(shard => topology.SlotCountOf(shard.Primary)).ToList();
         var shares = Shares.Proportional(
             HashSlot.Count, largestFirst.ConvertAll(_ => 1.0), largestFirst.ConvertAll(_ => 0));
+        var shareOf = largestFirst.Select(shard => shard.Id).Zip(shares).ToDictionary(); // looked up, never walked
+        var targets = layout.Targets.FindAll(shard => Surplus(shard) < 0 && IsIdle(shard) && IsReady(shard));
         return
             from source in layout.Active.Where(shard => Surplus(shard) > 0 && IsIdle(shard))
-            from target in layout.Targets.Where(shard => Surplus(shard) < 0 && IsIdle(shard) && IsReady(shard))
+            from target in targets
             let count = Math.Min(Batch, Math.Min(Surplus(source), -Surplus(target)))
             let part = new MigrationPart(
                 target.Primary, SlotRanges.TakeFirst([.. topology.RangesOf(source.Primary)], count).Taken)
@@ -36,14 +38,13 @@ internal static class SlotPlacement
                 $"move {count} slots from {layout.NameOf(source.Primary)} to {layout.NameOf(target.Primary)}",
                 new TopologyCommand.BeginMigrations(default, source.Primary, [part], nowMs));
 
-        int Surplus(ShardRecord shard) =>
-            topology.SlotCountOf(shard.Primary) - shares.ElementAtOrDefault(largestFirst.IndexOf(shard));
+        int Surplus(ShardRecord shard) => topology.SlotCountOf(shard.Primary) - shareOf.GetValueOrDefault(shard.Id);
 
         bool IsIdle(ShardRecord shard) => layout.HasPrimary(shard) && !topology.Migrations.Any(move =>
             move.Cleaner == shard.Id
             || (move.State == MigrationState.Running && (move.Source == shard.Id || move.Target == shard.Id)));
 
-        bool IsReady(ShardRecord shard) => layout.Active.Contains(shard)
+        bool IsReady(ShardRecord shard) => layout.IsActive(shard.Id)
             ? shard.ReplicaSet.Count(layout.IsUp) >= topology.MinCopies(shard)
             : layout.IsComplete(shard);
     }

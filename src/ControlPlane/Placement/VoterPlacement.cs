@@ -29,7 +29,9 @@ internal static class VoterPlacement
             var nodes = group.ConvertAll(voter => topology.Find(voter.Node)!);
             return (
                 nodes.Sum(node => PlacementLayout.Overlap(node, nodes)),
-                isSharded ? nodes.Sum(node => nodes.Count(other => other.ShardId == node.ShardId)) : 0);
+                isSharded && !topology.HasHostedMembers()
+                    ? nodes.Sum(node => nodes.Count(other => other.ShardId == node.ShardId))
+                    : 0);
         }
     }
 }

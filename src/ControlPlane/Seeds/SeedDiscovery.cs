@@ -47,7 +47,7 @@ internal sealed class SeedDiscovery(IReadOnlyList<HostPort> seeds, bool mayFound
 
     /// <summary>The vote that a node shows to its peers; null if they should join it.</summary>
     public static FoundingVote? Published(FoundingVote? vote, Topology topology, long keys) =>
-        vote?.WonAmong > 0 || topology.Nodes.Count > 1 || topology.SettingOf(PlacementSettings.Key) is not null
+        vote?.WonAmong > 0 || topology.Machines.Count > 1 || topology.SettingOf(PlacementSettings.Key) is not null
         || (keys > 0 && topology.AssignedSlots > 0)
             ? null
             : vote;

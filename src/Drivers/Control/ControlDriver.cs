@@ -21,8 +21,8 @@ public sealed record ControlCallbacks
     /// <summary>A lease: its epoch, and until when it holds, as a timestamp of the driver's clock.</summary>
     public required Action<ulong, long> Leased { get; init; }
 
-    /// <summary>The end of the promise in a lease, as such a timestamp. Called before <see cref="Leased"/>.</summary>
-    internal Action<long> Promised { get; init; } = static _ => { };
+    /// <summary>A lease of any key member, with such timestamps for the end of its promise and its own.</summary>
+    internal Action<ControlEffect.Lease, long, long> MemberLeased { get; init; } = static (_, _, _) => { };
 
     /// <summary>An event for the log.</summary>
     public required Action<ControlEvent, string> Note { get; init; }
@@ -223,7 +223,8 @@ public sealed class ControlDriver : IDisposable
             switch (effect)
             {
                 case ControlEffect.Send send:
-                    var envelope = new PeerEnvelope(_node.Identity.ClusterName, send.Cluster, _node.Identity.Node, _self);
+                    var sender = send.Member.IsNone ? _node.Identity.Node : send.Member;
+                    var envelope = new PeerEnvelope(_node.Identity.ClusterName, send.Cluster, sender, _self);
                     _transport.Send(send.To, envelope, send.Message);
                     break;
                 case ControlEffect.Publish publish:
@@ -241,8 +242,12 @@ public sealed class ControlDriver : IDisposable
 
                     break;
                 case ControlEffect.Lease lease:
-                    _callbacks.Promised(TimestampOf(lease.Promised));
-                    _callbacks.Leased(lease.Epoch, TimestampOf(lease.Until));
+                    _callbacks.MemberLeased(lease, TimestampOf(lease.Promised), TimestampOf(lease.Until));
+                    if (lease.Member.IsNone)
+                    {
+                        _callbacks.Leased(lease.Epoch, TimestampOf(lease.Until));
+                    }
+
                     break;
                 case ControlEffect.Note note:
                     _callbacks.Note(note.Event, note.Detail);

@@ -226,10 +226,10 @@ public sealed class MigrationDriver : IDisposable
     private void Send(MigrationEffect.Send send)
     {
         var topology = _seen!.Topology;
-        if (topology.Find(send.To) is { } node)
+        if (MemberDirectory.RouteTo(topology, send.To) is var (address, hosted))
         {
-            var address = new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort);
-            _transport.Send(address, new PeerEnvelope(_clusterName, topology.ClusterId, _node.Self, _self), send.Message);
+            var envelope = new PeerEnvelope(_clusterName, topology.ClusterId, _node.Self, _self) { Recipient = hosted };
+            _transport.Send(address, envelope, send.Message);
         }
     }
 

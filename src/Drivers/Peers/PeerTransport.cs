@@ -7,6 +7,8 @@ using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Security;
 using Trefoil.Wire.Peer;
+using Batch = System.Collections.Generic.List<(
+    Trefoil.ControlPlane.PeerIdentity From, Trefoil.Replication.ReplicaMessage Message)>;
 
 namespace Trefoil.Drivers.Peers;
 
@@ -81,10 +83,14 @@ public sealed class PeerTransport : IDisposable
     public Action<PeerIdentity, MigrationMessage>? MigrationReceived { get; set; }
 
     /// <summary>
-    /// If set, takes the place of <see cref="ReplicaReceived"/>: it gets the messages of one read together, and they are
-    /// valid only during the call. Their connection is not read meanwhile.
+    /// By hosted key member, and under <see cref="NodeId.None"/> for the node itself, in place of
+    /// <see cref="ReplicaReceived"/>. Each gets its messages of one read together, and they are valid only during the
+    /// call. Their connection is not read meanwhile.
     /// </summary>
-    internal Action<List<(PeerIdentity From, ReplicaMessage Message)>>? ReplicaBatchReceived { get; set; }
+    internal ConcurrentDictionary<NodeId, Action<Batch>> ReplicaReceivers { get; } = [];
+
+    /// <summary>The same in place of <see cref="MigrationReceived"/>.</summary>
+    internal ConcurrentDictionary<NodeId, Action<PeerIdentity, MigrationMessage>> MigrationReceivers { get; } = [];
 
     /// <summary>Takes over connections for gRPC, with or without TLS, of which nothing has been read; null: they are closed.</summary>
     public Action<Socket>? Http2Accepted { get; set; }
@@ -306,12 +312,12 @@ public sealed class PeerTransport : IDisposable
     private void ReadFrames(Socket socket, PeerTls? tls, ref HostPort? sender)
     {
         var buffer = new FrameBuffer();
-        var batch = new List<(PeerIdentity, ReplicaMessage)>();
+        var batches = new Dictionary<NodeId, Batch>();
         while (!_stopped && buffer.Fill(socket, tls))
         {
             while (buffer.TryTake(out var frame))
             {
-                if (!Take(frame, batch))
+                if (!Take(frame, batches))
                 {
                     Report(frame.Span, socket);
                     Interlocked.Increment(ref Counters.BadFrames);
@@ -325,10 +331,13 @@ public sealed class PeerTransport : IDisposable
                 }
             }
 
-            if (batch.Count > 0)
+            foreach (var (member, batch) in batches)
             {
-                ReplicaBatchReceived?.Invoke(batch);
-                batch.Clear();
+                if (batch.Count > 0)
+                {
+                    ReplicaReceivers.GetValueOrDefault(member)?.Invoke(batch);
+                    batch.Clear();
+                }
             }
 
             if (buffer.IsMalformed)
@@ -354,7 +363,8 @@ public sealed class PeerTransport : IDisposable
             return;
         }
 
-        var name = body[0] != PeerEnvelope.Version ? $"envelope version {body[0]}"
+        var name = body[0] is not (PeerEnvelope.Version or PeerEnvelope.VersionWithRecipient)
+            ? $"envelope version {body[0]}"
             : PeerEnvelope.Read(body, out var payload)?.ClusterName == _clusterName && !payload.IsEmpty
                 ? $"message kind {payload[0]}"
                 : null;
@@ -364,7 +374,7 @@ public sealed class PeerTransport : IDisposable
         }
     }
 
-    private bool Take(ReadOnlyMemory<byte> frame, List<(PeerIdentity, ReplicaMessage)> batch)
+    private bool Take(ReadOnlyMemory<byte> frame, Dictionary<NodeId, Batch> batches)
     {
         if (!_seal.TryOpen(frame.Span, out var body))
         {
@@ -379,7 +389,7 @@ public sealed class PeerTransport : IDisposable
         if (payload.Length > 0 && payload[0] >= ReplicaCodec.FirstKind)
         {
             return envelope.ClusterName == _clusterName && frame.Span.Overlaps(payload, out var at)
-                && TakeBulk(envelope, frame.Slice(at, payload.Length), batch);
+                && TakeBulk(envelope, frame.Slice(at, payload.Length), batches);
         }
 
         if (ControlCodec.Read(payload) is not { } message)
@@ -397,9 +407,9 @@ public sealed class PeerTransport : IDisposable
         return true;
     }
 
-    private bool TakeBulk(PeerEnvelope envelope, ReadOnlyMemory<byte> payload, List<(PeerIdentity, ReplicaMessage)> batch)
+    private bool TakeBulk(PeerEnvelope envelope, ReadOnlyMemory<byte> payload, Dictionary<NodeId, Batch> batches)
     {
-        var from = new PeerIdentity(envelope.Sender, envelope.Cluster, envelope.ReplyTo);
+        var (from, to) = (new PeerIdentity(envelope.Sender, envelope.Cluster, envelope.ReplyTo), envelope.Recipient);
         if (payload.Span[0] >= MigrationCodec.FirstKind)
         {
             if (MigrationCodec.Read(payload.ToArray()) is not { } moved)
@@ -407,11 +417,11 @@ public sealed class PeerTransport : IDisposable
                 return false;
             }
 
-            MigrationReceived?.Invoke(from, moved);
+            (MigrationReceivers.GetValueOrDefault(to) ?? (to.IsNone ? MigrationReceived : null))?.Invoke(from, moved);
         }
         else
         {
-            var isBatched = ReplicaBatchReceived is not null;
+            var isBatched = ReplicaReceivers.ContainsKey(to);
             if (ReplicaCodec.Read(isBatched ? payload : payload.ToArray()) is not { } message)
             {
                 return false;
@@ -419,9 +429,9 @@ public sealed class PeerTransport : IDisposable
 
             if (isBatched)
             {
-                batch.Add((from, message));
+                (batches.GetValueOrDefault(to) ?? (batches[to] = [])).Add((from, message));
             }
-            else
+            else if (to.IsNone)
             {
                 ReplicaReceived?.Invoke(from, message);
             }

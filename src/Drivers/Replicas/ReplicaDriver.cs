@@ -130,9 +130,10 @@ public sealed class ReplicaDriver : IDisposable
     /// <summary>A connection to this address failed.</summary>
     public void ReportUnreachable(HostPort address)
     {
-        foreach (var node in _place.Topology.Nodes)
+        var topology = _place.Topology;
+        foreach (var node in topology.Nodes)
         {
-            if (AddressOf(node) == address)
+            if (MemberDirectory.RouteTo(topology, node.Id)?.Address == address)
             {
                 Post(new ReplicaInput.Unreachable(node.Id));
             }
@@ -172,8 +173,6 @@ public sealed class ReplicaDriver : IDisposable
             Answer(token, "ERR The node is shutting down");
         }
     }
-
-    private static HostPort AddressOf(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.RpcPort);
 
     private bool IsMember(PeerIdentity peer) =>
         _place.Topology is var topology && topology.ClusterId == peer.Cluster && topology.Find(peer.Node) is not null;
@@ -346,9 +345,13 @@ public sealed class ReplicaDriver : IDisposable
         switch (effect)
         {
             case ReplicaEffect.Send send:
-                if (_seen!.Find(send.To) is { } node)
+                if (MemberDirectory.RouteTo(_seen!, send.To) is var (address, hosted))
                 {
-                    _transport.Send(AddressOf(node), new PeerEnvelope(_clusterName, _seen.ClusterId, _node.Self, _self), send.Message);
+                    var envelope = new PeerEnvelope(_clusterName, _seen!.ClusterId, _node.Self, _self)
+                    {
+                        Recipient = hosted,
+                    };
+                    _transport.Send(address, envelope, send.Message);
                 }
 
                 break;

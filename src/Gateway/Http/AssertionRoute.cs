@@ -33,8 +33,8 @@ internal sealed class AssertionRoute(HttpLimits limits) : Route
 
     public override IReadOnlyList<HostPort> NodesOf(Topology topology)
     {
-        var keeping = topology.Nodes.Where(node => node.KeepsAssertions).ToList();
-        return [.. (keeping.Count > 0 ? keeping : topology.Nodes).Select(PortOf)];
+        var keeping = topology.Machines.Where(node => node.KeepsAssertions).ToList();
+        return [.. (keeping.Count > 0 ? keeping : topology.Machines).Select(PortOf)];
     }
 
     public override HostPort PortOf(NodeRecord node) => new(node.Endpoints.Host, node.Endpoints.ApiPort);

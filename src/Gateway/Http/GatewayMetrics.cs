@@ -10,7 +10,7 @@ internal static class GatewayMetrics
 
     public static RequestMetrics Register(MetricRegistry metrics, NodeCalls[] calls, Func<SeenCluster> cluster)
     {
-        metrics.Gauge(Prefix + "nodes", "Nodes in the gateway's topology.", () => cluster().Topology.Nodes.Count);
+        metrics.Gauge(Prefix + "nodes", "Nodes in the gateway's topology.", () => cluster().Topology.Machines.Count);
         metrics.Gauge(Prefix + "dead_nodes", "Nodes reported dead, which are tried last.", () => cluster().Dead.Count);
         metrics.Gauge(
             Prefix + "topology_version", "Version of the gateway's topology.", () => (long)cluster().Topology.Version);

@@ -30,7 +30,7 @@ internal sealed class MetricsCheck(Forwarder[] forwarders, Func<SeenCluster> clu
                 : Array.Empty<KeyValuePair<string, string>>(),
         ];
         var most = IsKnown(key) ? NodeCalls.ForProbe : ForLogin;
-        foreach (var node in seen.Topology.Nodes.Where(node => !seen.Dead.Contains(node.Id)).Take(Forwarder.MostAttempts))
+        foreach (var node in seen.Topology.Machines.Where(node => !seen.Dead.Contains(node.Id)).Take(Forwarder.MostAttempts))
         {
             foreach (var forwarder in forwarders.Where(forwarder => forwarder.Route.PortOf(node).Port > 0))
             {

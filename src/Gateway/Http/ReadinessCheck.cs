@@ -25,7 +25,7 @@ internal sealed class ReadinessCheck(Forwarder claims, Forwarder points, Func<bo
 
     private async Task<string?> AskAllAsync(SeenCluster cluster)
     {
-        var probes = cluster.Topology.Nodes.Where(node => !cluster.Dead.Contains(node.Id)).Select(AskAsync).ToList();
+        var probes = cluster.Topology.Machines.Where(node => !cluster.Dead.Contains(node.Id)).Select(AskAsync).ToList();
         await foreach (var probe in Task.WhenEach(probes))
         {
             if ((await probe).Status == 200)
@@ -36,7 +36,7 @@ internal sealed class ReadinessCheck(Forwarder claims, Forwarder points, Func<bo
 
         var results = await Task.WhenAll(probes);
         var hasOnlyKeys = results.All(result => result.IsClosed)
-            && !cluster.Topology.Nodes.Any(node => node.KeepsAssertions || node.KeepsTimeSeries);
+            && !cluster.Topology.Machines.Any(node => node.KeepsAssertions || node.KeepsTimeSeries);
         return hasOnlyKeys && servesKeys() ? null : string.Join("; ", results.Take(MaxReasons).Select(result =>
             result.Status is null ? result.Text : $"{result.Node}: {ReasonsIn(result.Text) ?? $"{result.Status}"}"));
     }

@@ -32,6 +32,9 @@ internal static class KeyCallNames
     /// <summary>File id (0: new), offset, bytes → file id. For a record too long for one request.</summary>
     public const string Stage = "keys/stage";
 
+    /// <summary>The name of a call to a hosted key member, or to the node itself if that is none.</summary>
+    public static string At(string call, NodeId hosted) => hosted.IsNone ? call : $"{call}/{hosted}";
+
     /// <summary>A checksum of the ids of all shards.</summary>
     public static ulong ShardsOf(Topology topology) => topology.Nodes.Where(node => node.IsPrimary)
         .Aggregate(0UL, (sum, node) => sum + ShardOf(node).Low + ShardOf(node).High);

@@ -63,6 +63,9 @@ internal sealed class ClusterView
     /// a map loaded from a file.</summary>
     public bool IsInSet { get; private init; }
 
+    /// <summary>This member's part of the slots that its process holds, and so of the memory for keys.</summary>
+    public double MemoryShare { get; private init; }
+
     /// <summary>The <see cref="FeatureLevel"/> of what this node may log.</summary>
     private int Level { get; init; }
 
@@ -134,12 +137,25 @@ internal sealed class ClusterView
             IsReplica = !primary.IsNone,
             Primary = primary,
             IsInSet = topology.ShardOf(source.Self)?.ReplicaSet.Contains(source.Self) ?? true,
+            MemoryShare = topology.HasHostedMembers() ? ShareIn(topology, source.Self) : 1,
             SlotsOk = ok,
             SlotsSuspect = suspect,
             SlotsFailed = failed,
             Size = size,
             IsUp = covered && reachable >= (topology.IsManaged() ? 1 : (size / 2) + 1),
         };
+    }
+
+    /// <summary>Slots that are being imported count. A member without any has no keys to limit.</summary>
+    private static double ShareIn(Topology topology, NodeId self)
+    {
+        var members = topology.MembersOn(topology.MachineOf(self)).ToList();
+        var own = members.Where(member => member.Id == self).Sum(Slots);
+        return own == 0 ? 1 : (double)own / members.Sum(Slots);
+
+        int Slots(NodeRecord member) => topology.SlotCountOf(member.IsPrimary ? member.Id : member.PrimaryId)
+            + topology.Migrations.Where(move => move.State == MigrationState.Running && move.Target == member.ShardId)
+                .Sum(move => SlotRanges.Count(move.Ranges));
     }
 
     /// <summary>The slots that another shard owns, of unfinished migrations into or out of this node's shard.</summary>

@@ -25,10 +25,10 @@ internal sealed class PublishedSettings(ShardMember member)
     /// <summary>The address advertised to clients.</summary>
     public string IpOf(NodeRecord node) => Of(NodeSettings.Ip, node) ?? node.Endpoints.Host;
 
-    /// <summary>The port advertised to clients.</summary>
+    /// <summary>The port advertised to clients. A hosted member's keeps its distance from its node's.</summary>
     public int PortOf(NodeRecord node) =>
         int.TryParse(Of(NodeSettings.Port, node), CultureInfo.InvariantCulture, out var port) && port > 0
-            ? port
+            ? port + node.Endpoints.RespPort - member.Cluster.Topology.MachineOf(node).Endpoints.RespPort
             : node.Endpoints.RespPort;
 
     /// <summary>Empty if the node has none.</summary>
@@ -70,13 +70,14 @@ internal sealed class PublishedSettings(ShardMember member)
     }
 
     private string? Of(string name, NodeRecord node) =>
-        node.Id == member.Cluster.Self ? Own(name) : NodeSettings.Of(member.Cluster.Topology, name, node.Id);
+        node.MachineId == member.Cluster.Topology.MachineOf(member.Cluster.Self) ? Own(name)
+        : NodeSettings.Of(member.Cluster.Topology, name, node.Id);
 
     /// <summary>Own values that the topology lacks, and those of removed nodes, which are deleted.</summary>
     private IEnumerable<Setting> Differences(Topology topology)
     {
         var self = member.Cluster.Self;
-        return topology.Find(self) is null ? [] : NodeSettings.Names
+        return topology.Find(self) is not { IsHosted: false } ? [] : NodeSettings.Names
             .Where(name => Own(name) != NodeSettings.Of(topology, name, self))
             .Select(name => new Setting(NodeSettings.KeyOf(name, self), Own(name) ?? ""))
             .Concat(topology.Settings

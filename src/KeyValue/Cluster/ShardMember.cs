@@ -21,6 +21,7 @@ internal sealed class ShardMember : IDisposable
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
         (store.Hidden, store.IsStandalone) = (_view.Hidden, _view.IsStandalone);
         (HoldsCopy, FullMap) = (_view.IsReplica, _view.Topology);
+        Group.Add(this);
     }
 
     /// <summary>Raised with the topology of a new view, before any request can use that view.</summary>
@@ -39,6 +40,16 @@ internal sealed class ShardMember : IDisposable
     public TimeProvider Time { get; }
 
     public ServerSettings Settings { get; }
+
+    /// <summary>The key members of this process, this one included.</summary>
+    public MemberGroup Group { get; private set; } = new();
+
+    /// <summary>The last of its group's changes of settings that this member has applied.</summary>
+    public long SettingsVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>This member's part of <c>maxmemory</c>; 0 for no limit.</summary>
+    public long MaxMemory =>
+        Settings.MaxMemory is var all && _view.MemoryShare is < 1 and var share ? (long)Math.Ceiling(all * share) : all;
 
     public ReplicationView Replication { get; }
 
@@ -85,6 +96,9 @@ internal sealed class ShardMember : IDisposable
     /// <summary>Cheaper than comparing with <see cref="View"/>, and sufficient under a slot's lock.</summary>
     public bool IsCurrent(ClusterView view) => ReferenceEquals(view, _view);
 
+    /// <summary>Call it before the first client.</summary>
+    public void Join(MemberGroup group) => (Group = group).Add(this);
+
     /// <summary>Builds the view again, after a change of the topology, a node's health or a setting.</summary>
     public void Refresh()
     {
@@ -111,6 +125,7 @@ internal sealed class ShardMember : IDisposable
 
     public void Dispose()
     {
+        Group.Remove(this);
         _stopping.Cancel();
         _stopping.Dispose();
     }

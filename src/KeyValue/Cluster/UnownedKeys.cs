@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Cluster;
 
@@ -7,6 +8,8 @@ namespace Trefoil.KeyValue.Cluster;
 internal sealed class UnownedKeys(ShardMember member)
 {
     private ulong? _checkedEpoch;
+    private Topology? _unmarked;
+    private Task _unmarking = Task.CompletedTask;
 
     /// <summary>Counts them, excluding keys that are being migrated and the remains of a replica's copy.</summary>
     public long Count()
@@ -23,7 +26,7 @@ internal sealed class UnownedKeys(ShardMember member)
     /// <summary>Warns once each time this node begins to serve.</summary>
     public void Tick()
     {
-        if (!member.Gate.MayRun || _checkedEpoch == member.Gate.Epoch)
+        if (!member.Gate.MayRun || EmptyIfDetached() || _checkedEpoch == member.Gate.Epoch)
         {
             return;
         }
@@ -34,5 +37,32 @@ internal sealed class UnownedKeys(ShardMember member)
             member.Warn($"{count} keys are in slots that this node does not own, so clients cannot read them. "
                 + "See 'Loading a dump file' in docs/operating/durability.md for how to move them");
         }
+    }
+
+    /// <summary>A detached replica deletes its copy durably, and then clears its mark. True meanwhile.</summary>
+    private bool EmptyIfDetached()
+    {
+        // Counted first: keys are imported only after the mark has gone.
+        var (store, hasKeys, topology, self) =
+            (member.Store, member.Store.TotalCount > 0, member.Cluster.Topology, member.Cluster.Self);
+        if (ReferenceEquals(topology, _unmarked) || !topology.IsEmptying(self))
+        {
+            _unmarked = topology;
+            return false;
+        }
+
+        if (hasKeys && topology.ShardOf(self) is { } shard && shard.Primary == self && !topology.HoldsKeys(shard))
+        {
+            member.HoldsCopy &= !store.Clear();
+        }
+        else if (_unmarking.IsCompleted
+            && (store.Log is not { } log || (log.CommittedLsn >= store.LastLsn && log.MakeDurable())))
+        {
+            _unmarking = member.Cluster.ProposeAsync(
+                request => new TopologyCommand.SetSetting(request, KeyMembers.EmptyingPrefix + self, ""),
+                CancellationToken.None).AsTask();
+        }
+
+        return true;
     }
 }

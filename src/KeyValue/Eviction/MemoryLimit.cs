@@ -36,7 +36,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     /// <summary>The highest usage that a tick has seen, in bytes.</summary>
     public long Peak { get; private set; }
 
-    public bool IsExceeded => member.Settings.MaxMemory > 0 && Used > member.Settings.MaxMemory;
+    public bool IsExceeded => member.Settings.MaxMemory > 0 && Used > member.MaxMemory;
 
     /// <summary>The query buffers of all clients together take more than the process can spare.</summary>
     public bool AreQueriesTooLarge =>
@@ -96,7 +96,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     public bool MayCopyMore()
     {
         // Stay below the available memory, so that the replicated data can be loaded again at the next start.
-        if (member.Settings.MemoryRoom == 0 || member.Store.Bytes <= member.Settings.MemoryRoom / 8 * 7)
+        if (member.Settings.MemoryRoom == 0 || member.Group.KeyBytes <= member.Settings.MemoryRoom / 8 * 7)
         {
             return true;
         }
@@ -107,7 +107,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
 
     /// <summary>The limit for a store loaded alongside this server's own; null if unlimited.</summary>
     public LoadLimit? LimitAside(Keyspace aside) =>
-        member.Settings.MemoryRoom > 0 ? new LoadLimit(aside, member.Settings.MemoryRoom - member.Store.Bytes) : null;
+        member.Settings.MemoryRoom is > 0 and var room ? new LoadLimit(aside, room - member.Group.KeyBytes) : null;
 
     /// <summary>Warns at most once a minute.</summary>
     public void WarnOfFullCopy()

@@ -31,7 +31,7 @@ internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
     public bool NeedsDetour => DiskHangs() || CutOffPrimary is not null;
 
     /// <summary>This node is cut off from at least as many members as are on its side, itself included.</summary>
-    public bool IsIsolated => member.View.Topology.Nodes is var nodes && nodes.Count(IsCutOff) is > 0 and var cutOff
+    public bool IsIsolated => member.View.Topology.Machines is var nodes && nodes.Count(IsCutOff) is > 0 and var cutOff
         && cutOff >= nodes.Count(node => !IsCutOff(node) && StateOf(node) != NodeLiveness.Dead);
 
     /// <summary>Waiting for a failover would not help. A primary that others suspect too will be replaced.</summary>
@@ -48,7 +48,7 @@ internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
             return null;
         }
 
-        var thirds = topology.Nodes.Where(node => node.Id != member.Cluster.Self && !topology.Owns(node.Id, 0))
+        var thirds = topology.Machines.Where(node => node.Id != member.Cluster.Self && !topology.Owns(node.Id, 0))
             .Select(node => new Hop(node, IsDetour: true)).Where(hop => !IsBroken(hop)).ToList();
         return thirds.Count == 0 ? null : thirds[(int)(turn % thirds.Count)];
     }

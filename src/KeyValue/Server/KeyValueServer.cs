@@ -197,9 +197,17 @@ public sealed class KeyValueServer : IDisposable
 
     internal KeyImport? Import { get; }
 
+    /// <summary>Whether CONFIG SET ran on another key member of this process.</summary>
+    internal bool HasNewSettings => Member.Group.IsBehind(Member);
+
     /// <summary>Periodic work: expiry, idle clients, output limits. Call it about ten times a second.</summary>
     public void Tick()
     {
+        if (HasNewSettings)
+        {
+            ApplyNewSettings();
+        }
+
         Housekeep();
         Member.CommitLog();
     }
@@ -251,6 +259,9 @@ public sealed class KeyValueServer : IDisposable
             ReplaceStuckThreads();
         }
     }
+
+    /// <summary>Call it only while no command runs.</summary>
+    internal void ApplyNewSettings() => ConfigCommands.CatchUp(this);
 
     /// <summary>As <see cref="Tick"/>, without touching the disk.</summary>
     internal void Housekeep()

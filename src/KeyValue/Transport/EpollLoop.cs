@@ -299,6 +299,11 @@ internal sealed class EpollLoop : IDisposable
             using (Loan.Offer(null))
             {
                 _server.Housekeep();
+                if (_server.HasNewSettings)
+                {
+                    Lock?.RunAlone();
+                    _server.ApplyNewSettings();
+                }
             }
 
             if (!_accepting)

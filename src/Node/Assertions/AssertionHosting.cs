@@ -148,7 +148,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         stops.Push(clocks.DisposeAsync);
         source.OnPeerLost(() =>
         {
-            foreach (var peer in source.Topology.Nodes.Where(peer => source.IsUp(peer.Id)))
+            foreach (var peer in source.Topology.Machines.Where(peer => source.IsUp(peer.Id)))
             {
                 _cluster!.Missed!(peer.Id);
             }

@@ -23,11 +23,11 @@ internal static class ClusterViews
         var topology = source.Topology;
         IReadOnlyList<string> notReady =
             topology.Find(source.Self) is null ? ["this node is not a member of a cluster yet"]
-            : hasSeeds && topology.Nodes.Count == 1 && !topology.IsManaged() ? ["no seed has been met yet"]
+            : hasSeeds && topology.Machines.Count == 1 && !topology.IsManaged() ? ["no seed has been met yet"]
             : [];
         return new ClusterView(
             topology.ClusterName, topology.ClusterId.ToString(), topology.Version,
-            [.. topology.Nodes.Select(node => new ClusterMember(
+            [.. topology.Machines.Select(node => new ClusterMember(
                 node.Id, node.Endpoints.Host, node.Endpoints.ApiPort, node.Zone, source.HealthOf(node.Id).State.ToString().ToLowerInvariant()))],
             notReady);
     }

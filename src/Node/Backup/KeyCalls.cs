@@ -11,19 +11,28 @@ internal sealed class KeyCalls : IDisposable
     private readonly KeyFiles _files;
     private readonly HeldCopies _held;
     private readonly KeyFeed _feed;
+    private readonly BackupCalls _calls;
+    private readonly List<string> _names = [];
 
-    public KeyCalls(KeyValueServer server, BackupCalls calls, string directory)
+    public KeyCalls(KeyValueServer server, BackupCalls calls, string directory, NodeId hosted = default)
     {
+        _calls = calls;
         _files = new KeyFiles(directory, server.Time);
         _held = new HeldCopies(_files, server.Time);
         _feed = new KeyFeed(server);
         var (export, restore) = (new KeyExport(server, _files, _held), new KeyRestore(server, _files));
-        calls.Reads[KeyCallNames.Count] = (request, _) => Task.FromResult(export.Count(request.Span));
-        calls.Reads[KeyCallNames.Export] = export.CopyAsync;
-        calls.Reads[KeyCallNames.Held] = _held.ReadAsync;
-        calls.Reads[KeyCallNames.Changes] = _feed.ReadAsync;
-        calls.Writes[KeyCallNames.Import] = restore.ImportAsync;
-        calls.Writes[KeyCallNames.Stage] = (request, _) => Task.FromResult(restore.Stage(request));
+        calls.Reads[Name(KeyCallNames.Count)] = (request, _) => Task.FromResult(export.Count(request.Span));
+        calls.Reads[Name(KeyCallNames.Export)] = export.CopyAsync;
+        calls.Reads[Name(KeyCallNames.Held)] = _held.ReadAsync;
+        calls.Reads[Name(KeyCallNames.Changes)] = _feed.ReadAsync;
+        calls.Writes[Name(KeyCallNames.Import)] = restore.ImportAsync;
+        calls.Writes[Name(KeyCallNames.Stage)] = (request, _) => Task.FromResult(restore.Stage(request));
+
+        string Name(string call)
+        {
+            _names.Add(KeyCallNames.At(call, hosted));
+            return _names[^1];
+        }
     }
 
     /// <summary>A reader of a request, past its version.</summary>
@@ -51,6 +60,12 @@ internal sealed class KeyCalls : IDisposable
 
     public void Dispose()
     {
+        foreach (var name in _names)
+        {
+            _calls.Reads.TryRemove(name, out _);
+            _calls.Writes.TryRemove(name, out _);
+        }
+
         _feed.Dispose();
         _files.Dispose();
         _held.Dispose();

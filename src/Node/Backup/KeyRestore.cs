@@ -219,7 +219,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
     /// <summary>Refuses before the memory limit is reached, since past it restored keys may be evicted.</summary>
     private void RequireRoom(long bytes)
     {
-        if (bytes > 0 && server.Settings.MaxMemory is > 0 and var limit && server.Memory.Used + bytes > limit)
+        if (bytes > 0 && server.Member.MaxMemory is > 0 and var limit && server.Memory.Used + bytes > limit)
         {
             throw new BackupRefusal(
                 InvalidCodes.BodyTooLarge,

@@ -27,7 +27,7 @@ internal sealed class JumpWatch : IAsyncDisposable
 
     /// <summary>Only nodes that store assertions report their time.</summary>
     private List<NodeRecord> Peers =>
-        [.. _node.Cluster.Topology.Nodes.Where(peer => peer.Id != _node.Cluster.Self && peer.KeepsAssertions)];
+        [.. _node.Cluster.Topology.Machines.Where(peer => peer.Id != _node.Cluster.Self && peer.KeepsAssertions)];
 
     /// <summary>Await this before reading a hybrid clock: the wall clock may have jumped since the last run.</summary>
     public static async Task StartAsync(NodeContext node, CancellationToken cancellation)

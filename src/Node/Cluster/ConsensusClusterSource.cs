@@ -66,6 +66,9 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <summary>Raised on the SWIM thread when a member is suspected, and again when it is declared dead.</summary>
     internal event Action? PeerLost;
 
+    /// <summary>Raised after CLUSTER RESET.</summary>
+    internal event Action? WasReset;
+
     /// <summary>Where this process can be reached. The topology may still have an earlier address.</summary>
     internal NodeEndpoints Endpoints => _endpoints;
 
@@ -87,7 +90,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <summary>Why a managed node serves no data model yet; null once it has joined.</summary>
     internal string? NotJoined => _topology switch
     {
-        { AssignedSlots: 0, Nodes.Count: <= 1 } when MustJoin =>
+        { AssignedSlots: 0, Machines.Count: <= 1 } when MustJoin =>
             "This node has not joined a cluster yet. Start a majority of its seeds",
         var topology when topology.IsUnopened() => "The cluster is forming. Try again in a moment",
         _ => null,
@@ -117,6 +120,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <inheritdoc/>
     public NodeHealth HealthOf(NodeId id)
     {
+        id = _topology.MachineOf(id);
         if (id == Self)
         {
             return new NodeHealth(NodeLiveness.Alive);
@@ -194,7 +198,13 @@ public sealed class ConsensusClusterSource : IClusterSource
     public async ValueTask<CommandResult> ResetAsync(bool hard, CancellationToken cancellation)
     {
         var now = NowMs;
-        return await _control!.Ask(token => new ControlInput.Reset(token, hard, now), cancellation);
+        var result = await _control!.Ask(token => new ControlInput.Reset(token, hard, now), cancellation);
+        if (result is CommandResult.Done)
+        {
+            WasReset?.Invoke();
+        }
+
+        return result;
     }
 
     /// <inheritdoc/>
@@ -238,7 +248,8 @@ public sealed class ConsensusClusterSource : IClusterSource
     }
 
     /// <summary>SWIM's opinion of another member.</summary>
-    internal NodeLiveness LivenessOf(NodeId id) => _health.GetValueOrDefault(id, NodeLiveness.Unknown);
+    internal NodeLiveness LivenessOf(NodeId id) =>
+        _health.GetValueOrDefault(_topology.MachineOf(id), NodeLiveness.Unknown);
 
     /// <summary>Whether this node's link to a member is broken.</summary>
     internal bool IsCutOff(NodeId id) => _cutOff.ContainsKey(id);
@@ -263,7 +274,7 @@ public sealed class ConsensusClusterSource : IClusterSource
         var (name, rpc) = (ClusterName ?? topology.ClusterName, new HostPort(_endpoints.Host, _endpoints.RpcPort));
         return new SeedAnswer(
             new HostPort(_endpoints.Host, _endpoints.RespPort),
-            new MeetPeer(Self, topology.ClusterId, name, topology.Nodes.Count, keys, rpc),
+            new MeetPeer(Self, topology.ClusterId, name, topology.Machines.Count, keys, rpc),
             SeedDiscovery.Published(vote, topology, keys));
     }
 

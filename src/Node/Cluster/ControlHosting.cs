@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
@@ -46,9 +47,6 @@ internal sealed class ControlHosting(
     public (Topology First, NodeId Self, uint Boot) AtStart { get; } =
         (core.Topology, core.Identity.Node, core.Identity.BootEpoch);
 
-    /// <summary>Closed until the shard's core opens it and a lease is valid.</summary>
-    public ServingGate Gate { get; } = new();
-
     public HostPort Address => new(Source.Endpoints.Host, Source.Endpoints.RpcPort);
 
     /// <summary>Set by <see cref="Start"/>, as are the next three.</summary>
@@ -58,8 +56,8 @@ internal sealed class ControlHosting(
 
     public Departure Departure { get; private set; } = null!;
 
-    /// <summary>Raised with the epoch when this node receives a valid lease.</summary>
-    public event Action<ulong>? Leased;
+    /// <summary>The running key members by id, and the node's own under <see cref="NodeId.None"/>.</summary>
+    public ConcurrentDictionary<NodeId, IShardRole> Roles { get; } = [];
 
     public LinkWatch Links { get; private set; } = null!;
 
@@ -171,14 +169,24 @@ internal sealed class ControlHosting(
         HasLeft = id => swim.Snapshot.Members.Any(member => member.Id == id && member.State == MemberState.Left);
         var gossip = new SwimCommands(swim, Source);
         control = new ControlDriver(core, store, transport, Address, CallbacksOf(gossip), new BootTime());
-        transport.Unreachable = address => control.Post(new ControlInput.Unreachable(address));
+        transport.Unreachable = address =>
+        {
+            control.Post(new ControlInput.Unreachable(address));
+            foreach (var (_, role) in Roles)
+            {
+                role.ReportUnreachable(address);
+            }
+        };
         Source.Attach(control, () => swim.Snapshot.Counters);
-        gossip.Join([.. core.Topology.Nodes.Where(node => node.Id != identity.Node).Select(node => SwimAddress(node.Endpoints))]);
+        gossip.Join([.. core.Topology.Machines.Where(node => node.Id != identity.Node).Select(node => SwimAddress(node.Endpoints))]);
         gossip.Expect(core.Topology);
         control.Start();
         stops.Push(Shutdown.Step(control.Dispose));
         (Control, Transport, Departure) = (control, transport, new(Source, control, time));
-        Links = new(Source, swim, swimCore.Config.ProbeTimeout, log, time);
+        Links = new(Source, swim, swimCore.Config.ProbeTimeout, log, time)
+        {
+            MissedPrimaries = () => Roles.Select(role => role.Value.MissedPrimary).OfType<NodeId>(),
+        };
         Links.Start();
         stops.Push(Links.DisposeAsync);
         return null;
@@ -187,7 +195,7 @@ internal sealed class ControlHosting(
         {
             control?.Post(new ControlInput.Peer(from, message));
             if (Source.LivenessOf(from.Node) is NodeLiveness.Dead or NodeLiveness.Unknown
-                && Source.Topology.Find(from.Node) is { } member)
+                && Source.Topology.Find(Source.Topology.MachineOf(from.Node)) is { } member)
             {
                 swim?.Post(membership => membership.Reach(member.Id, SwimAddress(member.Endpoints)));
             }
@@ -208,7 +216,8 @@ internal sealed class ControlHosting(
         FoundingLeaseMs = config.LeaseMs,
         FoundingLevel = config.FeatureLevel,
         IsManaged = config.IsManaged,
-        IsSharded = config.Sharded,
+        IsSharded = config.IsSharded,
+        Shards = config.Shards,
         StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
     };
 
@@ -221,15 +230,9 @@ internal sealed class ControlHosting(
         },
         Fence = Source.Fence,
         Gossip = gossip.Perform,
-        Promised = Gate.PromisedByLeader,
-        Leased = (epoch, until) =>
-        {
-            Gate.Lease(until);
-            if (Gate.HoldsLease)
-            {
-                Leased?.Invoke(epoch);
-            }
-        },
+        Leased = static (_, _) => { },
+        MemberLeased = (lease, promised, until) =>
+            Roles.GetValueOrDefault(lease.Member)?.TakeLease(lease.Epoch, promised, until),
         Note = (what, detail) => NodeLog.Control(log, what.ToString(), detail),
         Late = late => NodeLog.Late(log, late.TotalMilliseconds),
         Fatal = error => Shutdown.AtOnce(log, error),

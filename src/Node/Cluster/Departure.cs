@@ -14,30 +14,13 @@ internal sealed class Departure(ConsensusClusterSource source, ControlDriver con
     private static readonly TimeSpan SuccessorPatience = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Asks this primary to hand its shard to a replica; completes when that is done or refused.</summary>
-    public Func<NodeId, Task>? HandOverShard { get; set; }
-
-    /// <summary>Whether this node follows a primary that has acknowledged writes.</summary>
-    public Func<bool> FollowsServingPrimary { get; set; } = static () => true;
-
     /// <summary>
-    /// The shard goes first, and its new primary gets time to serve. It needs a lease for that, which a change of the
-    /// Raft leader would delay.
+    /// The shards go first, and their new primaries get time to serve. They need a lease for that, which a change of
+    /// the Raft leader would delay.
     /// </summary>
-    public async Task RunAsync()
+    public async Task RunAsync(IEnumerable<IShardRole> members)
     {
-        var began = time.GetTimestamp();
-        var topology = source.Topology;
-        var replicas = topology.ShardOf(source.Self)?.ReplicaSet ?? [];
-        foreach (var replica in replicas.OrderBy(node => PrimaryPreference.RankOf(topology, node)))
-        {
-            if (IsPrimary && IsOtherAndUp(replica) && HandOverShard?.Invoke(replica) is { } asked)
-            {
-                await UntilAsync(began, Patience, () => asked.IsCompleted || !IsOtherAndUp(replica));
-                await UntilAsync(time.GetTimestamp(), SuccessorPatience, () => IsPrimary || FollowsServingPrimary());
-            }
-        }
-
+        await Task.WhenAll(members.Select(HandOverAsync));
         if (control.Status.Leader == source.Self && control.Post(new ControlInput.StepDown()))
         {
             await UntilAsync(time.GetTimestamp(), Patience, () => control.Status is var status
@@ -45,11 +28,28 @@ internal sealed class Departure(ConsensusClusterSource source, ControlDriver con
         }
     }
 
-    private bool IsPrimary => source.Topology is var topology
-        && topology.ShardOf(source.Self) is { IsElecting: false } shard && shard.Primary == source.Self
+    private async Task HandOverAsync(IShardRole member)
+    {
+        var (began, topology) = (time.GetTimestamp(), source.Topology);
+        var replicas = topology.ShardOf(member.Id)?.ReplicaSet ?? [];
+        foreach (var replica in replicas.OrderBy(node => PrimaryPreference.RankOf(topology, node)))
+        {
+            if (IsPrimary(member.Id) && IsOtherAndUp(replica))
+            {
+                var asked = member.HandOverToAsync(replica);
+                await UntilAsync(began, Patience, () => asked.IsCompleted || !IsOtherAndUp(replica));
+                await UntilAsync(
+                    time.GetTimestamp(), SuccessorPatience, () => IsPrimary(member.Id) || member.FollowsServingPrimary);
+            }
+        }
+    }
+
+    private bool IsPrimary(NodeId member) => source.Topology is var topology
+        && topology.ShardOf(member) is { IsElecting: false } shard && shard.Primary == member
         && topology.HoldsKeys(shard) && source.HasMajority;
 
-    private bool IsOtherAndUp(NodeId node) => node != source.Self && source.LivenessOf(node) == NodeLiveness.Alive;
+    private bool IsOtherAndUp(NodeId node) =>
+        source.Topology.MachineOf(node) != source.Self && source.LivenessOf(node) == NodeLiveness.Alive;
 
     private async Task UntilAsync(long began, TimeSpan patience, Func<bool> isOver)
     {

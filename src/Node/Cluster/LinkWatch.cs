@@ -25,8 +25,8 @@ internal sealed class LinkWatch(
     private readonly ConcurrentDictionary<NodeId, bool> _doubted = [];
     private Task _running = Task.CompletedTask;
 
-    /// <summary>Whether this is a replica that has lost contact with its primary. SWIM would notice later.</summary>
-    public Func<bool> MissesPrimary { get; set; } = static () => false;
+    /// <summary>The primaries with which this node's replicas have lost contact. SWIM would notice later.</summary>
+    public required Func<IEnumerable<NodeId>> MissedPrimaries { get; init; }
 
     /// <summary>Schedules a test of the link to a member. Any thread.</summary>
     public void Doubt(NodeId member) => _doubted.TryAdd(member, true);
@@ -58,8 +58,8 @@ internal sealed class LinkWatch(
         }
 
         var contacts = swim.Snapshot.Contacts.ToDictionary(contact => contact.Id);
-        var missesPrimary = MissesPrimary();
-        foreach (var member in topology.Nodes.Where(member => member.Id != source.Self))
+        var missed = MissedPrimaries().Select(topology.MachineOf).ToList();
+        foreach (var member in topology.Machines.Where(member => member.Id != source.Self))
         {
             var (link, test) = _links.TryGetValue(member.Id, out var known) ? known : (new(), null);
             if (test is { IsCompleted: true })
@@ -72,7 +72,7 @@ internal sealed class LinkWatch(
             // An answer that took longer than the timeout may have come through another member.
             var (_, sent, heard) = contacts.GetValueOrDefault(member.Id);
             var isDoubted = _doubted.TryRemove(member.Id, out _) || (heard >= sent ? heard : now) - sent >= probeTimeout
-                || (missesPrimary && (topology.IsStandalone() || topology.Find(source.Self)?.PrimaryId == member.Id));
+                || (missed.Count > 0 && (topology.IsStandalone() || missed.Contains(member.Id)));
             if (test is null && link.BeginTest(now, source.LivenessOf(member.Id), isDoubted, heard))
             {
                 test = TestAsync(member.Endpoints);

@@ -39,7 +39,7 @@ internal static class PeerFailures
                 return await call;
             }
 
-            if (cluster.Topology.Nodes.Where(node => new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort) == rpc)
+            if (cluster.Topology.Machines.Where(node => new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort) == rpc)
                 .MaxBy(node => node.MemberId) is { } peer && cluster.HealthOf(peer.Id).State == NodeLiveness.Dead)
             {
                 return null;

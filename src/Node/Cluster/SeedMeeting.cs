@@ -42,7 +42,7 @@ internal sealed class SeedMeeting(
     {
         try
         {
-            for (var wasMember = source.Topology.Nodes.Count > 1; ;)
+            for (var wasMember = source.Topology.Machines.Count > 1; ;)
             {
                 var answers = await PollAsync(discovery.Targets);
                 var self = source.AsSeed();
@@ -59,7 +59,7 @@ internal sealed class SeedMeeting(
                     return;
                 }
 
-                wasMember = source.Topology.Nodes.Count > 1;
+                wasMember = source.Topology.Machines.Count > 1;
                 await Task.Delay(self.Peer.Members > 1 ? PauseAsMember : Pause, time, _stop.Token);
             }
         }

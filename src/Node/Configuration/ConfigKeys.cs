@@ -89,6 +89,12 @@ public static class ConfigKeys
         new Text("bind", "IP address that all listeners bind to. ADDRESS/0 means every address of its family.",
             c => c.Bind, (c, v) => c with { Bind = Announcement.Widened(v) }),
         Port("resp", "Redis clients", c => c.RespPort, (c, v) => c with { RespPort = v }),
+        new Text("member_ports", "Comma-separated ports for Redis clients of this node's further shards "
+            + "(empty = resp_port + 10000 and + 20000).",
+            c => string.Join(',', c.MemberPorts), (c, v) => c with { MemberPorts = MemberPorts.Parse(v)! })
+        {
+            Check = MemberPorts.Problem,
+        },
         Port("api", "the HTTP API", c => c.ApiPort, (c, v) => c with { ApiPort = v }),
         Port("gateway", "the HTTP gateway, if gateway is on", c => c.GatewayPort, (c, v) => c with { GatewayPort = v }),
         Port("rpc", "Raft, replication and gRPC between nodes (TCP)", c => c.RpcPort, (c, v) => c with { RpcPort = v }),

@@ -53,6 +53,13 @@ public sealed record NodeConfig
     /// <summary>With automatic placement: a Redis Cluster with one shard per three nodes, not standalone.</summary>
     public bool Sharded { get => this["sharded"] == "yes"; init => this["sharded"] = Format(value); }
 
+    /// <summary>With automatic placement: a Redis Cluster with this many shards, or with one per machine
+    /// (<c>auto</c>). Empty leaves it to <see cref="Sharded"/>.</summary>
+    public string Shards { get => this[KeyMembers.ShardsKey]; init => this[KeyMembers.ShardsKey] = value; }
+
+    /// <summary>The RESP ports of further key members; empty derives them from <see cref="RespPort"/>.</summary>
+    public IReadOnlyList<int> MemberPorts { get; init; } = [];
+
     /// <summary>The feature level of a cluster that this node founds. At 1, nodes of release 0.1.0 can join.</summary>
     public int FeatureLevel { get => Number("feature-level"); init => this["feature-level"] = Format(value); }
 
@@ -195,6 +202,8 @@ public sealed record NodeConfig
 
     internal bool IsManaged => Placement == PlacementSettings.Auto;
 
+    internal bool IsSharded => Sharded || Shards.Length > 0;
+
     /// <summary>True if the node serves nothing until it has joined or founded a cluster with other nodes.</summary>
     internal bool MustJoin => IsManaged && (HasOtherSeeds || !Bootstrap);
 
@@ -206,6 +215,10 @@ public sealed record NodeConfig
         : IsManaged && FeatureLevel < Sharding.FeatureLevel.ManagedPlacement
             ? "placement = auto needs feature_level 2. Use 'trefoil serve' for a cluster with older nodes"
         : Sharded && !IsManaged ? "sharded = true needs placement = auto. Use 'trefoil start --sharded'"
+        : Shards.Length > 0 && !KeyMembers.IsValid(Shards) ? $"shards must be {KeyMembers.ShardsForm}, not '{Shards}'"
+        : Shards.Length > 0 && !IsManaged ? "shards needs placement = auto. Use 'trefoil start --shards'"
+        : Shards.Length > 0 && FeatureLevel < Sharding.FeatureLevel.KeyMembers
+            ? "shards needs feature_level 3. Use --sharded for a cluster with older nodes"
         : IsManaged && ClusterFile.Length > 0
             ? "cluster_file is a static map, so placement cannot be auto. Use 'trefoil serve' or --placement manual"
         : ClusterFile.Length > 0 && ConfigKeys.FirstChanged(this, "announce_", "_port") is { } announced
@@ -219,7 +232,7 @@ public sealed record NodeConfig
 
     /// <summary>True for cluster-wide settings that are properties. The rest are <see cref="RangeSettings"/>.</summary>
     internal static bool HasProperty(string key) =>
-        key is "placement" or "sharded" or "feature_level" or "replication_mode" or "replication_ack";
+        key is "placement" or "sharded" or "shards" or "feature_level" or "replication_mode" or "replication_ack";
 
     private int Number(string name) => (int)Math.Min(ToNumber(this[name]), int.MaxValue);
 

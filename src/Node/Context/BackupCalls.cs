@@ -66,6 +66,12 @@ internal sealed class BackupCalls
 
         if (!calls.TryGetValue(exchange.Variable, out var call))
         {
+            if (exchange.Variable.Split('/') is ["keys", _, _])
+            {
+                await exchange.RefuseAsync(ProblemCodes.StaleRoute, "that key member does not run on this node");
+                return;
+            }
+
             await exchange.RefuseAsync(
                 ProblemCodes.UnknownRoute, "the node has no such call: the model is off, or the node is older than the client");
             return;

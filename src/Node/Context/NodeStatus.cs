@@ -63,7 +63,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
             yield return new(MemberView.StallField, stall);
         }
 
-        if (cluster.Topology.Nodes.Where(node => cluster.HealthOf(node.Id).IsCutOff).ToList() is [_, ..] unreachable)
+        if (cluster.Topology.Machines.Where(node => cluster.HealthOf(node.Id).IsCutOff).ToList() is [_, ..] unreachable)
         {
             yield return new(MemberView.CutOffField, string.Join(',', unreachable.Select(node => node.RespId)));
         }

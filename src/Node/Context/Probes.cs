@@ -2,6 +2,7 @@ using Trefoil.Http;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Cluster;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 
 namespace Trefoil.Node.Context;
@@ -15,7 +16,13 @@ internal sealed class Probes
         ("wal/hints", "hints"),
     ];
 
+    /// <summary>The node's own key member.</summary>
     public KeyValueServer? Keys { get; set; }
+
+    public IReadOnlyList<KeyValueServer> HostedKeys { get; set; } = [];
+
+    /// <summary>All key members; none during recovery.</summary>
+    public IReadOnlyList<KeyValueServer> AllKeys => Keys is { } own ? [own, .. HostedKeys] : [];
 
     public ModelProbe Assertions { get; } = new("assertions");
 
@@ -32,7 +39,7 @@ internal sealed class Probes
     public void Watch(FileDisk disk) => disk.Synced = (path, took) =>
     {
         if (path.EndsWith(".wal", StringComparison.Ordinal)
-            && Array.FindIndex(Logs, log => path.StartsWith(log.Folder, StringComparison.Ordinal)) is >= 0 and var index)
+            && Array.FindIndex(Logs, log => path.Contains(log.Folder, StringComparison.Ordinal)) is >= 0 and var index)
         {
             Fsyncs[index].Timings.Record(took);
         }
@@ -41,7 +48,13 @@ internal sealed class Probes
     /// <summary>The replication lag of a peer in each data model that is on.</summary>
     public IEnumerable<(string Model, TimeSpan Lag)> LagsOf(NodeId peer) => Leaderless.Where(model => model.IsOn)
         .Select(model => (model.Name, model.LagOf(peer)))
-        .Prepend(("keys", Keys?.Replication.LagOf(peer) ?? TimeSpan.Zero));
+        .Prepend(("keys", KeyLagOf(peer)));
+
+    private TimeSpan KeyLagOf(NodeId peer) => (
+        from server in AllKeys
+        let topology = server.Cluster.Topology
+        from member in HostedKeys.Count == 0 ? [peer] : topology.MembersOn(peer).Select(member => member.Id)
+        select server.Replication.LagOf(member)).DefaultIfEmpty().Max();
 }
 
 /// <summary>The probes of assertions or of time series.</summary>

@@ -13,7 +13,7 @@ internal static class Readiness
     /// <summary>Why the node must not serve (the cluster would miss acknowledged writes); null if it may.</summary>
     /// <remarks>A new address may still be recorded for another member, so the node would count itself twice.</remarks>
     public static string? Refusal(Topology topology, NodeId self, NodeEndpoints endpoints) => Removal(topology, self)
-        ?? (topology.Nodes.Count > 1 && topology.Find(self) is { } node
+        ?? (topology.Machines.Count > 1 && topology.Find(self) is { } node
             && !Departures.SharesAddress(node.Endpoints, endpoints)
             ? "The cluster has not recorded this node's new address yet. Try again in a moment"
             : null);
@@ -30,7 +30,7 @@ internal static class Readiness
     /// <remarks>A single unavailable range is unavailable through every node, so it makes no node unready.</remarks>
     public static string? Unwritable(Topology topology, RangeKind kind, Func<NodeId, bool> isUp)
     {
-        var keepers = topology.Nodes.Where(node => node.Keeps(kind)).ToList();
+        var keepers = topology.Machines.Where(node => node.Keeps(kind)).ToList();
         var up = keepers.Select(node => node.Id).Where(isUp).ToHashSet();
         var ranges = topology.MapOf(kind).Count;
         return up.Count == keepers.Count || ranges == 0 || UnwritableRanges(topology, kind, up) < ranges ? null

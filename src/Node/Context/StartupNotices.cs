@@ -50,7 +50,7 @@ internal static class StartupNotices
                     ready();
                 }
 
-                if (topology.Nodes.Count > 1)
+                if (topology.Machines.Count > 1)
                 {
                     source.TopologyChanged -= Look;
                 }
@@ -66,6 +66,10 @@ internal static class StartupNotices
             + "them automatically or 'trefoil cluster create' to do it by hand. 'trefoil start' needs neither",
         (true, false) =>
             "placement = auto applies to new clusters, and this one is manual. 'trefoil cluster manage' converts it",
+        (true, true) when config.Shards.Length > 0
+            && (!topology.PlacesByMachine() || topology.SettingOf(KeyMembers.ShardsKey) != config.Shards) =>
+            $"shards = {config.Shards} applies to new clusters, and this one has another setting. "
+            + $"'trefoil cluster manage --shards {config.Shards}' changes it",
         (true, true) when config.Sharded && !topology.IsSharded() =>
             $"sharded = true applies to new clusters, and this one {(topology.IsStandalone() ? "is standalone" : "has one shard")}. "
             + "'trefoil cluster manage --sharded' converts it",

@@ -53,7 +53,7 @@ internal sealed class DashboardFiles(Assembly assembly, Func<Exchange, IEnumerab
         var files = new DashboardFiles(
             typeof(DashboardFiles).Assembly,
             exchange => exchange.Identity.User is { IsAdmin: true } or { ReadsMetrics: true }
-                ? node.Cluster.Topology.Nodes.Select(member => new HostPort(member.Endpoints.Host, member.Endpoints.ApiPort))
+                ? node.Cluster.Topology.Machines.Select(member => new HostPort(member.Endpoints.Host, member.Endpoints.ApiPort))
                 : []);
         node.Api.NodeRoutes["/ui"] = node.Api.NodeRoutes["/ui/{path}"] = files.AnswerAsync;
     }

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Scripting;
+using Trefoil.KeyValue.Server;
+using Trefoil.Node.Cluster;
 
 namespace Trefoil.Node.Keys;
 
@@ -16,6 +18,13 @@ internal static partial class KeyNotices
 
     [LoggerMessage(EventId = 202, Message = "script: {Line}")]
     public static partial void Script(ILogger log, LogLevel level, string line);
+
+    [LoggerMessage(203, LogLevel.Information, "keys: member {Member} listens on port {Port}")]
+    public static partial void MemberStarted(ILogger log, string member, int port);
+
+    /// <summary>Names a hosted key member by its port.</summary>
+    public static string About(KeyValueServer server, string text) =>
+        server.Cluster is HostedClusterSource ? $"{text} (port {server.Settings.Port})" : text;
 
     public static void FromScript(ILogger log, int scriptLevel, string line)
     {

@@ -1,10 +1,9 @@
-using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.KeyValue.Store;
-using Trefoil.Node.Configuration;
+using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;
@@ -17,13 +16,13 @@ namespace Trefoil.Node.Keys;
 internal static class KeyRecovery
 {
     /// <summary>Opens the key storage. Returns null and the reason if it is unusable.</summary>
+    /// <remarks>The node's other key members have taken <paramref name="usedBytes"/> of its memory.</remarks>
     public static KeyStorage? Open(
-        NodeConfig config, ILogger log, IDisk disk, Keyspace keys, IClusterSource cluster, TimeProvider time,
-        Prng random,
-        Action<IOException> diskFailed, out StartFailure? failure)
+        NodeContext node, IDisk disk, Keyspace keys, IClusterSource cluster, long usedBytes, Prng random,
+        out StartFailure? failure)
     {
-        var topology = cluster.Topology;
-        var policy = RewrittenSettings.ValueOf(disk, "maxmemory-policy") ?? config.MaxMemoryPolicy;
+        var (config, log, time, topology) = (node.Config, node.Log, node.Time, cluster.Topology);
+        var policy = RewrittenSettings.ValueOf(node.Disk, "maxmemory-policy") ?? config.MaxMemoryPolicy;
         var options = new KeyStorageOptions
         {
             AppendOnly = config.AppendOnly,
@@ -32,15 +31,17 @@ internal static class KeyRecovery
             HasPeers = config.ClusterFile.Length == 0 && topology.ShardOf(cluster.Self) is { } shard
                 && topology.MembersOf(shard).Count() > 1,
             PageCache = PageCache.NameOf(config.DataDir),
-            MemoryRoom = HeapLimit.KeyRoom,
+            MemoryRoom = HeapLimit.KeyRoom > 0 ? Math.Max(1, HeapLimit.KeyRoom - usedBytes) : 0,
             MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
                 && !known.IsVolatile(),
             Warn = warning => KeyNotices.Warning(log, warning),
         };
 
         // A node that has not founded or joined its cluster yet uses its own settings.
-        keys.IsStandalone = topology.AssignedSlots > 0 ? topology.IsStandalone() : config is { IsManaged: true, Sharded: false };
-        PackingSettings.ApplyAtStart(keys.Packing, name => RewrittenSettings.ValueOf(disk, name), name => config[name]);
+        keys.IsStandalone = topology.AssignedSlots > 0 ? topology.IsStandalone()
+            : config is { IsManaged: true, IsSharded: false };
+        PackingSettings.ApplyAtStart(
+            keys.Packing, name => RewrittenSettings.ValueOf(node.Disk, name), name => config[name]);
         var opened = Load(disk, options, keys, random.Fork(), time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {
@@ -49,7 +50,7 @@ internal static class KeyRecovery
         }
 
         failure = null;
-        storage.Start(diskFailed);
+        storage.Start(node.DiskFailed);
         var recovery = storage.Recovery;
         NodeLog.KeysRecovered(
             log, recovery.Keys, (long)recovery.Elapsed.TotalMilliseconds, recovery.SnapshotKeys, recovery.SnapshotBytes, recovery.SnapshotLsn,

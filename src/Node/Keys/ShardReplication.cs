@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Logging;
-using Trefoil.ControlPlane;
-using Trefoil.Drivers.Control;
-using Trefoil.Drivers.Peers;
 using Trefoil.Drivers.Replicas;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Cluster;
@@ -13,28 +11,39 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Keys;
 
-/// <summary>Wires up this node's shard replication: the WAL, the replication core, the gate and the I/O.</summary>
-internal sealed class ShardReplication : IDisposable
+/// <summary>Wires up a key member's shard replication: the WAL, the replication core, the gate and the I/O.</summary>
+internal sealed class ShardReplication : IShardRole, IDisposable
 {
     private readonly KeyReplica _replica;
     private readonly ReplicaDriver _driver;
-    private readonly ConsensusClusterSource _source;
+    private readonly KeyValueServer _server;
+    private readonly IClusterSource _source;
     private readonly ILogger _log;
     private readonly Lock _looking = new();
     private Topology? _seen;
 
-    private ShardReplication(KeyReplica replica, ReplicaDriver driver, ConsensusClusterSource source, ILogger log) =>
-        (_replica, _driver, _source, _log) = (replica, driver, source, log);
+    private ShardReplication(KeyReplica replica, ReplicaDriver driver, KeyValueServer server, ILogger log) =>
+        (_replica, _driver, _server, _source, _log) = (replica, driver, server, server.Cluster, log);
 
     public required FirstSync FirstSync { get; init; }
 
+    public NodeId Id => _source.Self;
+
+    public bool FollowsServingPrimary => _driver.Status is { Role: ReplicaRole.Replica, AckedLsn: > 0 };
+
+    public NodeId? MissedPrimary =>
+        _server.Member.View is { IsReplica: true } view && _server.Replication.Status is { LinkUp: false }
+            ? view.Primary
+            : null;
+
     /// <summary>Starts to follow a primary or to stand for election. The serving gate is closed until then.</summary>
-    /// <remarks><paramref name="start"/> has the initial topology and the boot count. <paramref name="migrations"/> is
-    /// notified of replication status and WAL growth. <paramref name="fatal"/> ends the process.</remarks>
+    /// <remarks><paramref name="migrations"/> is notified of replication status and WAL growth.
+    /// <paramref name="fatal"/> ends the process.</remarks>
     public static ShardReplication Start(
-        KeyValueServer server, ConsensusClusterSource source, ControlDriver control, PeerTransport transport, string clusterName, HostPort self,
-        (Topology First, NodeId Self, uint Boot) start, ILogger log, SlotMigrations migrations, Action<string> fatal)
+        KeyValueServer server, MemberStart start, ControlHosting control, string clusterName, ILogger log,
+        SlotMigrations migrations, Action<string> fatal)
     {
+        var (source, transport, hosted) = (server.Cluster, control.Transport, start.Hosted);
         ReplicaDriver? driver = null;
         var replica = new KeyReplica(server, input => driver?.Post(input));
         var sync = new FirstSync();
@@ -58,43 +67,47 @@ internal sealed class ShardReplication : IDisposable
             Closed = server.Gate.Close,
             Paused = replica.Pause,
             Deposed = server.Gate.Depose,
-            Propose = build => control.Ask(token => new ControlInput.Propose(token, build), CancellationToken.None),
-            Control = input => control.Post(input),
-            Note = (what, detail) => NodeLog.Replica(log, what.ToString(), detail),
+            Propose = build => source.ProposeAsync(build, CancellationToken.None).AsTask(),
+            Control = input => control.Control.Post(hosted.IsNone ? input : input with { Member = hosted }),
+            Note = (what, detail) => NodeLog.Replica(log, what.ToString(), KeyNotices.About(server, detail)),
             Fatal = fatal,
         };
-        var config = new ReplicationConfig().ForNode(start.Boot);
-        var core = new ReplicaNode(start.Self, config, replica, TimeSpan.Zero);
-        driver = new ReplicaDriver(core, transport, clusterName, self, start.First, callbacks, new BootTime());
-        var replication = new ShardReplication(replica, driver, source, log) { FirstSync = sync };
+        var config = new ReplicationConfig().ForNode(control.AtStart.Boot) with { FirstNumber = start.FirstNumber };
+        var core = new ReplicaNode(hosted.IsNone ? control.AtStart.Self : hosted, config, replica, TimeSpan.Zero);
+        driver = new ReplicaDriver(core, transport, clusterName, control.Address, start.First, callbacks, new BootTime());
+        var replication = new ShardReplication(replica, driver, server, log) { FirstSync = sync };
         replica.OnAppended(() =>
         {
             driver.LogGrew();
             migrations.LogGrew();
         });
         server.Replication.Backlog = () => replica.Backlog;
-        transport.ReplicaBatchReceived = driver.Handle;
-        transport.Unreachable += driver.ReportUnreachable;
+        transport.ReplicaReceivers[hosted] = driver.Handle;
         source.TopologyChanged += replication.Look;
-        source.HandOverThrough(replication.HandOverAsync);
         replication.Look();
         driver.Start();
         return replication;
     }
 
-    /// <summary>On a primary: hands the shard to a replica. Completes when that is done or refused.</summary>
     public Task HandOverToAsync(NodeId replica) => _driver.HandOver(replica);
 
-    public bool FollowsServingPrimary() => _driver.Status is { Role: ReplicaRole.Replica, AckedLsn: > 0 };
+    /// <summary>CLUSTER FAILOVER on a replica.</summary>
+    public async ValueTask<CommandResult> TakeOverAsync(CancellationToken cancellation) =>
+        await _driver.HandOver(_source.Self).WaitAsync(cancellation) is { } error
+            ? new CommandResult.Refused("ERR " + error)
+            : CommandResult.Ok;
 
-    /// <summary>Reports that this node holds a valid lease in the epoch. Any thread.</summary>
-    public void Leased(ulong epoch)
+    public void TakeLease(ulong epoch, long promised, long until)
     {
-        if (_driver.Status.NeedsLease(epoch))
+        _server.Gate.PromisedByLeader(promised);
+        _server.Gate.Lease(until);
+        if (_server.Gate.HoldsLease && _driver.Status.NeedsLease(epoch))
         {
             _driver.Post(new ReplicaInput.Leased(epoch));
         }
     }
+
+    public void ReportUnreachable(HostPort address) => _driver.ReportUnreachable(address);
 
     public void Dispose()
     {
@@ -119,7 +132,8 @@ internal sealed class ShardReplication : IDisposable
 
             _seen = topology;
             Count(ReplicaInput.Settings.Of(topology).Ack == AckKind.Durable);
-            if (PossibleLoss.In(topology) is { } loss && seen is not null && loss != PossibleLoss.In(seen))
+            if (PossibleLoss.In(topology) is { } loss && seen is not null && loss != PossibleLoss.In(seen)
+                && _source is not HostedClusterSource)
             {
                 NodeLog.WritesMayBeLost(_log, loss.Shard.ToString(), loss.Epoch);
             }
@@ -140,7 +154,4 @@ internal sealed class ShardReplication : IDisposable
             }
         }
     }
-
-    private async ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation) =>
-        await _driver.HandOver(_source.Self).WaitAsync(cancellation) is { } error ? new CommandResult.Refused("ERR " + error) : CommandResult.Ok;
 }

@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Logging;
-using Trefoil.ControlPlane;
-using Trefoil.Drivers.Control;
 using Trefoil.Drivers.Migrations;
-using Trefoil.Drivers.Peers;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.Migration;
@@ -18,23 +16,25 @@ internal sealed class SlotMigrations : IDisposable
 {
     private readonly KeyMigration _slots;
     private readonly MigrationDriver _driver;
-    private readonly ConsensusClusterSource _source;
+    private readonly IClusterSource _source;
     private readonly Lock _looking = new();
 
-    private SlotMigrations(KeyMigration slots, MigrationDriver driver, ConsensusClusterSource source) => (_slots, _driver, _source) = (slots, driver, source);
+    private SlotMigrations(KeyMigration slots, MigrationDriver driver, IClusterSource source) =>
+        (_slots, _driver, _source) = (slots, driver, source);
 
     /// <summary>Starts the driver, which sleeps until the topology shows a migration of this node's shard.
     /// <paramref name="fatal"/> ends the process.</summary>
     public static SlotMigrations Start(
-        KeyValueServer server, ConsensusClusterSource source, ControlDriver control, PeerTransport transport, string clusterName, HostPort self,
-        ILogger log, Action<string> fatal)
+        KeyValueServer server, NodeId hosted, ControlHosting control, string clusterName, ILogger log,
+        Action<string> fatal)
     {
+        var (source, transport, self) = (server.Cluster, control.Transport, control.Address);
         var slots = new KeyMigration(server);
         var callbacks = new MigrationCallbacks
         {
-            Propose = build => control.Ask(token => new ControlInput.Propose(token, build), CancellationToken.None),
+            Propose = build => source.ProposeAsync(build, CancellationToken.None).AsTask(),
             Reported = server.Moves.Publish,
-            Note = (what, detail) => NodeLog.Migration(log, what.ToString(), detail),
+            Note = (what, detail) => NodeLog.Migration(log, what.ToString(), KeyNotices.About(server, detail)),
             Fatal = fatal,
         };
         var driver = new MigrationDriver(
@@ -46,7 +46,7 @@ internal sealed class SlotMigrations : IDisposable
             transport, clusterName, self, source.Topology, source.Self, callbacks,
             server.Time);
         var migrations = new SlotMigrations(slots, driver, source);
-        transport.MigrationReceived = driver.Take;
+        transport.MigrationReceivers[hosted] = driver.Take;
         source.TopologyChanged += migrations.Look;
         migrations.Look();
         driver.Start();
@@ -66,7 +66,7 @@ internal sealed class SlotMigrations : IDisposable
     }
 
     /// <summary>Forwards the topology under the lock, so that it never goes backwards. Any thread.</summary>
-    /// <remarks>Commands read <see cref="ConsensusClusterSource.Topology"/> directly, so they already see it.</remarks>
+    /// <remarks>Commands read <see cref="IClusterSource.Topology"/> directly, so they already see it.</remarks>
     private void Look()
     {
         lock (_looking)

@@ -10,6 +10,8 @@ namespace Trefoil.Node.Lifetime;
 /// <remarks><c>Folder</c> is below <c>db</c> and <c>wal</c>. <c>Kind</c> is null for keys.</remarks>
 internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 {
+    public const string MembersFolder = "members";
+
     /// <summary>The storage layer returns refusals as text. Every refusal about damage contains these words.</summary>
     private const string DamageWords = "this node from a replica";
 
@@ -26,7 +28,13 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
     /// <summary>A cap on RocksDB's write buffer, which applies if it is below the usual size.</summary>
     public long WriteBufferBytes { get; private init; } = long.MaxValue;
 
-    public string Directories => $"'db/{Folder}' and 'wal/{Folder}'";
+    /// <summary>The hosted key member whose store this is; none for the node's own stores.</summary>
+    public NodeId Hosted { get; init; }
+
+    /// <summary>Where <c>db</c> and <c>wal</c> are in the data directory: empty, or with a final slash.</summary>
+    public string Root => Hosted.IsNone ? "" : $"{MembersFolder}/{Hosted}/";
+
+    public string Directories => $"'{Root}db/{Folder}' and '{Root}wal/{Folder}'";
 
     /// <summary>A marker file that makes the next start repair this store. It moves with the store's files.</summary>
     public string MarkerIn(string dataDir) => Path.Combine(dataDir, "db", Folder, "damaged");
@@ -56,24 +64,26 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
     }
 
     /// <summary>True if other members have complete copies of everything in this node's store.</summary>
-    public bool HasCopies(Topology topology, NodeId self) => topology.Nodes.Count > 1 && (Kind is { } kind
+    public bool HasCopies(Topology topology, NodeId self) => topology.Machines.Count > 1 && (Kind is { } kind
         ? topology.MapOf(kind).ShardCount > 0 && topology.RangesOnlyOn(self, kind) == 0
-        : topology.ShardOf(self) is { } shard
-            && (!topology.HoldsKeys(shard) || shard.ReplicaSet.Any(member => member != self)));
+        : topology.ShardOf(MemberOn(self)) is { } shard
+            && (!topology.HoldsKeys(shard) || shard.ReplicaSet.Any(member => member != MemberOn(self))));
 
     /// <summary>True once the cluster no longer counts this node's store as a copy.</summary>
-    public bool IsReleased(Topology topology, NodeId self) => topology.Nodes.Count > 1 && (Kind is { } kind
+    public bool IsReleased(Topology topology, NodeId self) => topology.Machines.Count > 1 && (Kind is { } kind
         ? topology.Find(self)?.Keeps(kind) == false && !topology.MapOf(kind).Ranges.Any(range => range.IsOwnedBy(self))
-        : topology.ShardOf(self) is { } shard && (!topology.HoldsKeys(shard) || !shard.ReplicaSet.Contains(self)));
+        : topology.ShardOf(MemberOn(self)) is { } shard
+            && (!topology.HoldsKeys(shard) || !shard.ReplicaSet.Contains(MemberOn(self))));
 
     /// <summary>Moves the files under <c>damaged</c> and returns the new path. Nothing is deleted.</summary>
     public string SetAside(string dataDir, DateTimeOffset now)
     {
         var stamp = now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
-        var target = Directory.CreateDirectory(Path.Combine(dataDir, "damaged", $"{Folder}-{stamp}")).FullName;
+        var name = Hosted.IsNone ? $"{Folder}-{stamp}" : $"{Folder}-{stamp}-{Hosted}";
+        var target = Directory.CreateDirectory(Path.Combine(dataDir, "damaged", name)).FullName;
         foreach (var parent in (string[])["db", "wal"])
         {
-            if (Path.Combine(dataDir, parent, Folder) is var source && Directory.Exists(source))
+            if (Path.Combine(dataDir, Root, parent, Folder) is var source && Directory.Exists(source))
             {
                 Directory.Move(source, Path.Combine(target, parent));
             }
@@ -81,4 +91,6 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
         return target;
     }
+
+    private NodeId MemberOn(NodeId node) => Hosted.IsNone ? node : Hosted;
 }

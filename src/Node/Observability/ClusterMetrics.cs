@@ -18,7 +18,7 @@ internal static class ClusterMetrics
         metrics.Gauge(
             "trefoil_members", "Members, this node included, by state: alive, suspect, dead or left.", ["state"], () =>
             {
-                var states = node.Cluster.Topology.Nodes.ToLookup(member => StateOf(node, member.Id));
+                var states = node.Cluster.Topology.Machines.ToLookup(member => StateOf(node, member.Id));
                 return States.Select(state => new Reading(states[state].Count(), state));
             });
         metrics.Gauge(
@@ -32,7 +32,7 @@ internal static class ClusterMetrics
             () => Slots(node.Cluster.Topology, id => IsUp(node, id), node.Cluster.HasMajority));
         metrics.Gauge(
             "trefoil_slots_owned", "Slots of which this node is the primary.",
-            () => node.Cluster.Topology.SlotCountOf(node.Cluster.Self));
+            () => node.Cluster.Topology.SlotsOn(node.Cluster.Self));
         metrics.Gauge(
             "trefoil_migrations_active", "Atomic slot migrations that are running in the cluster.",
             () => node.Cluster.Topology.Migrations.Count(move => move.State == MigrationState.Running));
@@ -54,7 +54,7 @@ internal static class ClusterMetrics
     }
 
     /// <summary>The other members by RESP address. If two share an address, the one that is up wins.</summary>
-    public static IEnumerable<(NodeId Id, string Address)> PeersOf(NodeContext node) => node.Cluster.Topology.Nodes
+    public static IEnumerable<(NodeId Id, string Address)> PeersOf(NodeContext node) => node.Cluster.Topology.Machines
         .Where(member => member.Id != node.Cluster.Self)
         .OrderByDescending(member => IsUp(node, member.Id))
         .Select(member => (member.Id, Address: new HostPort(member.Endpoints.Host, member.Endpoints.RespPort).ToString()))

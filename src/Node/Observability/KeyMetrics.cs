@@ -2,55 +2,63 @@ using Trefoil.Http;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Server;
+using Trefoil.Node.Context;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Observability;
 
-/// <summary>The metrics of keys and commands, mostly the counters of INFO. They are absent during recovery.</summary>
+/// <summary>The metrics of keys and commands, summed over the key members. They are absent during recovery.</summary>
 internal static class KeyMetrics
 {
     private const string Prefix = "trefoil_keys";
 
-    public static void Register(MetricRegistry metrics, Func<KeyValueServer?> keys)
+    public static void Register(MetricRegistry metrics, Probes probes)
     {
-        metrics.Gauge(Prefix, "Keys on this node, as a primary or a replica.", () => keys()?.Store.Count);
+        metrics.Gauge(Prefix, "Keys on this node, as a primary or a replica.", Sum(keys => keys.Store.Count));
         metrics.Gauge(
             Prefix + "_is_primary", "1 if this node is the primary of a shard with slots.",
-            () => keys()?.Cluster is { } cluster ? Math.Sign(cluster.Topology.SlotCountOf(cluster.Self)) : null);
-        metrics.Gauge(Prefix + "_memory_bytes", "Memory that counts against maxmemory.", () => keys()?.Memory.Used);
+            () => probes.Keys?.Cluster is { } cluster ? Math.Sign(cluster.Topology.SlotsOn(cluster.Self)) : null);
+        metrics.Gauge(Prefix + "_memory_bytes", "Memory that counts against maxmemory.", Sum(keys => keys.Memory.Used));
         metrics.Gauge(Prefix + "_allocator_resident_bytes", "Native memory of the keys, with holes and free pages.",
-            () => keys() is null ? null : SlabHeap.ResidentBytes);
-        metrics.Gauge(Prefix + "_max_memory_bytes", "maxmemory; 0 if unlimited.", () => keys()?.Settings.MaxMemory);
-        metrics.Counter(Prefix + "_evicted_total", "Keys evicted because of maxmemory.", () => keys()?.Store.EvictedCount);
-        metrics.Counter(Prefix + "_expired_total", "Keys that expired.", () => keys()?.Store.ExpiredCount);
-        metrics.Counter(Prefix + "_hits_total", "Reads that found their key.", () => keys()?.Store.Hits);
-        metrics.Counter(Prefix + "_misses_total", "Reads that did not find their key.", () => keys()?.Store.Misses);
-        metrics.Gauge(Prefix + "_clients", "Connections to the RESP port.", () => keys()?.Clients.Count);
+            () => probes.Keys is null ? null : SlabHeap.ResidentBytes);
+        metrics.Gauge(
+            Prefix + "_max_memory_bytes", "maxmemory; 0 if unlimited.", () => probes.Keys?.Settings.MaxMemory);
+        metrics.Counter(
+            Prefix + "_evicted_total", "Keys evicted because of maxmemory.", Sum(keys => keys.Store.EvictedCount));
+        metrics.Counter(Prefix + "_expired_total", "Keys that expired.", Sum(keys => keys.Store.ExpiredCount));
+        metrics.Counter(Prefix + "_hits_total", "Reads that found their key.", Sum(keys => keys.Store.Hits));
+        metrics.Counter(Prefix + "_misses_total", "Reads that did not find their key.", Sum(keys => keys.Store.Misses));
+        metrics.Gauge(Prefix + "_clients", "Connections to the RESP port.", Sum(keys => keys.Clients.Count));
         metrics.Gauge(
             Prefix + "_relayed_clients", "Connections that this node passes on to the primary, in standalone mode.",
-            () => keys()?.Primary.Count(RouteState.Outgoing));
+            () => probes.Keys?.Primary.Count(RouteState.Outgoing));
         metrics.Gauge(
             Prefix + "_waiting_clients", "New connections that wait for a primary, in standalone mode.",
-            () => keys()?.Primary.Count(RouteState.Waiting));
+            () => probes.Keys?.Primary.Count(RouteState.Waiting));
         metrics.Counter(
             Prefix + "_rejected_connections_total", "Connections refused by the RESP port.",
-            () => keys()?.Statistics.RejectedConnections.Value);
+            Sum(keys => keys.Statistics.RejectedConnections.Value));
         metrics.Counter(
             "trefoil_commands_total", "Commands run. Except for get and set, a command is absent until its first call.",
             ["command"],
-            () => from spec in keys()?.Table.All ?? []
-                  let calls = keys()?.Statistics.Of(spec).Calls ?? 0
+            () => from keys in probes.AllKeys
+                  from spec in keys.Table.All
+                  let calls = keys.Statistics.Of(spec).Calls
                   where calls > 0 || spec.Name is "get" or "set"
-                  select new Reading(calls, spec.Name));
+                  group calls by spec.Name into command
+                  select new Reading(command.Sum(), command.Key));
         metrics.Counter(
-            "trefoil_command_errors_total", "Error replies other than redirects.", () => Errors(areRedirects: false));
-        metrics.Counter("trefoil_command_redirects_total", "MOVED and ASK replies.", () => Errors(areRedirects: true));
+            "trefoil_command_errors_total", "Error replies other than redirects.", Errors(areRedirects: false));
+        metrics.Counter("trefoil_command_redirects_total", "MOVED and ASK replies.", Errors(areRedirects: true));
         metrics.Durations(
             "trefoil_command_duration_seconds",
             "Time to run a data or pub/sub command, without waiting for the WAL sync, replicas or a blocked key.", [],
-            () => keys() is { } server ? [new(server.Statistics.Durations)] : []);
+            () => probes.Keys is null ? []
+                : [new(Timings.Sum(probes.AllKeys.Select(keys => keys.Statistics.Durations)))]);
 
-        long? Errors(bool areRedirects) =>
-            keys()?.Statistics.Errors
-                .Where(error => (error.Key is "MOVED" or "ASK") == areRedirects).Sum(error => error.Value);
+        Func<long?> Sum(Func<KeyValueServer, long> read) => () => probes.Keys is null ? null : probes.AllKeys.Sum(read);
+
+        Func<long?> Errors(bool areRedirects) => Sum(keys => keys.Statistics.Errors
+            .Where(error => (error.Key is "MOVED" or "ASK") == areRedirects).Sum(error => error.Value));
     }
 }

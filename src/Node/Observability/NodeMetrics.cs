@@ -27,7 +27,7 @@ internal static class NodeMetrics
             "trefoil_hint_bytes", "Bytes of hints that this node keeps for unreachable nodes.", ["model"],
             () => node.Probes.Leaderless.Select(model => new Reading(model.HintBytes(), model.Name)));
         BackupMetrics.Register(metrics, node);
-        KeyMetrics.Register(metrics, () => node.Probes.Keys);
+        KeyMetrics.Register(metrics, node.Probes);
         metrics.Durations(
             "trefoil_query_duration_seconds", "Time to answer a client's query, on the node that received it.", ["model"],
             () => node.Probes.Leaderless.Select(model => new TimingSeries(model.Queries, model.Name)));
@@ -36,7 +36,8 @@ internal static class NodeMetrics
             "Time to answer a client's write, on the node that received it. For keys, the wait of any reply for the WAL "
             + "and the replicas.", ["model"],
             () => node.Probes.Leaderless.Select(model => new TimingSeries(model.Writes, model.Name))
-                .Concat(node.Probes.Keys is { } keys ? [new(keys.Statistics.Waits, "keys")] : []));
+                .Concat(node.Probes.Keys is null ? []
+                    : [new(Timings.Sum(node.Probes.AllKeys.Select(keys => keys.Statistics.Waits)), "keys")]));
         RegisterStorage(metrics, node);
         ProcessMetrics.Register(metrics, () => node.Security.Tls);
     }

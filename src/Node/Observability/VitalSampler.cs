@@ -51,11 +51,16 @@ internal sealed class VitalSampler : IAsyncDisposable
         var seconds = _node.Time.GetElapsedTime(_sampledAt, now).TotalSeconds;
         var cores = (cpu - _cpu).TotalSeconds / seconds;
         (_sampledAt, _cpu) = (now, cpu);
-        var lag = _node.Cluster.Topology.Nodes.SelectMany(peer => probes.LagsOf(peer.Id))
-            .Select(each => each.Lag.TotalSeconds).DefaultIfEmpty().Max();
+        var keys = probes.AllKeys;
+        var lag = _node.Cluster.Topology.Nodes
+            .SelectMany(peer => keys.Select(server => server.Replication.LagOf(peer.Id))
+                .Concat(peer.IsHosted ? [] : probes.Leaderless.Select(model => model.LagOf(peer.Id))))
+            .DefaultIfEmpty().Max().TotalSeconds;
         return new(
             _node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-            probes.Keys?.Statistics is { } keys ? LoadOf(seconds, [keys.Durations], keys.Waits) : new(0, null),
+            LoadOf(
+                seconds, [.. keys.Select(server => server.Statistics.Durations)],
+                [.. keys.Select(server => server.Statistics.Waits)]),
             LoadOf(seconds, [probes.Assertions.Queries, probes.Assertions.Writes]),
             LoadOf(seconds, [probes.TimeSeries.Queries, probes.TimeSeries.Writes]),
             lag, Environment.WorkingSet, cores, NodeMetrics.DiskOf(_node)?.Free ?? 0);

@@ -36,7 +36,12 @@ internal sealed record NodeRow(
     string Id, string Address, string? Api, string Zone, string? Version, string State, bool Reachable, bool Ready,
     IReadOnlyList<string> NotReady, string KeyRole, string? Primary, string Raft, IReadOnlyList<int[]> Slots,
     int AssertionRanges, int TimeseriesRanges, long? UptimeSeconds, long? Keys, long? Claims,
-    IReadOnlyList<VitalSample> Samples, string? Commit = null, int? MaxFeatureLevel = null);
+    IReadOnlyList<VitalSample> Samples, string? Commit = null, int? MaxFeatureLevel = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<MemberRow>? Members = null);
+
+/// <summary>One of a node's several key members. The node's <c>Slots</c> are then those of its primaries.</summary>
+internal sealed record MemberRow(
+    string Id, string Address, string KeyRole, string? Primary, IReadOnlyList<int[]> Slots, long? Keys);
 
 /// <summary>A slot migration, or a copy in progress.</summary>
 internal sealed record Transfer(string Model, string? From, string To, string What, string Phase, double? Progress);

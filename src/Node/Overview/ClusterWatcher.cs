@@ -60,7 +60,7 @@ internal sealed class ClusterWatcher : IAsyncDisposable
     {
         var (cluster, source, topology) = (_node.Cluster, _node.Control?.Source, _node.Cluster.Topology);
         Dictionary<NodeId, string> absent = [];
-        foreach (var id in topology.Nodes.Select(member => member.Id))
+        foreach (var id in topology.Machines.Select(member => member.Id))
         {
             if (source?.LivenessOf(id) is (NodeLiveness.Suspect or NodeLiveness.Dead) and var state)
             {

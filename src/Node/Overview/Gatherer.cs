@@ -100,7 +100,9 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
             : (topology.WantedMode, PointSettings.ModeOf(topology));
         string[] asynchronous =
             [.. new[] { ("keys", keys), ("points", points) }.Where(model => model.Item2 == ReplicationMode.Asynchronous).Select(model => model.Item1)];
-        var order = answers.Select(answer => RowOf(answer, view, now)).OrderBy(row => row.Address.Length).ThenBy(row => row.Address, StringComparer.Ordinal);
+        var order = answers.OrderBy(answer => answer.Node.Ordinal).GroupBy(answer => answer.Node.MachineId)
+            .Select(members => RowOf([.. members], view, now))
+            .OrderBy(row => row.Address.Length).ThenBy(row => row.Address, StringComparer.Ordinal);
         return new(
             now.Time,
             new(topology.ClusterName.Length > 0 ? topology.ClusterName : node.Config.ClusterName, topology.ClusterId.ToString(),
@@ -111,11 +113,37 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
             Transfers.Of(view, topology), watcher.Look().Events);
     }
 
-    private NodeRow RowOf(MemberAnswer answer, ClusterView view, Moment now)
+    private static MemberRow KeysOf(MemberAnswer answer, Topology topology)
     {
-        var ((member, report, _), details, topology) = (answer, answer.Details, now.Topology);
-        var (id, at, primary) = (member.Id, member.Endpoints, member.IsPrimary ? member.Id : member.PrimaryId);
-        var holdsKeys = topology.ShardOf(id) is { } shard ? topology.HoldsKeys(shard) : topology.SlotCountOf(primary) > 0;
+        var member = answer.Node;
+        var primary = member.IsPrimary ? member.Id : member.PrimaryId;
+        var holdsKeys =
+            topology.ShardOf(member.Id) is { } shard ? topology.HoldsKeys(shard) : topology.SlotCountOf(primary) > 0;
+        return new(
+            member.RespId, MemberCalls.AddressOf(member).ToString(),
+            !holdsKeys || topology.IsStandby(member.Id) ? "none" : member.IsPrimary ? "primary" : "replica",
+            member.IsPrimary ? null : NodeRecord.RespIdOf(primary),
+            [.. topology.RangesOf(primary).Select(range => new[] { range.Start, range.End })], answer.Report?.Keys);
+    }
+
+    /// <summary>A node's several key members as one.</summary>
+    private static MemberRow Sum(List<MemberRow> members) => members[0] with
+    {
+        KeyRole = members.Exists(member => member.KeyRole == "primary") ? "primary"
+            : members.Exists(member => member.KeyRole == "replica") ? "replica" : "none",
+        Primary = null,
+        Slots = [.. members.Where(each => each.Primary is null).SelectMany(each => each.Slots).OrderBy(run => run[0])],
+        Keys = members[0].Keys is null ? null : members.Sum(member => member.Keys),
+    };
+
+    /// <summary>The node's own answer comes first, then those of the key members that it hosts.</summary>
+    private NodeRow RowOf(List<MemberAnswer> answers, ClusterView view, Moment now)
+    {
+        var (answer, topology) = (answers[0], now.Topology);
+        var ((member, report, _), details) = (answer, answer.Details);
+        var (id, at) = (member.Id, member.Endpoints);
+        var members = answers.ConvertAll(each => KeysOf(each, topology));
+        var keys = topology.HasHostedMembers() ? Sum(members) : members[0];
         List<string> notReady = report is null ? ["it does not answer"]
             : details is not null ? [.. details.NotReady]
             : view.Find(member.RespId)?.Stall is { } stall ? [stall]
@@ -126,13 +154,10 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
             member.RespId, MemberCalls.AddressOf(member).ToString(),
             at.ApiPort == 0 ? null : $"{(node.Security.Tls?.Dialer is null ? "http" : "https")}://{new HostPort(at.Host, at.ApiPort)}",
             member.Zone, report?.Version, node.StaticCluster is not null && report is null ? "dead" : now.StateOf(id),
-            report is not null, notReady.Count == 0, notReady,
-            !holdsKeys || topology.IsStandby(id) ? "none" : member.IsPrimary ? "primary" : "replica",
-            member.IsPrimary ? null : NodeRecord.RespIdOf(primary), raft,
-            [.. topology.RangesOf(primary).Select(range => new[] { range.Start, range.End })],
+            report is not null, notReady.Count == 0, notReady, keys.KeyRole, keys.Primary, raft, keys.Slots,
             topology.Ranges.Ranges.Count(range => range.IsOwnedBy(id)),
             _staticPoints?.ShardsOf(id).Count() ?? topology.TimeSeries.Ranges.Count(range => range.IsOwnedBy(id)),
-            report?.UptimeSeconds, report?.Keys, details is { HasClaims: true } ? details.Claims : null, answer.Samples,
-            report?.Commit, report?.MaxLevel);
+            report?.UptimeSeconds, keys.Keys, details is { HasClaims: true } ? details.Claims : null, answer.Samples,
+            report?.Commit, report?.MaxLevel, topology.HasHostedMembers() ? members : null);
     }
 }

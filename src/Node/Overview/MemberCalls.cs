@@ -72,9 +72,15 @@ internal sealed class MemberCalls : IAsyncDisposable
             pool.CloseOthers([.. members.Select(AddressOf)]);
         }
 
+        var own = members.FirstOrDefault(member => member.Id == _node.Cluster.Self) is { } self
+            ? ReportAsync(self, null)
+            : null;
         return await Task.WhenAll(members.Select(async member =>
         {
-            var (report, details) = (ReportAsync(member), DetailsAsync(member));
+            // Nodes of a static cluster may have different files, which no version shows.
+            var report = member.Id == _node.Cluster.Self ? own!
+                : ReportAsync(member, _node.StaticCluster is null ? own : null);
+            var details = DetailsAsync(member);
             var answer = await report with { Details = await details };
             return answer with
             {
@@ -128,7 +134,9 @@ internal sealed class MemberCalls : IAsyncDisposable
         return details;
     }
 
-    private async Task<MemberAnswer> ReportAsync(NodeRecord member)
+    /// <remarks>A member list is as long as the cluster. So it is fetched only from a member whose topology differs
+    /// from this node's, which is in <paramref name="own"/>.</remarks>
+    private async Task<MemberAnswer> ReportAsync(NodeRecord member, Task<MemberAnswer>? own)
     {
         var address = AddressOf(member);
         using var deadline = new CancellationTokenSource(Patience, _node.Time);
@@ -146,8 +154,24 @@ internal sealed class MemberCalls : IAsyncDisposable
                 return new(member, null, $"{address} cannot be reached: {failure}.");
             }
 
-            var replies = await Task.WhenAll(NodeReport.Questions.Append(["TREFOIL.PEER"])
-                .Select(question => connection.SendAsync(new RespCommand(question), deadline.Token)));
+            Task<RespReply> AskAsync(string[] question) => connection.SendAsync(new(question), deadline.Token);
+            var replies = await Task.WhenAll(NodeReport.Questions.Skip(1)
+                .Prepend(own is null ? NodeReport.Questions[0] : ["CLUSTER", "MYID"]).Append(["TREFOIL.PEER"])
+                .Select(AskAsync));
+            if (own is not null)
+            {
+                // This node's own report may be held up by a long command.
+                await Task.WhenAny(own, Task.Delay(Patience / 4, _node.Time, deadline.Token));
+                if (own.IsCompletedSuccessfully && replies[0].Text == member.RespId
+                    && _node.Cluster.Topology.Marks.Count == 0
+                    && (await own).Report?.ReadLike(address, replies[..^1]) is { } same)
+                {
+                    return new(member, same, null) { Peer = replies[^1] };
+                }
+
+                replies[0] = await AskAsync(NodeReport.Questions[0]);
+            }
+
             var (report, problem) = NodeReport.Read(address, replies[..^1]);
             return report is null ? new(member, null, $"{address} gave no report: {problem?.TrimEnd('.')}.")
                 : report.Id != member.RespId ? new(member, null, $"{MemberView.OtherNode} {address}: {report.Id}.")

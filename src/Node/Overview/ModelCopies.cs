@@ -70,7 +70,7 @@ internal readonly record struct ShardCopies(NodeId Primary, int Copies, int Want
 {
     public static List<ShardCopies> Of(Topology topology, Func<NodeId, bool> isUp, bool hasMajority)
     {
-        var staying = Math.Clamp(topology.Nodes.Count(node => !topology.IsDraining(node.Id)), 1, PlacementSettings.Copies);
+        var staying = Math.Clamp(topology.StayingMachines(), 1, PlacementSettings.Copies);
         return [.. topology.Nodes.Select(node => node.Id).Where(id => topology.SlotCountOf(id) > 0).Select(OfPrimary)];
 
         ShardCopies OfPrimary(NodeId primary)

@@ -18,7 +18,7 @@ internal sealed record Moment(long Time, NodeId Self, Topology Topology, IReadOn
 
     public IReadOnlyList<string> Damage { get; init; } = [];
 
-    public string StateOf(NodeId node) => Absent.GetValueOrDefault(node, "alive");
+    public string StateOf(NodeId node) => Absent.GetValueOrDefault(Topology.MachineOf(node), "alive");
 
     public bool IsUp(NodeId node) => StateOf(node) is "alive" or "suspect";
 }
@@ -55,12 +55,12 @@ internal sealed class Timeline
         _now = now;
         var topology = now.Topology;
         var isChanged = !ReferenceEquals(_before.Topology, topology);
-        if (_before.Topology.ClusterId != topology.ClusterId || (_before.Topology.Nodes.Count == 0 && topology.Nodes.Count > 0))
+        if (_before.Topology.ClusterId != topology.ClusterId || (_before.Topology.Machines.Count == 0 && topology.Machines.Count > 0))
         {
             (_leader, _lacksCopies) = (NodeId.None, false);
             _copying.Clear();
             Tell(Info, now.Self, $"Node {Name(now.Self)} "
-                + (topology.Nodes.Count > 1 ? $"joined the cluster, which has {topology.Nodes.Count} nodes." : "began a new cluster."));
+                + (topology.Machines.Count > 1 ? $"joined the cluster, which has {topology.Machines.Count} nodes." : "began a new cluster."));
         }
         else if (isChanged)
         {
@@ -88,7 +88,7 @@ internal sealed class Timeline
             return;
         }
 
-        foreach (var node in current.Nodes.Select(node => node.Id))
+        foreach (var node in current.Machines.Select(node => node.Id))
         {
             if (old.Find(node) is null)
             {
@@ -100,7 +100,7 @@ internal sealed class Timeline
             }
         }
 
-        foreach (var node in old.Nodes.Where(node => current.Find(node.Id) is null))
+        foreach (var node in old.Machines.Where(node => current.Find(node.Id) is null))
         {
             Tell(Info, node.Id, $"Node {Name(node.Id)} was removed.");
         }
@@ -144,7 +144,7 @@ internal sealed class Timeline
 
     private void Health()
     {
-        foreach (var node in _now.Topology.Nodes.Select(node => node.Id).Where(node => _before.StateOf(node) != _now.StateOf(node)))
+        foreach (var node in _now.Topology.Machines.Select(node => node.Id).Where(node => _before.StateOf(node) != _now.StateOf(node)))
         {
             var (severity, what) = _now.StateOf(node) switch
             {

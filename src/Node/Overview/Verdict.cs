@@ -64,7 +64,7 @@ internal static class Verdict
         return sentences.OfType<string>();
 
         string? About(Func<MemberView, bool> fits, string one, string many) =>
-            view.Members.Where(fits).Select(member => member.Address.ToString()).Order(StringComparer.Ordinal).ToList() switch
+            view.Machines.Where(fits).Select(member => member.Address.ToString()).Order(StringComparer.Ordinal).ToList() switch
             {
                 [] => null,
                 [var only] => $"Node {only} {one}.",
@@ -120,7 +120,7 @@ internal static class Verdict
 
         if (Nouns(models.Where(model => model.FewestCopies == 1)) is [_, ..] alone)
         {
-            yield return view.Members.Count == 1 ? "Losing this node's disk would lose it."
+            yield return view.Machines.Count == 1 ? "Losing this node's disk would lose it."
                 : $"Losing one node's disk could lose {List(alone)}.";
         }
 

@@ -122,5 +122,5 @@ public static class ClusterRecovery
     }
 
     private static RecoveryReport ReportOf(TopologyMachine machine, IReadOnlyList<string> losses) =>
-        new(machine.Topology.ClusterId, [.. machine.Topology.Nodes.Select(node => node.RespId)], losses, machine.Snapshot());
+        new(machine.Topology.ClusterId, [.. machine.Topology.Machines.Select(node => node.RespId)], losses, machine.Snapshot());
 }

@@ -58,7 +58,7 @@ internal sealed class AgreedShards
     /// <summary>The newest map. A node that has always been alone keeps everything; between two clusters nobody keeps anything.</summary>
     public ShardRouter Current => _current;
 
-    public bool IsAlone => _cluster.Topology.Nodes.Count <= 1;
+    public bool IsAlone => _cluster.Topology.Machines.Count <= 1;
 
     /// <summary>Has shards defined if there are none: this node has points.</summary>
     public void Join() => Announce(keeps: true);
@@ -109,12 +109,12 @@ internal sealed class AgreedShards
         lock (_gate)
         {
             var (topology, self) = (_cluster.Topology, _cluster.Self);
-            if (topology.Nodes.Count > 1 || (!_needed.Task.IsCompleted && new ShardPlacement(PointSettings.StrategyOf(topology), 1).SplitsSeries && !_hasPoints()))
+            if (topology.Machines.Count > 1 || (!_needed.Task.IsCompleted && new ShardPlacement(PointSettings.StrategyOf(topology), 1).SplitsSeries && !_hasPoints()))
             {
                 _needed.TrySetResult();
             }
 
-            var seen = (topology.TimeSeries, topology.Nodes, topology.Settings, self);
+            var seen = (topology.TimeSeries, topology.Machines, topology.Settings, self);
             if (_needed.Task.IsCompleted && seen != _seen)
             {
                 _seen = seen;

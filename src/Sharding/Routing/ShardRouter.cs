@@ -91,7 +91,7 @@ public sealed class ShardRouter
             self,
             placement,
             PointSettings.ModeOf(topology),
-            topology.Nodes
+            topology.Machines
                 .Where(node => node.KeepsTimeSeries || node.Id == self || topology.TimeSeries.Ranges.Any(shard => shard.IsOwnedBy(node.Id)))
                 .Select(node => new ShardNode(node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.RespPort).ToString(), endpointsOf(node))),
             topology.TimeSeries.Ranges.Select(shard => ShardOf(topology, shard, states[shard.Shard])))

@@ -96,7 +96,7 @@ internal sealed class ClientTraffic
         while (unread.TryDequeue(out next))
         {
             var slot = slotOf(next);
-            if (_world.Nodes.Any(node => node.Migrations.Executes(slot) && node.Keys.Server.Member.View.IsUp))
+            if (_world.Members.Any(each => each.Migrations.Executes(slot) && each.Keys.Server.Member.View.IsUp))
             {
                 return true;
             }

@@ -18,7 +18,7 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
     private static readonly string[] Refusals = ["MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "NOREPLICAS ", "READONLY ", "MASTERDOWN ", "LOADING ", "EXECABORT ", "CROSSSLOT "];
 
     private readonly SortedDictionary<(int Node, bool IsReadOnly), VirtualConnection> _connections = [];
-    private readonly SortedDictionary<int, SimulatedNode> _owners = [];
+    private readonly SortedDictionary<int, SimulatedMember> _owners = [];
 
     /// <summary>This client is machine <c>nodes + index</c> of the network.</summary>
     public int Index => index;
@@ -30,12 +30,12 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
 
     /// <summary>Sends a command to this node and no other, once.</summary>
     public void Ask(SimulatedNode node, Action<ClientAnswer> told, params string[] command) =>
-        new Attempts(this, ClientRequest.Write(-1, command), world.Now, told).SendTo(node, asking: false);
+        new Attempts(this, ClientRequest.Write(-1, command), world.Now, told).SendTo(node.Members.Own, asking: false);
 
     /// <summary>Reads from a possibly stale replica over a dedicated connection.</summary>
     public void AskReplica(SimulatedNode node, Action<RespReply?> told, params string[] command)
     {
-        var connection = To(node, isReadOnly: true);
+        var connection = To(node.Members.Own, isReadOnly: true);
         connection.Call(["READONLY"], _ => { });
         var waits = true;
         connection.Call(command, reply =>
@@ -54,7 +54,7 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
 
     private static bool IsRefusal(string? error) => error is not null && Array.Exists(Refusals, start => error.StartsWith(start, StringComparison.Ordinal));
 
-    private VirtualConnection To(SimulatedNode node, bool isReadOnly = false)
+    private VirtualConnection To(SimulatedMember node, bool isReadOnly = false)
     {
         if (!_connections.TryGetValue((node.Index, isReadOnly), out var connection) || !connection.IsOpen)
         {
@@ -64,14 +64,14 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
         return connection;
     }
 
-    private SimulatedNode OwnerOf(int slot)
+    private SimulatedMember OwnerOf(int slot)
     {
         if (_owners.TryGetValue(slot, out var owner) && !random.Chance(0.01))
         {
             return owner;
         }
 
-        return world.Nodes[random.Below(world.Nodes.Count)];
+        return world.Nodes[random.Below(world.Nodes.Count)].Members.Own;
     }
 
     /// <summary>One request in flight.</summary>
@@ -80,15 +80,15 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
         private readonly Simulation _world = client.World;
         private TimeSpan _called;
         private long _calledWallMs;
-        private SimulatedNode? _node;
+        private SimulatedMember? _node;
         private int _redirections;
         private int _attempt;
 
         public void Send() => SendTo(client.OwnerOf(request.Slot), asking: false);
 
-        public void SendTo(SimulatedNode node, bool asking)
+        public void SendTo(SimulatedMember node, bool asking)
         {
-            (_node, _called, _calledWallMs) = (node, _world.Now, node.Clock.WallMs);
+            (_node, _called, _calledWallMs) = (node, _world.Now, node.Node.Clock.WallMs);
             var (attempt, connection) = (++_attempt, client.To(node));
             var (replies, expected) = (new List<RespReply>(), request.Commands.Count + (asking ? 1 : 0));
             void Heard(RespReply? reply)
@@ -187,7 +187,7 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
             }
 
             _redirections = 0;
-            _world.Note("retry", client.Index + _world.Nodes.Count, _node?.Index ?? -1, (ulong)_called.Ticks, (request, new ClientAnswer(AnswerKind.NotDone, error, _called, _world.Now, _node, 0)));
+            _world.Note("retry", client.Index + _world.Nodes.Count, _node?.Index ?? -1, (ulong)_called.Ticks, (request, new ClientAnswer(AnswerKind.NotDone, error, _called, _world.Now, _node?.Node, 0)));
             _world.Queue.At(_world.Now + client.Random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(400)), () =>
             {
                 if (client.Random.Chance(0.3))
@@ -200,16 +200,17 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
         }
 
         /// <summary>Parses an error such as <c>MOVED 5 10.0.0.3:7000</c>.</summary>
-        private (SimulatedNode Node, bool Asking)? Redirection(string error)
+        private (SimulatedMember Node, bool Asking)? Redirection(string error)
         {
             var words = error.Split(' ');
             return words is ["MOVED" or "ASK", _, var address] && _world.NodeAt(address[..address.LastIndexOf(':')]) is { } node
-                ? (node, words[0] == "ASK") : null;
+                ? (node.Members.At(int.Parse(address.Split(':')[^1], CultureInfo.InvariantCulture)), words[0] == "ASK")
+                : null;
         }
 
         private void Tell(AnswerKind kind, RespReply? reply)
         {
-            var answer = new ClientAnswer(kind, reply, _called, _world.Now, _node, _calledWallMs);
+            var answer = new ClientAnswer(kind, reply, _called, _world.Now, _node?.Node, _calledWallMs);
             _world.Note("client", client.Index + _world.Nodes.Count, _node?.Index ?? -1, ((ulong)kind << 56) ^ (ulong)_called.Ticks, (request, answer));
             told(answer);
         }

@@ -39,6 +39,7 @@ internal sealed class ClusterLifecycle
     private readonly bool _hasOutages;
     private readonly bool _isManaged;
     private readonly bool _isSharded;
+    private readonly string _shards;
     private readonly int _listed;
     private SimulatedNode? _founder;
 
@@ -48,8 +49,9 @@ internal sealed class ClusterLifecycle
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
         (_isOperated, _isStandalone, _hasOutages) = (kind == Operations, kind is Standalone or Outages, kind == Outages);
         IsLarge = kind == Large;
-        _isManaged = IsLarge || _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
-        _isSharded = !_isStandalone && seed % 2 == 0;
+        _shards = world.Options.Scenario?.Shards ?? "";
+        _isManaged = _shards.Length > 0 || IsLarge || _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
+        _isSharded = _shards.Length > 0 || (!_isStandalone && seed % 2 == 0);
         _listed = IsLarge ? 3 : _isScaling ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
     }
 
@@ -68,7 +70,10 @@ internal sealed class ClusterLifecycle
         Bootstrap = !_isManaged || SeedsOf(node).Count == 0,
         IsManaged = _isManaged,
         IsSharded = _isSharded,
-        FoundingLevel = IsLarge || _isOperated || _isStandalone ? FeatureLevel.Newest : FeatureLevel.First,
+        Shards = _shards,
+        FoundingLevel = IsLarge || _isOperated || _isStandalone || _shards.Length > 0
+            ? FeatureLevel.Newest
+            : FeatureLevel.First,
     };
 
     public void Elected(SimulatedNode node)
@@ -212,15 +217,15 @@ internal sealed class ClusterLifecycle
     {
         var wanted = RangeSettings.Of(topology, kind).Replicas ?? RangeSettings.UsualReplicas;
         var map = topology.MapOf(kind);
-        return map.ShardCount == 0 || map.Ranges.Any(range => range.Serving < Math.Min(topology.Nodes.Count, wanted));
+        return map.ShardCount == 0 || map.Ranges.Any(range => range.Serving < Math.Min(topology.Machines.Count, wanted));
     }
 
     public void AwaitLayout()
     {
         var nodes = Present;
         Await(topology =>
-            topology.Nodes.Count != nodes.Count || nodes.Exists(node => node.Identity.Cluster != topology.ClusterId)
-                ? $"{topology.Nodes.Count} of {nodes.Count} nodes are in the cluster"
+            topology.Machines.Count != nodes.Count || nodes.Exists(node => node.Identity.Cluster != topology.ClusterId)
+                ? $"{topology.Machines.Count} of {nodes.Count} nodes are in the cluster"
             : Leader!.Control.Raft!.Configuration is var voters
                 && (voters.IsJoint || voters.Incoming.Count < VoterController.TargetCount(nodes.Count))
                 ? "the voters are incomplete"
@@ -232,9 +237,13 @@ internal sealed class ClusterLifecycle
         _world.Counts.Add(SimulationCounts.Progress.Placed);
     }
 
-    /// <summary>A new shard needs an empty primary, and the rescue of another shard may have used the last.</summary>
+    /// <summary>Below feature level 3, the rescue of a shard may have used the last empty primary for good.</summary>
     private int ShardsFor(Topology topology) =>
-        _isSharded ? Math.Clamp(topology.Nodes.Count / 3, 1, topology.Shards.Count) : 1;
+        _shards.Length > 0 ? topology.FixedShards() ?? topology.Machines.Count
+        : !_isSharded ? 1
+        : Math.Clamp(
+            topology.Machines.Count / 3, 1,
+            FeatureLevel.Of(topology) < FeatureLevel.KeyMembers ? topology.Shards.Count : int.MaxValue);
 
     /// <summary>Runs until the leader's topology has no problem, proposing the remedy whenever it is allowed.</summary>
     public void Await(

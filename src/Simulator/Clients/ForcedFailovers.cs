@@ -10,12 +10,12 @@ internal sealed class ForcedFailovers(Simulation world)
 
     public void Start() => world.Queue.At(world.Now + Interval, () =>
     {
-        foreach (var node in world.Nodes.Where(node => node.Up && node.Replica.Core.Status().IsIncomplete))
+        foreach (var node in world.Members.Where(node => node.Up && node.Replica.Core.Status().IsIncomplete))
         {
             if (node.Replica.Shard is { IsElecting: true, IsForced: false } shard && Survivor(node, shard) is { } winner)
             {
-                world.Workload.Propose(node, "BeginElection", id => new TopologyCommand.BeginElection(
-                    id, shard.Id, shard.Epoch, winner.Identity.Node, IsForced: true));
+                world.Workload.Propose(node.Node, "BeginElection", id => new TopologyCommand.BeginElection(
+                    id, shard.Id, shard.Epoch, winner.Id, IsForced: true));
             }
         }
 
@@ -23,10 +23,10 @@ internal sealed class ForcedFailovers(Simulation world)
     });
 
     /// <summary>The member with the longest log, if some of the replica set is up and the rest is gone.</summary>
-    private SimulatedNode? Survivor(SimulatedNode asker, ShardRecord shard)
+    private SimulatedMember? Survivor(SimulatedMember asker, ShardRecord shard)
     {
-        var members = world.Nodes.Where(node => !node.Gone && shard.ReplicaSet.Contains(node.Identity.Node)
-            && node.Identity.Cluster == asker.Identity.Cluster).ToList();
+        var members = world.Members.Where(node => !node.Node.Gone && shard.ReplicaSet.Contains(node.Id)
+            && node.Node.Identity.Cluster == asker.Node.Identity.Cluster).ToList();
         return members.Count == shard.ReplicaSet.Count || !members.TrueForAll(node => node.Up) ? null
             : members.Select(node => (Node: node, Status: node.Replica.Core.Status())).Where(each => each.Status.Consistent)
                 .OrderByDescending(each => (each.Status.LastEpoch, each.Status.LastLsn)).FirstOrDefault().Node;

@@ -87,8 +87,8 @@ internal sealed class LargeCluster(Simulation world, ClusterLifecycle lifecycle)
         lifecycle.Await(topology => Unserved(topology) ?? new Healing(world).Problem());
     }
 
-    private string? Unserved(Topology topology) => world.Nodes
-        .Where(node => node.Keys.Answers).Sum(node => topology.SlotCountOf(node.Identity.Node)) is var served
+    private string? Unserved(Topology topology) => world.Members
+        .Where(member => member.Keys.Answers).Sum(member => topology.SlotCountOf(member.Id)) is var served
         && served < HashSlot.Count ? $"only {served} slots are served" : null;
 
     /// <summary>Drains all of the nodes at once, and removes each as soon as it is drained.</summary>

@@ -55,13 +55,14 @@ internal sealed class VirtualConnection
     private NodeConnections Connections { get; }
 
     /// <summary>Connects a client, which has its own machine, to a node.</summary>
-    public static VirtualConnection Open(Simulation world, int client, SimulatedNode node) =>
+    public static VirtualConnection Open(Simulation world, int client, SimulatedMember node) =>
         Between(world, world.Nodes.Count + client, string.Create(CultureInfo.InvariantCulture, $"10.0.1.{client + 1}:{50000 + client}"), node);
 
-    public static VirtualConnection Between(Simulation world, int machine, string address, SimulatedNode node) =>
+    public static VirtualConnection Between(Simulation world, int machine, string address, SimulatedMember member) =>
         new(
-            node.Connections, address,
-            (toNode, arrive) => world.Network.Send(world.Now, toNode ? machine : node.Index, toNode ? node.Index : machine, arrive),
+            member.Connections, address,
+            (toNode, arrive) => world.Network.Send(
+                world.Now, toNode ? machine : member.Node.Index, toNode ? member.Node.Index : machine, arrive),
             (delay, action) => world.Queue.At(world.Now + delay, action));
 
     /// <summary>Queues a command, name first. The callback gets null if the connection closes first.</summary>

@@ -117,7 +117,7 @@ internal sealed class Workload(Simulation world, Prng random)
 
         var (identity, life) = (other.Control.Identity, node.Life);
         var peer = new MeetPeer(
-            identity.Node, identity.Cluster, identity.ClusterName, other.Control.Topology.Nodes.Count, 0, other.ControlAddress);
+            identity.Node, identity.Cluster, identity.ClusterName, other.Control.Topology.Machines.Count, 0, other.ControlAddress);
         world.Queue.At(world.Now + random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(3)), () =>
         {
             if (node.Up && node.Life == life)

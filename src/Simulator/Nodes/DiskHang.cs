@@ -69,9 +69,9 @@ internal sealed class DiskHang(SimulatedNode node, Simulation world)
     private void Notice(TimeSpan delay, bool isStalled) => SimulatedKeys.InLife(node, world, delay, () =>
     {
         node.Post(new ControlInput.DiskStalled(isStalled));
-        if (world.Options.Shards)
+        foreach (var member in world.Options.Shards ? node.Members.Running : [])
         {
-            node.Keys.Server.SetDiskStalled(isStalled);
+            member.Keys.Server.SetDiskStalled(isStalled);
         }
     });
 }

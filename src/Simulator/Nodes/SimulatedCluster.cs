@@ -10,7 +10,7 @@ namespace Trefoil.Simulator.Nodes;
 /// control core.</summary>
 /// <remarks>Tasks complete in the event in which the core replies, and their continuations run inline, so that a run
 /// stays on one thread.</remarks>
-internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : IClusterSource
+internal sealed class SimulatedCluster(SimulatedMember member, Topology first) : IClusterSource
 {
     private readonly Dictionary<ulong, TaskCompletionSource<CommandResult>> _asked = [];
     private readonly List<(ulong Version, TaskCompletionSource<bool> Shown)> _awaited = [];
@@ -25,7 +25,7 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
         remove => _changed -= value;
     }
 
-    public NodeId Self => node.Control.Identity.Node;
+    public NodeId Self => member.Hosted.IsNone ? member.Node.Control.Identity.Node : member.Hosted;
 
     public Topology Topology { get; private set; } = first;
 
@@ -41,7 +41,7 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
     {
         get
         {
-            var voters = node.Control.Status().Voters;
+            var voters = member.Node.Control.Status().Voters;
             return voters.Count == 0 || voters.Count(voter => HealthOf(voter).State != NodeLiveness.Dead) > voters.Count / 2;
         }
     }
@@ -51,25 +51,26 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
 
     public NodeHealth HealthOf(NodeId id)
     {
-        if (id == Self)
+        id = Topology.MachineOf(id);
+        if (id == Topology.MachineOf(Self))
         {
             return new NodeHealth(NodeLiveness.Alive);
         }
 
-        foreach (var member in node.Swim.Members)
+        foreach (var peer in member.Node.Swim.Members)
         {
-            if (member.Id == id)
+            if (peer.Id == id)
             {
-                return new NodeHealth(member.IsLive ? NodeLiveness.Alive : NodeLiveness.Dead);
+                return new NodeHealth(peer.IsLive ? NodeLiveness.Alive : NodeLiveness.Dead);
             }
         }
 
-        return new NodeHealth(node.Swim.Expected.HasFailed(id) ? NodeLiveness.Dead : NodeLiveness.Unknown);
+        return new NodeHealth(member.Node.Swim.Expected.HasFailed(id) ? NodeLiveness.Dead : NodeLiveness.Unknown);
     }
 
     public void Publish(Topology topology)
     {
-        Topology = topology = node.World.Sabotage.Routes(node, topology);
+        Topology = topology = member.Node.World.Sabotage.Routes(member.Node, topology);
         _changed?.Invoke();
         foreach (var awaited in _awaited.Where(each => each.Version <= topology.Version).ToArray())
         {
@@ -98,7 +99,7 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
     }
 
     public ValueTask<CommandResult> ProposeAsync(Func<RequestId, TopologyCommand> build, CancellationToken cancellation) =>
-        Ask(token => node.Post(new ControlInput.Propose(token, build)));
+        Ask(token => member.Post(new ControlInput.Propose(token, build)));
 
     /// <inheritdoc/>
     /// <remarks>Production asks another node over RESP. Here only owners give their slots away.</remarks>
@@ -124,14 +125,14 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
 
     public ValueTask<CommandResult> ForgetAsync(NodeId id, CancellationToken cancellation)
     {
-        var now = node.Keys.NowMs;
+        var now = member.Keys.NowMs;
         return ProposeAsync(request => new TopologyCommand.RemoveNode(request, id, now), cancellation);
     }
 
     public ValueTask<CommandResult> ResetAsync(bool hard, CancellationToken cancellation)
     {
-        var now = node.Keys.NowMs;
-        return Ask(token => node.Post(new ControlInput.Reset(token, hard, now)));
+        var now = member.Keys.NowMs;
+        return Ask(token => member.Post(new ControlInput.Reset(token, hard, now)));
     }
 
     public ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation) => Ask(token => HandOver?.Invoke(token));
@@ -140,7 +141,7 @@ internal sealed class SimulatedCluster(SimulatedNode node, Topology first) : ICl
 
     private ValueTask<CommandResult> Ask(Action<ulong> post)
     {
-        var token = node.Keys.NextToken();
+        var token = member.Keys.NextToken();
         var asked = new TaskCompletionSource<CommandResult>();
         _asked.Add(token, asked);
         post(token);

@@ -18,7 +18,7 @@ namespace Trefoil.Simulator.Nodes;
 /// single event. The engine's notifications arrive in a later event, as through an inbox. A disk failure ends the
 /// process.</remarks>
 #pragma warning disable CA1001 // A process that ends gives nothing back: its memory is gone, and its files are dead.
-internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng random)
+internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Prng random)
 #pragma warning restore CA1001
 {
     /// <summary>First token of the engine's requests to the control core; above the migration tokens.</summary>
@@ -26,13 +26,14 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
 
     private static readonly TimeSpan SyncEvery = TimeSpan.FromSeconds(1);
 
-    private readonly MachineTime _time = new(() => node.Clock.Now, () => node.Clock.WallMs, (delay, action) => InLife(node, world, delay, action));
+    private readonly SimulatedNode _node = member.Node;
+    private readonly MachineTime _time = new(() => member.Node.Clock.Now, () => member.Node.Clock.WallMs, member.After);
     private KeyStorage? _storage;
     private KeyValueServer? _server;
     private KeyReplica? _replica;
     private KeyMigration? _slots;
     private SimulatedCluster? _cluster;
-    private ulong _lastToken = FirstToken;
+    private ulong _lastToken = FirstToken + member.FirstToken;
     private ulong _saved;
     private int _boots;
     private bool _inWork;
@@ -58,10 +59,10 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
     public KeyStorage Storage => _storage ?? throw NeverStarted();
 
     /// <summary>This machine's wall clock, in milliseconds since 1970.</summary>
-    public long NowMs => node.Clock.WallMs;
+    public long NowMs => _node.Clock.WallMs;
 
     /// <summary>True if the gate is open and the lease is valid now.</summary>
-    public bool Answers => node.Up && !node.IsPaused && _server is { Gate.IsServing: true };
+    public bool Answers => member.Up && !_node.IsPaused && _server is { Gate.IsServing: true };
 
     /// <summary>Whether promises hold by its own clock, even if it is paused.</summary>
     public bool IsFresh => _server is { Gate.IsFresh: true };
@@ -84,30 +85,30 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
             Background = Background,
             PageCache = $"boot {_boots}",
         };
-        var opened = KeyStorage.Open(world.Sabotage.KeyDisk(node, Disk), options, keys, random.Fork(), _time);
+        var opened = KeyStorage.Open(world.Sabotage.KeyDisk(_node, Disk), options, keys, random.Fork(), _time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {
-            throw node.Refused(((KeyStorageResult.Refused)opened).Refusal);
+            throw _node.Refused(((KeyStorageResult.Refused)opened).Refusal);
         }
 
         _storage = storage;
         world.Sabotage.Opened(storage.Log);
         world.Counts.Add(SimulationCounts.Progress.Replayed, storage.Recovery.Records);
-        world.Note("keys", node.Index, -1, storage.Log.LastLsn, $"{storage.Recovery.Keys} keys, log to {storage.Log.LastLsn}, {storage.Recovery.TornBytes} bytes torn");
-        world.Oracles.Shards.Started(node, storage.Log.LastLsn, storage.Mark.Mark);
-        _cluster = new SimulatedCluster(node, first);
+        world.Note("keys", member.Index, -1, storage.Log.LastLsn, $"{storage.Recovery.Keys} keys, log to {storage.Log.LastLsn}, {storage.Recovery.TornBytes} bytes torn");
+        world.Oracles.Shards.Started(member, storage.Log.LastLsn, storage.Mark.Mark);
+        _cluster = new SimulatedCluster(member, first);
         _cluster.Fence(offered);
-        _cluster.HandOver = token => node.Replica.Post(new ReplicaInput.HandOverAsked(token, node.Identity.Node));
+        _cluster.HandOver = token => member.Replica.Post(new ReplicaInput.HandOverAsked(token, member.Id));
         var settings = new ServerSettings { SavePoints = [], ReplicationBacklogBytes = world.Plan.BacklogBytes, RequireFullCoverage = false };
-        var gate = new ServingGate(() => world.Sabotage.LeaseClock(node, node.Clock.Now).Ticks);
+        var gate = new ServingGate(() => world.Sabotage.LeaseClock(_node, _node.Clock.Now).Ticks);
         _server = new KeyValueServer(keys, _cluster, _time, settings, random.Fork(), storage) { Gate = gate, DiskFailed = Fail };
         storage.Log.Wanted = SyncWanted;
-        _replica = new KeyReplica(_server, input => Later(() => node.Replica.Post(input)), (name, work) => Background(name, work));
+        _replica = new KeyReplica(_server, input => Later(() => member.Replica.Post(input)), (name, work) => Background(name, work));
         _slots = new KeyMigration(_server);
         _replica.OnAppended(Grew);
-        _server.Migrations.Links.Connector = (host, port) => new VirtualTargetLink(world, node, host, port);
-        node.Connections.Started(_server);
-        world.Atomicity?.CheckAll(node, isServing: false);
+        _server.Migrations.Links.Connector = (host, port) => new VirtualTargetLink(world, _node, host, port);
+        member.Connections.Started(_server);
+        world.Atomicity?.CheckAll(_node, isServing: false);
         Repeat(SyncEvery, () => Sync(isDue: true));
         Repeat(world.Plan.SnapshotEvery, Save);
     }
@@ -131,18 +132,18 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
 
         Disk.Crash(random, mode);
         _boots += mode == CrashMode.KeepAll ? 0 : 1;
-        node.Connections.Crashed();
+        member.Connections.Crashed();
     }
 
     /// <summary>Runs engine code; false if a disk failure ended the process.</summary>
     public bool Guarded(Action action)
     {
-        var life = node.Life;
+        var life = _node.Life;
         try
         {
             action();
         }
-        catch (IOException failure) when (node.Life == life)
+        catch (IOException failure) when (_node.Life == life)
         {
             Fail(failure);
         }
@@ -151,7 +152,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
             // // The code that first hit the failure has already ended the process.
         }
 
-        return node.Life == life;
+        return _node.Life == life;
     }
 
     /// <summary>Runs FLUSHALL if this node is serving.</summary>
@@ -211,7 +212,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         }
 
         var delay = random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(60));
-        After(node.Hang.Left + delay, () => Guarded(Run));
+        After(_node.Hang.Left + delay, () => Guarded(Run));
         return Run;
     }
 
@@ -224,7 +225,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         else if (!_syncWanted)
         {
             _syncWanted = true;
-            After(node.SyncTime(), () => Guarded(() =>
+            After(_node.SyncTime(), () => Guarded(() =>
             {
                 _syncWanted = false;
                 Sync(isDue: false);
@@ -235,7 +236,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
     /// <summary>Does the WAL thread's work until none is left: roll, sync, delete.</summary>
     private void Sync(bool isDue)
     {
-        if (node.Hang.IsOn && !_inWork)
+        if (_node.Hang.IsOn && !_inWork)
         {
             SyncWanted();
             return;
@@ -257,17 +258,17 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
             Later(() =>
             {
                 _grew = false;
-                node.Replica.Post(new ReplicaInput.Appended());
-                node.Migrations.Post(new MigrationInput.Appended());
+                member.Replica.Post(new ReplicaInput.Appended());
+                member.Migrations.Post(new MigrationInput.Appended());
             });
         }
     }
 
     private void Fail(IOException failure)
     {
-        world.Note("disk", node.Index, -1, 0, failure.Message);
+        world.Note("disk", _node.Index, -1, 0, failure.Message);
         world.Counts.Add(SimulationCounts.Fault.DiskFailure);
-        world.Faults.CrashAndRestart(node);
+        world.Faults.CrashAndRestart(_node);
     }
 
     private void Later(Action action) => After(TimeSpan.Zero, action);
@@ -280,7 +281,7 @@ internal sealed class SimulatedKeys(SimulatedNode node, Simulation world, Prng r
         }
     });
 
-    private void After(TimeSpan delay, Action action) => InLife(node, world, delay, action);
+    private void After(TimeSpan delay, Action action) => member.After(delay, action);
 
     /// <summary>Runs an action later in the current process, but not while it is paused.</summary>
     internal static void InLife(SimulatedNode node, Simulation world, TimeSpan delay, Action action)

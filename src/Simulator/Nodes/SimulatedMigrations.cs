@@ -11,6 +11,7 @@ internal sealed class SimulatedMigrations
     /// <summary>First proposal token; above the workload and replication tokens.</summary>
     public const ulong FirstToken = 1UL << 61;
 
+    private readonly SimulatedMember _member;
     private readonly SimulatedNode _node;
     private readonly Simulation _world;
     private readonly Prng _random;
@@ -19,14 +20,16 @@ internal sealed class SimulatedMigrations
     private MigrationNode? _core;
     private NodeId _self;
     private ulong _taken;
-    private ulong _lastToken = FirstToken;
+    private ulong _lastToken;
     private TimeSpan _wakeAt;
     private bool _ticking;
 
-    public SimulatedMigrations(SimulatedNode node, Simulation world, Prng random) => (_node, _world, _random) = (node, world, random);
+    public SimulatedMigrations(SimulatedMember member, Simulation world, Prng random) =>
+        (_member, _node, _world, _random, _lastToken) =
+            (member, member.Node, world, random, FirstToken + member.FirstToken);
 
     /// <summary>True if a command on this slot would run here now.</summary>
-    public bool Executes(int slot) => _node.Keys.Answers && _node.Keys.Server.Member.View.Owns(slot) && !_node.Keys.Store.Table(slot).IsHeld && !_node.Keys.Store.Table(slot).IsFenced;
+    public bool Executes(int slot) => _member.Keys.Answers && _member.Keys.Server.Member.View.Owns(slot) && !_member.Keys.Store.Table(slot).IsHeld && !_member.Keys.Store.Table(slot).IsFenced;
 
     public void Start()
     {
@@ -39,9 +42,9 @@ internal sealed class SimulatedMigrations
     /// <summary>Applies a topology. If the node's id has changed, the core starts afresh.</summary>
     public void Show(Topology topology)
     {
-        if (_self != _node.Identity.Node)
+        if (_self != _member.Id)
         {
-            _node.Keys.Slots.Forget();
+            _member.Keys.Slots.Forget();
             Create();
         }
 
@@ -50,26 +53,26 @@ internal sealed class SimulatedMigrations
 
     private void Create()
     {
-        _self = _node.Identity.Node;
-        var slots = new PassingSlots(_node.Keys.Slots) { AfterCommit = lsn => _taken = lsn };
+        _self = _member.Id;
+        var slots = new PassingSlots(_member.Keys.Slots) { AfterCommit = lsn => _taken = lsn };
         _core = new MigrationNode(_self, _world.Plan.Migration, _world.Sabotage.Slots(_node, slots), _node.Clock.Now);
         Post(new MigrationInput.Settings(_world.Plan.CopyRate));
     }
 
     public void Post(MigrationInput input)
     {
-        if (!_node.Up || _node.PostponedWhilePaused(() => Post(input)))
+        if (!_member.Up || _node.PostponedWhilePaused(() => Post(input)))
         {
             return;
         }
 
-        if (_world.Sabotage.Told(_node, input) is { } told && !_node.Keys.Guarded(() => _core!.Handle(_node.Clock.Now, told, _effects)))
+        if (_world.Sabotage.Told(_node, input) is { } told && !_member.Keys.Guarded(() => _core!.Handle(_node.Clock.Now, told, _effects)))
         {
             return;
         }
 
         Perform();
-        if (!_ticking && _node.Up)
+        if (!_ticking && _member.Up)
         {
             _ticking = true;
             Wake(_random.Between(TimeSpan.Zero, TimeSpan.FromMicroseconds(300)));
@@ -87,10 +90,10 @@ internal sealed class SimulatedMigrations
 
     private void Wake(TimeSpan delay)
     {
-        var life = _node.Life;
+        var life = _member.Life;
         _world.Queue.At(_world.Now + delay, () =>
         {
-            if (life == _node.Life && _node.Up)
+            if (life == _member.Life && _member.Up)
             {
                 Tick();
             }
@@ -105,18 +108,18 @@ internal sealed class SimulatedMigrations
         }
 
         _ticking = false;
-        if (!_node.Keys.Guarded(() => _core!.Tick(_node.Clock.Now, _effects)))
+        if (!_member.Keys.Guarded(() => _core!.Tick(_node.Clock.Now, _effects)))
         {
             return;
         }
 
         Perform();
-        if (!_node.Up)
+        if (!_member.Up)
         {
             return;
         }
 
-        _node.Keys.Server.Moves.Publish(_core!.Status(), _node.Clock.Now);
+        _member.Keys.Server.Moves.Publish(_core!.Status(), _node.Clock.Now);
         var deadline = _node.Clock.WorldAt(_core.Deadline);
         if (deadline != TimeSpan.MaxValue && (deadline < _wakeAt || _wakeAt <= _world.Now))
         {
@@ -131,12 +134,12 @@ internal sealed class SimulatedMigrations
         _world.Sabotage.Wanted(_node, _effects);
         MigrationEffect[] effects = [.. _effects];
         _effects.Clear();
-        var life = _node.Life;
+        var life = _member.Life;
         foreach (var effect in effects)
         {
             Perform(effect);
             _world.Steps.Reached(_node, effect);
-            if (life != _node.Life)
+            if (life != _member.Life)
             {
                 return;
             }
@@ -155,7 +158,7 @@ internal sealed class SimulatedMigrations
                 var now = _node.Clock.WallMs;
                 _world.Note("move", _node.Index, -1, propose.Token, $"propose {propose.Proposal}");
                 JudgeCompletion(propose.Proposal);
-                _node.Post(new ControlInput.Propose(_lastToken, request => CommandFor(request, propose.Proposal, now)));
+                _member.Post(new ControlInput.Propose(_lastToken, request => CommandFor(request, propose.Proposal, now)));
                 break;
             case MigrationEffect.Note note:
                 _world.Note("move", _node.Index, -1, (ulong)note.Event, $"{note.Event}: {note.Detail}");
@@ -168,11 +171,11 @@ internal sealed class SimulatedMigrations
     /// <summary>Skips concurrent imports, because the log's end may belong to another one.</summary>
     private void JudgeCompletion(MigrationProposal proposal)
     {
-        var topology = _node.Replica.Topology;
-        if (proposal is MigrationProposal.Complete && _node.Replica.Shard is { } shard
+        var topology = _member.Replica.Topology;
+        if (proposal is MigrationProposal.Complete && _member.Replica.Shard is { } shard
             && topology.Migrations.Count(record => record.State == MigrationState.Running && record.Target == shard.Id) == 1)
         {
-            _world.Oracles.Shards.Completes(_node, shard, _taken);
+            _world.Oracles.Shards.Completes(_member, shard, _taken);
         }
     }
 
@@ -187,20 +190,22 @@ internal sealed class SimulatedMigrations
 
     private void Send(MigrationEffect.Send send)
     {
-        if (_node.Replica.Topology.Find(send.To) is not { } member || _world.NodeAt(member.Endpoints.Host) is not { } to)
+        if (MemberDirectory.RouteTo(_member.Replica.Topology, send.To) is not var (address, hosted)
+            || _world.NodeAt(address.Host) is not { } to)
         {
             return;
         }
 
         var writer = new ByteWriter();
         MigrationCodec.Write(writer, send.Message);
-        var (bytes, cluster, self) = (writer.ToArray(), _node.Replica.Cluster, _node.Identity.Node);
+        var (bytes, cluster, self) = (writer.ToArray(), _member.Replica.Cluster, _member.Id);
         _world.Note("move", _node.Index, to.Index, Trace.HashOf(bytes), send.Message);
         _world.Network.Send(_world.Now, _node.Index, to.Index, bytes, whole =>
         {
-            if (to.Up && to.Replica.Cluster == cluster && to.Replica.Topology.Find(self) is not null)
+            if (to.Members.Find(hosted) is { Up: true } member && member.Replica.Cluster == cluster
+                && member.Replica.Topology.Find(self) is not null)
             {
-                to.Migrations.Post(new MigrationInput.Peer(self, MigrationCodec.Read(whole) ?? throw new OracleViolation($"unreadable: {send.Message}")));
+                member.Migrations.Post(new MigrationInput.Peer(self, MigrationCodec.Read(whole) ?? throw new OracleViolation($"unreadable: {send.Message}")));
             }
         }, channel: Channel.Bulk);
     }

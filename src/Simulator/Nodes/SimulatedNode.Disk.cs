@@ -29,7 +29,7 @@ internal sealed partial class SimulatedNode
         }
         else if (_world.Options.Shards && _random.Chance(0.5))
         {
-            Keys.Disk.FailAt(call);
+            Members.All[Members.All.Count == 1 ? 0 : _random.Below(Members.All.Count)].Keys.Disk.FailAt(call);
         }
         else
         {
@@ -41,9 +41,12 @@ internal sealed partial class SimulatedNode
     public void FillDisk(bool isFull)
     {
         _disk.IsFull = isFull;
-        Keys.Disk.IsFull = isFull;
         Points.Disk.IsFull = isFull;
         Claims.Disk.IsFull = isFull;
+        foreach (var member in Members.All)
+        {
+            member.Keys.Disk.IsFull = isFull;
+        }
     }
 
     public TimeSpan SyncTime()
@@ -87,7 +90,8 @@ internal sealed partial class SimulatedNode
     /// <summary>Checks that no file is used after a failed sync.</summary>
     public void CheckSyncs()
     {
-        if (_disk.UsesAfterFailedSync + Keys.Disk.UsesAfterFailedSync + Claims.Disk.UsesAfterFailedSync + Points.Disk.UsesAfterFailedSync > 0)
+        if (_disk.UsesAfterFailedSync + Members.All.Sum(member => member.Keys.Disk.UsesAfterFailedSync)
+            + Claims.Disk.UsesAfterFailedSync + Points.Disk.UsesAfterFailedSync > 0)
         {
             throw new OracleViolation($"n{Index} went on writing to a file after a sync of it had failed");
         }

@@ -59,14 +59,8 @@ internal sealed partial class SimulatedNode
             case ControlEffect.Fence fence:
                 FenceKeys(fence.On);
                 break;
-            case ControlEffect.Answer { Token: >= SimulatedKeys.FirstToken } answer:
-                Keys.Cluster.Answered(answer.Token, answer.Result);
-                break;
-            case ControlEffect.Answer { Token: >= SimulatedMigrations.FirstToken } answer:
-                Migrations.Answered(answer);
-                break;
             case ControlEffect.Answer { Token: >= SimulatedReplica.FirstToken } answer:
-                Replica.Answered(answer);
+                Members.Answer(answer);
                 break;
             case ControlEffect.Answer answer:
                 _world.Note("answer", Index, -1, answer.Token, answer);
@@ -80,10 +74,7 @@ internal sealed partial class SimulatedNode
                 break;
             case ControlEffect.Lease lease:
                 _world.Note("lease", Index, -1, lease.Epoch, lease);
-                _world.Oracles.Leases.CheckBegin(this, lease.Until);
-                _world.Oracles.Leases.Given(this, lease.Epoch, Clock.WorldAt(lease.Until), _world.Now);
-                LeaseKeys(lease);
-                _world.Oracles.Leases.CheckPromised(this);
+                TakeLease(lease);
                 break;
             case ControlEffect.Note note:
                 _world.Note("note", Index, -1, (ulong)note.Event, note);
@@ -103,16 +94,7 @@ internal sealed partial class SimulatedNode
     {
         if (_world.Options.Shards)
         {
-            var life = Life;
-            Keys.Cluster.Publish(topology);
-            _world.Queue.At(_world.Now, () =>
-            {
-                if (Up && life == Life)
-                {
-                    Replica.Show(topology);
-                    Migrations.Show(topology);
-                }
-            });
+            Members.Publish(topology);
             return;
         }
 
@@ -122,20 +104,29 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    private void LeaseKeys(ControlEffect.Lease lease)
+    private void TakeLease(ControlEffect.Lease lease)
     {
+        if (Members.Find(lease.Member) is not { } member)
+        {
+            return;
+        }
+
+        _world.Oracles.Leases.CheckBegin(member, lease.Until);
+        _world.Oracles.Leases.Given(member, lease.Epoch, Clock.WorldAt(lease.Until), _world.Now);
         if (_world.Options.Shards)
         {
-            Replica.Lease(lease);
+            member.Replica.Lease(lease);
         }
+
+        _world.Oracles.Leases.CheckPromised(member);
     }
 
     /// <summary>Refuses writes, then reports the key count once the fence has taken effect.</summary>
     private void FenceKeys(bool on)
     {
-        if (_world.Options.Shards)
+        foreach (var member in _world.Options.Shards ? Members.Running : [])
         {
-            Keys.Cluster.Fence(on);
+            member.Keys.Cluster.Fence(on);
         }
 
         if (on)
@@ -198,7 +189,8 @@ internal sealed partial class SimulatedNode
 
         _world.Oracles.Sent(this, send.Cluster, message);
         var writer = new ByteWriter();
-        new PeerEnvelope(Identity.ClusterName, send.Cluster, _control!.Identity.Node, ControlAddress).Write(writer);
+        var from = send.Member.IsNone ? _control!.Identity.Node : send.Member;
+        new PeerEnvelope(Identity.ClusterName, send.Cluster, from, ControlAddress).Write(writer);
         ControlCodec.Write(writer, message);
         var frame = writer.ToArray();
         if (_world.NodeAt(send.To.Host) is not { } to)
@@ -229,7 +221,8 @@ internal sealed partial class SimulatedNode
         }
 
         _world.Note("receive", Index, from, (ulong)frame.Length, message);
-        if (_world.Lifecycle is not null && _control!.Topology.Find(envelope.Sender) is { } member)
+        if (_world.Lifecycle is not null
+            && _control!.Topology.Find(_control.Topology.MachineOf(envelope.Sender)) is { } member)
         {
             _swim!.Reach(member.Id, new HostPort(member.Endpoints.Host, member.Endpoints.SwimPort));
         }

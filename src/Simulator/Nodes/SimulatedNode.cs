@@ -14,7 +14,7 @@ namespace Trefoil.Simulator.Nodes;
 /// and sockets.</remarks>
 internal sealed partial class SimulatedNode
 {
-    private const int RespPort = 7000;
+    public const int RespPort = 7000;
     private const int SwimPort = 7003;
     private const int ControlPort = 7002;
 
@@ -41,16 +41,9 @@ internal sealed partial class SimulatedNode
         Zone = random.Chance(0.5) || isLarge ? $"zone-{index % 3}" : "";
         Clock = new SimulatedClock(() => world.Now, world.Plan, new Prng(world.Options.Seed + (ulong)index));
         Hang = new DiskHang(this, world);
-        Keys = new SimulatedKeys(this, world, random.Fork());
-        Replica = new SimulatedReplica(this, world, random.Fork());
-        Migrations = new SimulatedMigrations(this, world, random.Fork());
+        Members = new SimulatedMembers(this, random);
         Claims = new SimulatedClaims(this, world);
         Points = new SimulatedPoints(this, world);
-        Connections = new NodeConnections(world.Queue, () => world.Now, new Prng((world.Options.Seed * 64) + (ulong)index))
-        {
-            PostponedWhilePaused = PostponedWhilePaused,
-            Sendable = (client, bytes) => world.Sabotage.Sendable(this, client, bytes),
-        };
     }
 
     public int Index { get; }
@@ -81,14 +74,15 @@ internal sealed partial class SimulatedNode
     /// <summary>True if the machine is permanently lost.</summary>
     public bool Gone { get; set; }
 
-    /// <summary>The key-value engine; started only in runs with shards.</summary>
-    public SimulatedKeys Keys { get; }
+    /// <summary>Its key members; started only in runs with shards.</summary>
+    public SimulatedMembers Members { get; }
 
-    /// <summary>Shard replication; used only in runs with shards.</summary>
-    public SimulatedReplica Replica { get; }
+    /// <summary>The key-value engine of its own member, as are the next two and the connections.</summary>
+    public SimulatedKeys Keys => Members.Own.Keys;
 
-    /// <summary>Slot migration; used only in runs with shards.</summary>
-    public SimulatedMigrations Migrations { get; }
+    public SimulatedReplica Replica => Members.Own.Replica;
+
+    public SimulatedMigrations Migrations => Members.Own.Migrations;
 
     /// <summary>The assertion store; started only in runs with ranges.</summary>
     public SimulatedClaims Claims { get; }
@@ -98,7 +92,7 @@ internal sealed partial class SimulatedNode
 
     public DiskHang Hang { get; }
 
-    public NodeConnections Connections { get; }
+    public NodeConnections Connections => Members.Own.Connections;
 
     public bool IsPaused => _world.Now < _pausedUntil;
 
@@ -168,10 +162,13 @@ internal sealed partial class SimulatedNode
         _controlDue = true;
         if (_world.Options.Shards)
         {
-            Keys.Start(_control.Topology, _control.IsOffered);
-            Migrations.Start();
-            Replica.Start(_control.Topology);
-            Migrations.Show(_control.Topology);
+            Members.Start();
+        }
+
+        if (config.Shards.Length > 0)
+        {
+            var ordinals = Enumerable.Range(1, KeyMembers.MaxPerMachine - 1);
+            Later(new ControlInput.CanHost([.. ordinals.Select(ordinal => KeyMembers.DefaultPort(RespPort, ordinal))]));
         }
 
         if (_world.Options.Ranges)
@@ -204,7 +201,11 @@ internal sealed partial class SimulatedNode
         Hang.Clear();
         _store?.Dispose();
         _disk.Crash(_random, mode);
-        Keys.Crash(mode);
+        foreach (var member in Members.All)
+        {
+            member.Keys.Crash(mode);
+        }
+
         Claims.Crash(mode);
         Points.Crash(mode);
         _world.Oracles.Crashed(this);
@@ -220,9 +221,12 @@ internal sealed partial class SimulatedNode
         if (isRefused && Up)
         {
             Post(new ControlInput.Unreachable(peer.ControlAddress));
-            if (_world.Options.Shards)
+            foreach (var member in _world.Options.Shards ? Members.Running : [])
             {
-                Replica.Post(new ReplicaInput.Unreachable(peer.Identity.Node));
+                foreach (var other in peer.Members.All)
+                {
+                    member.Replica.Post(new ReplicaInput.Unreachable(other.Id));
+                }
             }
         }
     }
@@ -370,5 +374,5 @@ internal sealed partial class SimulatedNode
     }
 
     private static List<HostPort> Seeds(Topology topology) =>
-        [.. topology.Nodes.Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort))];
+        [.. topology.Machines.Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort))];
 }

@@ -8,20 +8,21 @@ using Trefoil.Sharding;
 namespace Trefoil.Simulator.Nodes;
 
 /// <summary>The replica core over the engine's WAL and gate, wired as in ReplicaDriver and ShardReplication.</summary>
-internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prng random)
+internal sealed class SimulatedReplica(SimulatedMember member, Simulation world, Prng random)
 {
     /// <summary>First proposal token; above the workload tokens.</summary>
     public const ulong FirstToken = 1UL << 60;
 
     private static readonly TimeSpan TellAgain = TimeSpan.FromMilliseconds(500);
 
+    private readonly SimulatedNode _node = member.Node;
     private readonly List<ReplicaEffect> _effects = [];
     private readonly Dictionary<ulong, ulong> _proposals = [];
     private ReplicaNode? _core;
     private ReplicaInput.ShardChanged? _view;
     private ReplicaInput.Settings? _settings;
     private (ulong Epoch, LogPosition Position, TimeSpan At) _told;
-    private ulong _lastToken = FirstToken;
+    private ulong _lastToken = FirstToken + member.FirstToken;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private bool _ticking;
     private ulong _toldServing;
@@ -30,17 +31,17 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     public ReplicaNode Core => _core ?? throw new InvalidOperationException("The node was never started.");
 
     /// <summary>True if the gate is open and the lease is valid now.</summary>
-    public bool Answers => node.Keys.Answers;
+    public bool Answers => member.Keys.Answers;
 
     /// <summary>The node's shard according to its own topology; null until it is in one.</summary>
-    public ShardRecord? Shard => Topology.ShardOf(node.Identity.Node);
+    public ShardRecord? Shard => Topology.ShardOf(member.Id);
 
     public ClusterId Cluster => Topology.ClusterId;
 
     /// <summary>The topology that decides slot ownership on this node.</summary>
     public Topology Topology { get; private set; } = Topology.Empty;
 
-    private ServingGate Gate => node.Keys.Server.Gate;
+    private ServingGate Gate => member.Keys.Server.Gate;
 
     public void Start(Topology first)
     {
@@ -56,7 +57,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     public void Show(Topology topology)
     {
         Topology = topology;
-        var self = node.Identity.Node;
+        var self = member.Id;
         if (self != _core!.Self)
         {
             Gate.Depose();
@@ -66,7 +67,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         // // As in ShardReplication: the settings may change without any change to the shard.
         if (ReplicaInput.Settings.Of(topology) is var settings && (_view is null || settings != _settings))
         {
-            node.Keys.Replica.SyncsAtOnce = settings.Ack == AckKind.Durable;
+            member.Keys.Replica.SyncsAtOnce = settings.Ack == AckKind.Durable;
             Post(_settings = settings);
         }
 
@@ -78,7 +79,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         }
 
         _view = changed;
-        node.Keys.Replica.HasPeers = view is { Members.Count: > 1 };
+        member.Keys.Replica.HasPeers = view is { Members.Count: > 1 };
         Post(changed);
     }
 
@@ -86,7 +87,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     {
         Gate.PromisedByLeader(lease.Promised.Ticks);
         Gate.Lease(lease.Until.Ticks);
-        if (node.Clock.Now < lease.Until && Core.Status().NeedsLease(lease.Epoch))
+        if (_node.Clock.Now < lease.Until && Core.Status().NeedsLease(lease.Epoch))
         {
             Post(new ReplicaInput.Leased(lease.Epoch));
         }
@@ -94,16 +95,16 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
 
     public void Post(ReplicaInput input)
     {
-        if (!node.Up || node.PostponedWhilePaused(() => Post(input)))
+        if (!member.Up || _node.PostponedWhilePaused(() => Post(input)))
         {
             return;
         }
 
-        if (!node.Keys.Guarded(() =>
+        if (!member.Keys.Guarded(() =>
         {
-            if (world.Sabotage.Told(node, input) is { } told)
+            if (world.Sabotage.Told(_node, input) is { } told)
             {
-                _core!.Handle(node.Clock.Now, told, _effects);
+                _core!.Handle(_node.Clock.Now, told, _effects);
             }
 
             Perform();
@@ -130,17 +131,20 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
 
     private ReplicaNode Create()
     {
-        var log = world.Sabotage.Log(node, world.Oracles.Shards.Watch(node, node.Keys.Replica));
-        var config = world.Plan.Replication.ForNode(node.Identity.BootEpoch);
-        return new ReplicaNode(node.Identity.Node, config, log, node.Clock.Now);
+        var log = world.Sabotage.Log(_node, world.Oracles.Shards.Watch(member, member.Keys.Replica));
+        var config = world.Plan.Replication.ForNode(_node.Identity.BootEpoch) with
+        {
+            FirstNumber = member.FirstNumber,
+        };
+        return new ReplicaNode(member.Id, config, log, _node.Clock.Now);
     }
 
     private void Wake(TimeSpan delay)
     {
-        var life = node.Life;
+        var life = member.Life;
         world.Queue.At(world.Now + delay, () =>
         {
-            if (life == node.Life && node.Up)
+            if (life == member.Life && member.Up)
             {
                 Tick();
             }
@@ -149,15 +153,15 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
 
     private void Tick()
     {
-        if (node.PostponedWhilePaused(Tick))
+        if (_node.PostponedWhilePaused(Tick))
         {
             return;
         }
 
         _ticking = false;
-        if (!node.Keys.Guarded(() =>
+        if (!member.Keys.Guarded(() =>
         {
-            _core!.Tick(node.Clock.Now, _effects);
+            _core!.Tick(_node.Clock.Now, _effects);
             Perform();
         }))
         {
@@ -166,9 +170,9 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
 
         var status = _core!.Status();
         TellMigrations(status);
-        node.Keys.Server.Replication.Publish(status, node.Clock.Now);
+        member.Keys.Server.Replication.Publish(status, _node.Clock.Now);
         TellPosition(status);
-        var deadline = node.Clock.WorldAt(_core.Deadline);
+        var deadline = _node.Clock.WorldAt(_core.Deadline);
         if (deadline != TimeSpan.MaxValue && (deadline < _wakeAt || _wakeAt <= world.Now))
         {
             _wakeAt = deadline;
@@ -178,13 +182,13 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
 
     private void TellPosition(ReplicaStatus status)
     {
-        var now = node.Clock.Now;
-        if (_view is { Shard: { IsElecting: false } led } && led.Primary == node.Identity.Node && status.Declines(led.Epoch))
+        var now = _node.Clock.Now;
+        if (_view is { Shard: { IsElecting: false } led } && led.Primary == member.Id && status.Declines(led.Epoch))
         {
             if (_told.Epoch != led.Epoch || now - _told.At >= TellAgain)
             {
                 _told = (led.Epoch, default, now);
-                node.Post(new ControlInput.EpochDeclined(_view.Cluster, led.Epoch));
+                member.Post(new ControlInput.EpochDeclined(_view.Cluster, led.Epoch));
             }
 
             return;
@@ -199,13 +203,13 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         if (_told.Epoch != shard.Epoch || _told.Position != position || now - _told.At >= TellAgain)
         {
             _told = (shard.Epoch, position, now);
-            node.Post(new ControlInput.LogFenced(_view.Cluster, shard.Epoch, position));
+            member.Post(new ControlInput.LogFenced(_view.Cluster, shard.Epoch, position));
         }
     }
 
     private void Perform()
     {
-        world.Sabotage.Wanted(node, _effects);
+        world.Sabotage.Wanted(_node, _effects);
         for (var i = 0; i < _effects.Count; i++)
         {
             Perform(_effects[i]);
@@ -221,24 +225,24 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
         if (_toldServing != serving)
         {
             _toldServing = serving;
-            Later(() => node.Migrations.Post(new MigrationInput.Serving(serving)));
+            Later(() => member.Migrations.Post(new MigrationInput.Serving(serving)));
         }
 
         var held = (status.Epoch, status.HeldLsn);
         if (_toldHeld != held)
         {
             _toldHeld = held;
-            Later(() => node.Migrations.Post(new MigrationInput.Held(held.Epoch, held.HeldLsn)));
+            Later(() => member.Migrations.Post(new MigrationInput.Held(held.Epoch, held.HeldLsn)));
         }
     }
 
     /// <summary>Notifies another core in a separate event, as through its inbox.</summary>
     private void Later(Action action)
     {
-        var life = node.Life;
+        var life = member.Life;
         world.Queue.At(world.Now, () =>
         {
-            if (life == node.Life && node.Up)
+            if (life == member.Life && member.Up)
             {
                 action();
             }
@@ -253,19 +257,19 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
                 Send(send);
                 break;
             case ReplicaEffect.Acked acked:
-                world.Oracles.Shards.Acknowledged(node, _core!.Status().Epoch, acked.Lsn);
-                node.Keys.Replica.Acked(acked.Lsn);
+                world.Oracles.Shards.Acknowledged(member, _core!.Status().Epoch, acked.Lsn);
+                member.Keys.Replica.Acked(acked.Lsn);
                 break;
             case ReplicaEffect.Promised promised:
                 Gate.PromisedByReplicas(promised.Until.Ticks);
-                world.Oracles.Leases.CheckPromised(node);
+                world.Oracles.Leases.CheckPromised(member);
                 break;
             case ReplicaEffect.Unpromised:
-                Later(() => node.Post(new ControlInput.RenewLease()));
+                Later(() => member.Post(new ControlInput.RenewLease()));
                 break;
             case ReplicaEffect.Missed missed:
                 var report = new ControlInput.PrimaryMissed(_view!.Cluster, missed.Epoch);
-                Later(() => node.Post(report));
+                Later(() => member.Post(report));
                 break;
             case ReplicaEffect.Drained:
                 Gate.Drain();
@@ -281,7 +285,7 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
                 Gate.Depose();
                 break;
             case ReplicaEffect.PauseForHandOver:
-                node.Keys.Replica.Pause();
+                member.Keys.Replica.Pause();
                 break;
             case ReplicaEffect.ResumeAfterHandOver:
                 Gate.Open(_view!.Shard!.Epoch);
@@ -296,15 +300,15 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
                 break;
             case ReplicaEffect.HandOverDone done:
                 world.Counts.Add(SimulationCounts.Progress.HandedOver, done.Error is null ? 1 : 0);
-                node.Keys.Cluster.Answered(done.Token, done.Error is { } error ? new CommandResult.Refused("ERR " + error) : CommandResult.Ok);
+                member.Keys.Cluster.Answered(done.Token, done.Error is { } error ? new CommandResult.Refused("ERR " + error) : CommandResult.Ok);
                 break;
             case ReplicaEffect.Dropped:
                 world.Counts.Add(SimulationCounts.Progress.Dropped);
                 break;
             case ReplicaEffect.Fatal fatal:
-                throw new OracleViolation($"n{node.Index} cannot follow: {fatal.Reason}");
+                throw new OracleViolation($"n{_node.Index} cannot follow: {fatal.Reason}");
             case ReplicaEffect.Note note:
-                world.Note("replica", node.Index, -1, (ulong)note.Event, $"{note.Event}: {note.Detail}");
+                world.Note("replica", member.Index, -1, (ulong)note.Event, $"{note.Event}: {note.Detail}");
                 break;
         }
     }
@@ -313,31 +317,33 @@ internal sealed class SimulatedReplica(SimulatedNode node, Simulation world, Prn
     {
         var own = ++_lastToken;
         _proposals[own] = token;
-        Later(() => node.Post(new ControlInput.Propose(own, build)));
+        Later(() => member.Post(new ControlInput.Propose(own, build)));
     }
 
     private void Send(ReplicaEffect.Send send)
     {
-        if (Topology.Find(send.To) is not { } member || world.NodeAt(member.Endpoints.Host) is not { } to)
+        if (MemberDirectory.RouteTo(Topology, send.To) is not var (address, hosted)
+            || world.NodeAt(address.Host) is not { } to)
         {
             return;
         }
 
         if (send.Message is ReplicaMessage.Ack ack)
         {
-            world.Oracles.Shards.Said(node, world.Plan.AckDurable ? ack.DurableLsn : ack.ReceivedLsn);
+            world.Oracles.Shards.Said(member, world.Plan.AckDurable ? ack.DurableLsn : ack.ReceivedLsn);
         }
 
         var writer = new ByteWriter();
         ReplicaCodec.Write(writer, send.Message);
-        var (life, cluster, self) = (node.Life, Cluster, node.Identity.Node);
-        world.Network.Send(world.Now, node.Index, to.Index, writer.ToArray(), bytes =>
+        var (life, cluster, self) = (member.Life, Cluster, member.Id);
+        world.Network.Send(world.Now, _node.Index, to.Index, writer.ToArray(), bytes =>
         {
-            if (to.Up && to.Replica.Cluster == cluster && to.Replica.Topology.Find(self) is not null)
+            if (to.Members.Find(hosted) is { Up: true, Replica: var replica } && replica.Cluster == cluster
+                && replica.Topology.Find(self) is not null)
             {
-                to.Replica.Post(new ReplicaInput.Peer(self, ReplicaCodec.Read(bytes) ?? throw new OracleViolation($"unreadable: {send.Message}")));
+                replica.Post(new ReplicaInput.Peer(self, ReplicaCodec.Read(bytes) ?? throw new OracleViolation($"unreadable: {send.Message}")));
             }
-            else if (!to.Up && life == node.Life)
+            else if (!to.Up && life == member.Life)
             {
                 Post(new ReplicaInput.Unreachable(send.To));
             }

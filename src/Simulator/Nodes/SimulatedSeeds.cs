@@ -33,7 +33,7 @@ internal sealed class SimulatedSeeds
     {
         var (id, topology) = (_node.Identity.Node, _node.Replica.Topology);
         var peer = new MeetPeer(
-            id, topology.ClusterId, Simulation.ClusterName, topology.Nodes.Count, 0, _node.ControlAddress);
+            id, topology.ClusterId, Simulation.ClusterName, topology.Machines.Count, 0, _node.ControlAddress);
         return new SeedAnswer(_node.RespAddress, peer, SeedDiscovery.Published(_vote, topology, 0));
     }
 

@@ -23,7 +23,7 @@ internal sealed class VirtualTargetLink(Simulation world, SimulatedNode from, st
         }
 
         var address = string.Create(CultureInfo.InvariantCulture, $"{from.Host}:{40000 + to.Index}");
-        _connection = VirtualConnection.Between(world, from.Index, address, to);
+        _connection = VirtualConnection.Between(world, from.Index, address, to.Members.Own);
         _connection.Connected = Heard;
         _connection.Unasked = reply =>
         {

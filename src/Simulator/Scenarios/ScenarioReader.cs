@@ -20,10 +20,11 @@ public abstract record ScenarioResult
 /// <summary>Parses a scenario file. Strict, because an unknown key would be a fault that never happens.</summary>
 public sealed class ScenarioReader
 {
-    private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "lifecycle", "unnamed_faults", "faults", "regression"];
+    private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "lifecycle", "shards", "unnamed_faults", "faults", "regression"];
     private static readonly string[] RegressionKeys = ["seed", "nodes", "what"];
     private static readonly string[] Modes = ["asynchronous", "quorum", "synchronous"];
     private static readonly string[] Acks = ["received", "durable"];
+    private static readonly string[] ShardCounts = ["auto", "1", "2", "3", "4", "5", "6", "7", "8"];
     private static readonly string[] Unnamed = ["drawn", "none"];
     private static readonly string[] Lifecycles =
     [
@@ -75,6 +76,7 @@ public sealed class ScenarioReader
             TimeSeries = root.Boolean("timeseries", _errors),
             Points = root.Boolean("points", _errors),
             Lifecycle = Word(root, "lifecycle", Lifecycles),
+            Shards = Word(root, "shards", ShardCounts),
             Mode = Word(root, "mode", Modes),
             Ack = Word(root, "ack", Acks),
             IsCalm = Word(root, "unnamed_faults", Unnamed) == "none",

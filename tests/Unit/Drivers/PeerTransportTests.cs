@@ -44,8 +44,11 @@ public sealed class PeerTransportTests : IDisposable
         var sender = Listen("a", "secret").Transport;
         var received = new ConcurrentQueue<ReadOnlyMemory<byte>>();
         listener.ReplicaReceived = (_, message) => received.Enqueue(((ReplicaMessage.Records)message).Bytes);
-        listener.ReplicaBatchReceived = !isBatched ? null
-            : batch => batch.ForEach(each => received.Enqueue(((ReplicaMessage.Records)each.Message).Bytes.ToArray()));
+        if (isBatched)
+        {
+            listener.ReplicaReceivers[default] =
+                batch => batch.ForEach(each => received.Enqueue(((ReplicaMessage.Records)each.Message).Bytes.ToArray()));
+        }
 
         for (var number = 0; number < Count; number++)
         {

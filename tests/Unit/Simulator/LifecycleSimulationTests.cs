@@ -12,6 +12,8 @@ public sealed class LifecycleSimulationTests
     [Trait(Soak.Trait, "yes")]
     [InlineData("founding", 12, 1)]
     [InlineData("scaling", 2, 10)]
+    [InlineData("machines", 2, 6)]
+    [InlineData("machine-operations", 1, 8)]
     public void Managed_clusters_form_and_converge_under_faults(string scenario, int seeds, int layouts) =>
         Run(scenario, seeds, layouts);
 

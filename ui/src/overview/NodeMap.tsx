@@ -1,7 +1,7 @@
 import { Badge, Card, Mark, type Tone } from "../components";
 import { bytes, count, duration, exact, plural } from "../format";
 import { setParams } from "../router";
-import { isUp, type ClusterNode, type Overview } from "./types";
+import { isUp, type ClusterNode, type KeyMember, type Overview } from "./types";
 
 const allSlots = 16_384;
 /** With more nodes than this, only the chosen one shows all its facts. */
@@ -17,18 +17,20 @@ interface Shard {
   isServed: boolean;
 }
 
+const firstSlot = (member: KeyMember) => member.slots[0]?.[0] ?? allSlots;
+
 function shardsOf(nodes: ClusterNode[]): Shard[] {
-  const firstSlot = (node: ClusterNode) => node.slots[0]?.[0] ?? allSlots;
-  return [...new Set(nodes.map(firstSlot))].sort((a, b) => a - b).map((first, index) => {
-    const members = nodes.filter((node) => firstSlot(node) === first);
-    const slots = members[0]?.slots ?? [];
+  const all = nodes.flatMap((node) => (node.members ?? [node]).map((member) => ({ node, member })));
+  return [...new Set(all.map(({ member }) => firstSlot(member)))].sort((a, b) => a - b).map((first, index) => {
+    const copies = all.filter(({ member }) => firstSlot(member) === first);
+    const slots = copies[0]?.member.slots ?? [];
     return {
       name: slots.length > 0 ? `Shard ${index + 1}` : "Without slots",
       colour: `var(--series-${(index % 7) + 1})`,
       slots,
       size: slots.reduce((sum, [from, to]) => sum + to - from + 1, 0),
-      nodes: members,
-      isServed: slots.length === 0 || members.some((node) => node.keyRole === "primary" && isUp(node)),
+      nodes: copies.map(({ node }) => node),
+      isServed: slots.length === 0 || copies.some(({ node, member }) => member.keyRole === "primary" && isUp(node)),
     };
   });
 }
@@ -91,7 +93,32 @@ function factsOf(node: ClusterNode): [string, string][] {
   ];
 }
 
-function NodeCard({ node, isSelf, isChosen }: { node: ClusterNode; isSelf: boolean; isChosen: boolean }) {
+function Copies({ members, shards }: { members: KeyMember[]; shards: Shard[] }) {
+  return (
+    <ul class="copies" aria-label="Shards">
+      {members.filter(({ keyRole }) => keyRole !== "none").map((member) => {
+        const shard = shards.find(({ slots }) => (slots[0]?.[0] ?? allSlots) === firstSlot(member));
+        return (
+          <li title={shard && slotsText(shard)}>
+            <i style={{ background: shard?.colour }} />
+            {shard?.size ? shard.name : "New shard"} {member.keyRole}
+            <span class="muted">port {member.address.split(":").at(-1)}</span>
+            {shard?.isServed === false && <Badge tone="bad">No primary</Badge>}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+interface NodeCardProps {
+  node: ClusterNode;
+  shards: Shard[];
+  isSelf: boolean;
+  isChosen: boolean;
+}
+
+function NodeCard({ node, shards, isSelf, isChosen }: NodeCardProps) {
   const [tone, state] = stateOf(node);
   const about = [
     node.zone && `zone ${node.zone}`,
@@ -116,6 +143,7 @@ function NodeCard({ node, isSelf, isChosen }: { node: ClusterNode; isSelf: boole
         {node.keyRole === "replica" && <Badge>Replica</Badge>}
         {node.raft !== "none" && <Badge tone={node.raft === "leader" ? "accent" : "neutral"}>Raft {node.raft}</Badge>}
       </div>
+      {node.members && <Copies members={node.members} shards={shards} />}
       <dl>{factsOf(node).map(([name, value]) => <div><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
       {node.reachable && node.notReady.map((reason) => <p class="state">{reason}</p>)}
       <small>
@@ -133,12 +161,25 @@ function slotsText({ slots, size }: Shard): string {
 
 export function NodeMap({ overview, chosen }: { overview: Overview; chosen?: ClusterNode }) {
   const shards = shardsOf(overview.nodes);
+  const isByMachine = overview.nodes.some(({ members }) => members);
+  const cards = (nodes: ClusterNode[]) => nodes.map((node) => (
+    <NodeCard key={node.id} node={node} shards={shards} isSelf={node.id === overview.self} isChosen={node === chosen} />
+  ));
   return (
     <Card title="Nodes">
       <div class={overview.nodes.length > mostInFull ? "map dense" : "map"}>
         <SlotRing shards={shards} />
         <div class="shards">
-          {shards.map((shard) => (
+          {isByMachine && (
+            <section style={{ "--nodes": overview.nodes.length }}>
+              <h3>
+                {plural(overview.nodes.length, "node")}
+                <span class="muted">{plural(shards.filter(({ size }) => size > 0).length, "shard")}</span>
+              </h3>
+              <div>{cards(overview.nodes)}</div>
+            </section>
+          )}
+          {!isByMachine && shards.map((shard) => (
             <section key={shard.name} style={{ "--nodes": shard.nodes.length }}>
               <h3>
                 {shard.size > 0 && <i style={{ background: shard.colour }} />}
@@ -146,11 +187,7 @@ export function NodeMap({ overview, chosen }: { overview: Overview; chosen?: Clu
                 {shard.size > 0 && <span class="muted">{slotsText(shard)}</span>}
                 {!shard.isServed && <Badge tone="bad">No primary</Badge>}
               </h3>
-              <div>
-                {shard.nodes.map((node) => (
-                  <NodeCard key={node.id} node={node} isSelf={node.id === overview.self} isChosen={node === chosen} />
-                ))}
-              </div>
+              <div>{cards(shard.nodes)}</div>
             </section>
           ))}
         </div>

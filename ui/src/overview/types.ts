@@ -22,9 +22,16 @@ export interface Finding {
   advice?: string;
 }
 
-export interface ClusterNode {
-  id: string;
+/** A copy of a shard of keys. */
+export interface KeyMember {
   address: string;
+  keyRole: "primary" | "replica" | "none";
+  /** Of its shard; first and last. */
+  slots: [number, number][];
+}
+
+export interface ClusterNode extends KeyMember {
+  id: string;
   api: string | null;
   zone: string;
   version: string | null;
@@ -34,10 +41,9 @@ export interface ClusterNode {
   reachable: boolean;
   ready: boolean;
   notReady: string[];
-  keyRole: "primary" | "replica" | "none";
   raft: "leader" | "voter" | "learner" | "none";
-  /** Of its shard; first and last. */
-  slots: [number, number][];
+  /** Present where a node holds copies of several shards. */
+  members?: KeyMember[];
   assertionRanges: number;
   timeseriesRanges: number;
   uptimeSeconds: number | null;

@@ -20,6 +20,7 @@ internal static class ClusterJson
         json.WriteNumber("topology_version", view.Best.TopologyVersion);
         json.WriteString("leader", view.Best.RaftLeader);
         json.Strings("voters", view.Best.Voters);
+        MachineRow.Write(json, view);
         json.Objects("shards", view.Primaries, primary =>
         {
             json.WriteString("primary", primary.Id);
@@ -54,6 +55,7 @@ internal static class ClusterJson
     {
         json.WriteString("id", member.Id);
         json.WriteString("address", member.Address.ToString());
+        json.WriteString("machine", view.MachineOf(member).Id);
         json.WriteString("role", member.Role);
         json.WriteString("primary", member.PrimaryId);
         json.WriteString("health", member.Health);

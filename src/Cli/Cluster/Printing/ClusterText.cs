@@ -16,7 +16,10 @@ internal static class ClusterText
         var spares = view.Members.Where(member => view.IsSpare(member) && member.SlotCount == 0).ToList();
         var primaries = view.Primaries.Except(spares).ToList();
         var replicas = view.Members.Count - primaries.Count - spares.Count;
-        text.Append($"cluster {ClusterJson.StateOf(view)}: {Say.Some(primaries.Count, "primary", "primaries")}, {Say.Some(replicas, "replica", "replicas")}, ")
+        var isByMachine = view.Machines.Count < view.Members.Count;
+        text.Append($"cluster {ClusterJson.StateOf(view)}: ")
+            .Append(isByMachine ? $"{Say.Some(view.Machines.Count, "node", "nodes")}, " : "")
+            .Append($"{Say.Some(primaries.Count, "primary", "primaries")}, {Say.Some(replicas, "replica", "replicas")}, ")
             .Append(spares.Count > 0 ? $"{Say.Some(spares.Count, "spare", "spares")}, " : "")
             .Append($"{view.AssignedSlots} of {HashSlot.Count} slots owned, {Say.Some((int)view.Primaries.Sum(p => p.Report?.Keys ?? 0), "key", "keys")}\n")
             .Append(Mode(view))
@@ -29,7 +32,8 @@ internal static class ClusterText
         }
 
         text.Append($", feature level {view.Level}");
-        text.Append("\n\n").Append(TextTable.Format(["PRIMARY", "HEALTH", "SLOTS", "SHARE", "KEYS", "REPLICAS"], [.. primaries.Select(primary => Shard(view, primary))]));
+        text.Append("\n\n").Append(isByMachine ? $"{MachineRow.Table(view)}\n" : "");
+        text.Append(TextTable.Format(["PRIMARY", "HEALTH", "SLOTS", "SHARE", "KEYS", "REPLICAS"], [.. primaries.Select(primary => Shard(view, primary))]));
         if (view.Models is [_, ..] models)
         {
             text.Append('\n').Append(TextTable.Format(
@@ -75,9 +79,10 @@ internal static class ClusterText
             "COMMIT", "MAX-LEVEL",
         ],
         [
-            .. view.Members.Select(member => new[]
+            .. view.Machines.SelectMany(view.MembersOn).Select(member => new[]
             {
-                member.Address.ToString(), view.IsDraining(member) ? "draining" : view.IsSpare(member) ? "spare" : member.Role,
+                (view.MachineOf(member) == member ? "" : "  ") + member.Address,
+                view.IsDraining(member) ? "draining" : view.IsSpare(member) ? "spare" : member.Role,
                 member.IsPrimary ? "-" : view.NameOf(member.PrimaryId),
                 !member.IsPrimary && member.Health == "ok" && !view.Counts(member) && !view.IsSpare(member) ? "behind" : member.Health,
                 Say.Number(member.SlotCount), Known(member.Report?.Keys), member.Report is { } report ? Say.Bytes(report.MemoryBytes) : "-",
@@ -124,7 +129,7 @@ internal static class ClusterText
         }
 
         var (errors, warnings) = (findings.Count(f => f.Severity == Severity.Error), findings.Count(f => f.Severity == Severity.Warning));
-        return text.Append($"{Say.Some(view.Members.Count, "node", "nodes")}, {view.AssignedSlots} of {HashSlot.Count} slots owned: ")
+        return text.Append($"{Say.Some(view.Machines.Count, "node", "nodes")}, {view.AssignedSlots} of {HashSlot.Count} slots owned: ")
             .Append(errors + warnings == 0 ? "all is well.\n" : $"{Say.Some(errors, "error", "errors")}, {Say.Some(warnings, "warning", "warnings")}.\n").ToString();
     }
 

@@ -21,7 +21,7 @@ internal static class LeaveVerbs
             return failure;
         }
 
-        var (node, problem) = view.Resolve(name);
+        var (node, problem) = view.ResolveMachine(name);
         if (node is null || CannotLeave(view, node) is not null)
         {
             return node is null ? CliFailure.Usage(problem!) : CannotLeave(view, node);
@@ -75,7 +75,7 @@ internal static class LeaveVerbs
             return failure;
         }
 
-        var (node, problem) = view.Resolve(name);
+        var (node, problem) = view.ResolveMachine(name);
         if (node is null)
         {
             return CliFailure.Usage(problem!);
@@ -94,7 +94,8 @@ internal static class LeaveVerbs
         var lost = RangeVerbs.CountOnlyOn(view, node);
         if (session.DryRun)
         {
-            var slots = node.SlotCount > 0 ? $", and leave {Say.Slots(node.SlotCount)} without owner" : "";
+            var owned = view.MembersOn(node).Sum(member => member.SlotCount);
+            var slots = owned > 0 ? $", and leave {Say.Slots(owned)} without owner" : "";
             return await ResultAsync(session, "forget", node, $"would remove {node.Address} from the members{slots}", lost);
         }
 
@@ -106,10 +107,12 @@ internal static class LeaveVerbs
     /// <summary>Prints what the cluster loses without a member. Losing slots needs confirmation.</summary>
     public static async Task<CliFailure?> ConfirmLossAsync(ClusterSession session, ClusterView view, MemberView node)
     {
-        if (node.SlotCount > 0 && view.ReplicasOf(node).FirstOrDefault() is { } heir)
+        var owners = view.MembersOn(node).Where(member => member.SlotCount > 0).ToList();
+        var slots = owners.Sum(owner => owner.SlotCount);
+        if (owners.SelectMany(view.ReplicasOf).FirstOrDefault() is { } heir)
         {
             return CliFailure.Failed(
-                $"{node.Address} owns {Say.Slots(node.SlotCount)} and has replicas. If it is dead, one of them takes over within seconds. Otherwise run `trefoil cluster failover {heir.Address}`. Nothing was changed.");
+                $"{node.Address} owns {Say.Slots(slots)} and has replicas. If it is dead, one of them takes over within seconds. Otherwise run `trefoil cluster failover {heir.Address}`. Nothing was changed.");
         }
 
         if (RangeVerbs.OnlyOn(view, node) is { } only)
@@ -117,8 +120,8 @@ internal static class LeaveVerbs
             await session.SayAsync($"{only} That data is lost without it.");
         }
 
-        var danger = $"{node.Address} owns {Say.Slots(node.SlotCount)}: they become unassigned, and data without another copy is lost.";
-        return node.SlotCount == 0 || session.DryRun ? null : await session.ConfirmAsync(danger, node.Address.ToString());
+        var danger = $"{node.Address} owns {Say.Slots(slots)}: they become unassigned, and data without another copy is lost.";
+        return slots == 0 || session.DryRun ? null : await session.ConfirmAsync(danger, node.Address.ToString());
     }
 
     /// <summary>Removes a member, and waits until no node shows it.</summary>
@@ -129,9 +132,9 @@ internal static class LeaveVerbs
             .Failure;
 
     private static CliFailure? CannotLeave(ClusterView view, MemberView node) =>
-        view.Members.Count == 1 ? CliFailure.Failed($"{node.Address} is the only node of its cluster. Nothing was changed.")
-        : node.SlotCount > 0
-            ? CliFailure.Failed($"{node.Address} owns {Say.Slots(node.SlotCount)}. First `trefoil cluster drain {node.Address}`, then remove it. Nothing was changed.")
+        view.Machines.Count == 1 ? CliFailure.Failed($"{node.Address} is the only node of its cluster. Nothing was changed.")
+        : view.MembersOn(node).Sum(member => member.SlotCount) is > 0 and var slots
+            ? CliFailure.Failed($"{node.Address} owns {Say.Slots(slots)}. First `trefoil cluster drain {node.Address}`, then remove it. Nothing was changed.")
         : view.RunningMigrations.FirstOrDefault(row => row.Source == node.Id || row.Target == node.Id) is { } row
             ? CliFailure.Failed($"a migration of {Say.Slots(row.SlotCount)} from {view.NameOf(row.Source)} to {view.NameOf(row.Target)} is running. Wait for it, or stop it with `trefoil cluster reshard --cancel`. Nothing was changed.")
         : node.Report is null
@@ -173,7 +176,7 @@ internal static class LeaveVerbs
     }
 
     public static HostPort Other(ClusterView view, MemberView node, HostPort seed) =>
-        view.Members.Where(member => member.Id != node.Id && member.Report is not null)
+        view.Machines.Where(member => member.Id != node.Id && member.Report is not null)
             .OrderBy(member => member.PrimaryId == node.Id) // A replica cannot forget its primary.
             .ThenBy(member => member.Report!.Asked != seed).FirstOrDefault()?.Report!.Asked ?? seed;
 

@@ -11,25 +11,40 @@ namespace Trefoil.Cli.Cluster.Verbs;
 /// <summary><c>manage</c>, and <c>drain</c> in a managed cluster: set a goal and watch the leader reach it.</summary>
 internal static class ManagedVerbs
 {
+    private const string PortsNotice =
+        "Each node opens further ports for Redis clients: resp_port + 10000 and + 20000, unless it has member_ports. "
+        + "Clients and the other nodes must be able to reach them.\n";
+
     /// <summary>Refuses something that the placement controller would undo.</summary>
     public static CliFailure Automatic(string what) => CliFailure.Failed(
         $"this cluster uses automatic placement, so {what} does not apply. "
         + "`CONFIG SET placement manual` on any node turns that off. Nothing was changed.");
 
-    /// <summary>Turns on automatic placement. Where <paramref name="sharded"/> is null, that setting is kept.</summary>
+    /// <summary>Turns on automatic placement. A setting that is null is kept.</summary>
     public static async Task<CliFailure?> ManageAsync(
-        ClusterSession session, bool? sharded, CancellationToken cancellation)
+        ClusterSession session, bool? sharded, string? shards, CancellationToken cancellation)
     {
+        if (shards is not null && (sharded == false || !KeyMembers.IsValid(shards)))
+        {
+            return CliFailure.Usage(sharded == false
+                ? "--shards and --sharded false contradict each other. Leave one out."
+                : $"--shards must be {KeyMembers.ShardsForm}, not '{Screen.Safe(shards)}'.");
+        }
+
+        sharded = shards is null ? sharded : true;
         var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {
             return failure;
         }
 
-        if (view.Level < FeatureLevel.ManagedPlacement)
+        var (feature, level) = shards is null
+            ? ("automatic placement", FeatureLevel.ManagedPlacement)
+            : ("--shards", FeatureLevel.KeyMembers);
+        if (view.Level < level)
         {
             return CliFailure.Failed(
-                $"automatic placement needs feature level {FeatureLevel.ManagedPlacement}, and the cluster is at "
+                $"{feature} needs feature level {level}, and the cluster is at "
                 + $"{view.Level}. Upgrade every node, then run `trefoil cluster upgrade`. Nothing was changed.");
         }
 
@@ -51,9 +66,16 @@ internal static class ManagedVerbs
             await session.SayAsync(switches ? ShardingSwitch.Notice : ShardingSwitch.NoWayBack);
         }
 
+        if (shards is not null)
+        {
+            await session.SayAsync(PortsNotice);
+        }
+
+        Setting[] count = shards is null ? [] : [new(KeyMembers.ShardsKey, shards)];
         Setting[] settings =
         [
             new(PlacementSettings.ShardedKey, isSharded ? "true" : ""),
+            .. count,
             .. view.IsManaged ? Array.Empty<Setting>() : [new(PlacementSettings.Key, PlacementSettings.Converting)],
         ];
 
@@ -61,11 +83,15 @@ internal static class ManagedVerbs
         string[][] commands =
         [
             ["CONFIG", "SET", PlacementSettings.ShardedKey, isSharded ? "yes" : "no"],
+            .. count.Select(setting => (string[])["CONFIG", "SET", setting.Key, setting.Value]),
             ["CONFIG", "SET", PlacementSettings.Key, PlacementSettings.Auto],
         ];
         var done = switches ? "the cluster is managed and sharded" : "the cluster is managed";
         var goal = new Goal("manage", settings, commands, done, (topology, isUp) =>
-            PlacementPreview.IsSettled(topology, isUp) && topology.IsManaged() ? null : "placement has not settled");
+            topology.LackingMembers().FirstOrDefault(machine => isUp(machine.Id)) is { } lacking
+                ? $"{view.NameOf(lacking.RespId)} has not opened its further ports (see its log)"
+            : PlacementPreview.IsSettled(topology, isUp) && topology.IsManaged() ? null
+            : "placement has not settled");
         return await ReachAsync(session, view, goal with { EndsStandalone = switches }, cancellation);
     }
 
@@ -73,13 +99,13 @@ internal static class ManagedVerbs
     public static async Task<CliFailure?> DrainAsync(
         ClusterSession session, ClusterView view, string name, bool cancels, CancellationToken cancellation)
     {
-        var (node, problem) = view.Resolve(name);
+        var (node, problem) = view.ResolveMachine(name);
         if (node is null || !NodeId.TryParse(node.Id.AsSpan(0, 32), out var id))
         {
             return CliFailure.Usage(problem ?? $"'{node!.Id}' is not a node id.");
         }
 
-        if (!cancels && view.Members.All(member => member == node || view.IsDraining(member)))
+        if (!cancels && view.Machines.All(member => member == node || view.IsDraining(member)))
         {
             return CliFailure.Failed($"no other node could take the data of {node.Address}. Nothing was changed.");
         }
@@ -104,7 +130,7 @@ internal static class ManagedVerbs
     private static string? Undrained(Topology topology, NodeId node) =>
         topology.IsDrained(node) || topology.Find(node) is null ? null
         : topology.RangesNeeding(node) is > 0 and var ranges ? $"{ranges} ranges of claims or points still need it"
-        : "its shard still needs it";
+        : topology.MembersOn(node).Count() > 1 ? "its shards still need it" : "its shard still needs it";
 
     private static async Task<CliFailure?> ReachAsync(
         ClusterSession session, ClusterView view, Goal goal, CancellationToken cancellation)

@@ -17,8 +17,8 @@ internal static class ReplaceVerb
         }
 
         // The address matches both nodes if the new one has joined through its seeds.
-        var (old, problem) = view.Members.FirstOrDefault(member => member.Address.ToString() == name && member.Report is null)
-            is { } silent ? (silent, null) : view.Resolve(name);
+        var (old, problem) = view.Machines.FirstOrDefault(member => member.Address.ToString() == name && member.Report is null)
+            is { } silent ? (silent, null) : view.ResolveMachine(name);
         if (old is null || old.Report is not null)
         {
             return old is null ? CliFailure.Usage(problem!)

@@ -121,7 +121,7 @@ internal static class ClusterChanges
         {
             context.Reply.Error(Encoding.Latin1.GetBytes($"ERR Unknown node {text}"));
         }
-        else if (id == context.Cluster.Self)
+        else if (id == topology.MachineOf(context.Cluster.Self))
         {
             context.Reply.Error("ERR I tried hard but I can't forget myself..."u8);
         }
@@ -129,7 +129,8 @@ internal static class ClusterChanges
         {
             context.Reply.Error("ERR Can't forget my master!"u8);
         }
-        else if (topology.SlotCountOf(id) > 0 && topology.Nodes.Any(node => node.PrimaryId == id))
+        else if (topology.MembersOn(id).Any(member =>
+            topology.SlotCountOf(member.Id) > 0 && topology.Nodes.Any(node => node.PrimaryId == member.Id)))
         {
             // FORGET is cluster-wide here, so it would leave the slots without an owner and the replicas orphaned.
             context.Reply.Error("ERR The node owns slots and has replicas: let one of them take over first, with CLUSTER FAILOVER [FORCE]"u8);
@@ -147,7 +148,9 @@ internal static class ClusterChanges
         {
             context.SyntaxError();
         }
-        else if (context.Store.TotalCount > 0 && !context.Member.HoldsCopy)
+        else if ((context.Store.TotalCount > 0 && !context.Member.HoldsCopy)
+            || (context.Cluster.Topology is var topology && topology.MembersOn(context.Cluster.Self)
+                .Any(member => member.IsHosted && topology.SlotCountOf(member.Id) > 0)))
         {
             context.Reply.Error("ERR CLUSTER RESET can't be called with master nodes containing keys"u8);
         }

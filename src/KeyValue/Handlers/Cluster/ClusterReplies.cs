@@ -86,7 +86,8 @@ internal static class ClusterReplies
         var health = mine ? new NodeHealth(NodeLiveness.Alive) : context.Cluster.HealthOf(node.Id);
         var published = context.Member.Published;
         var at = node.Endpoints with { Host = published.IpOf(node), Hostname = published.HostnameOf(node) };
-        text.Append(CultureInfo.InvariantCulture, $"{node.RespId} {at.Host}:{published.PortOf(node)}@{at.SwimPort}");
+        var bus = context.Cluster.Topology.MachineOf(node).Endpoints.SwimPort;
+        text.Append(CultureInfo.InvariantCulture, $"{node.RespId} {at.Host}:{published.PortOf(node)}@{bus}");
         text.Append(at.Hostname.Length > 0 ? $",{at.Hostname} " : " ");
         text.Append(mine ? "myself," : "").Append(node.IsPrimary ? "master" : "slave");
         text.Append(health.State switch { NodeLiveness.Suspect => ",fail?", NodeLiveness.Dead => ",fail", _ => "" });

@@ -20,9 +20,10 @@ internal static class PlacementCommands
         {
             context.Reply.Error("ERR Draining needs feature level 2. Run 'trefoil cluster upgrade' first"u8);
         }
-        else if (ClusterCommands.Member(context, 1) is { } node)
+        else if (ClusterCommands.Member(context, 1) is { } member)
         {
-            if (!cancels && topology.Nodes.All(other => other.Id == node.Id || topology.IsDraining(other.Id)))
+            var node = topology.MachineOf(member);
+            if (!cancels && topology.Machines.All(other => other.Id == node.Id || topology.IsDraining(other.Id)))
             {
                 context.Reply.Error("ERR No other node could take its data. Add a node first"u8);
                 return;

@@ -8,6 +8,9 @@ namespace Trefoil.KeyValue.Server.Admin;
 /// <summary>CONFIG GET, SET, REWRITE, RESETSTAT over <see cref="ConfigTable"/>.</summary>
 internal static class ConfigCommands
 {
+    private const int MaxPolls = 200;
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
+
     public static void Get(CommandContext context)
     {
         var found = new SortedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
@@ -87,7 +90,8 @@ internal static class ConfigCommands
         }
 
         Apply(context.Server, changes);
-        if (changes.Exists(change => NodeSettings.Names.Contains(change.Parameter.Name)))
+        if (changes.Exists(change => NodeSettings.Names.Contains(change.Parameter.Name))
+            || !context.Member.Group.IsLevel)
         {
             context.Defer(PublishAsync(context.Server));
             return;
@@ -99,6 +103,12 @@ internal static class ConfigCommands
     /// <summary>The value is local, so it stays set even if it cannot be published to the cluster now.</summary>
     private static async ValueTask<Action<RespWriter>> PublishAsync(KeyValueServer server)
     {
+        // The other key members of this process apply it in their next tick, unless a long command holds that up.
+        for (var polls = 0; polls < MaxPolls && !server.Member.Group.IsLevel; polls++)
+        {
+            await Task.Delay(Poll, server.Time);
+        }
+
         if (await server.Member.Published.PublishAsync() is { } refusal)
         {
             server.Warn($"CONFIG SET has no effect on other nodes until the cluster accepts the value: {refusal}");
@@ -131,8 +141,19 @@ internal static class ConfigCommands
         {
             parameter.Set(server, value);
             server.Settings.Changed.Add(parameter.Name);
+            server.Member.Group.Share(server.Member, parameter.Name, ValueOf(server, parameter.Name));
         }
     }
+
+    /// <summary>Applies what CONFIG SET changed through other key members of this process.</summary>
+    public static void CatchUp(KeyValueServer server) => server.Member.Group.CatchUp(server.Member, (name, value) =>
+    {
+        ConfigTable.Find(name)!.Set(server, value);
+        server.Settings.Changed.Add(name);
+    });
+
+    private static string ValueOf(KeyValueServer server, string name) =>
+        server.Settings.Asked.GetValueOrDefault(name) ?? ConfigTable.Find(name)!.Get(server);
 
     /// <summary>Persists CONFIG SET changes for the next start, on another thread because it syncs.</summary>
     public static void Rewrite(CommandContext context)
@@ -144,8 +165,7 @@ internal static class ConfigCommands
         }
 
         var server = context.Server;
-        var values = server.Settings.Changed.Select(name => KeyValuePair.Create(
-            name, server.Settings.Asked.GetValueOrDefault(name) ?? ConfigTable.Find(name)!.Get(server))).ToList();
+        var values = server.Settings.Changed.Select(name => KeyValuePair.Create(name, ValueOf(server, name))).ToList();
         context.Defer(
             RewriteAsync(file, values, isForFirstRelease: !server.Member.View.Supports(FeatureLevel.First + 1)));
     }

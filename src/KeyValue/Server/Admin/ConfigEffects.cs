@@ -82,6 +82,12 @@ internal static class ConfigEffects
             ? $"automatic placement needs feature level {FeatureLevel.ManagedPlacement}. Run 'trefoil cluster upgrade' first"
             : null;
 
+    public static string? ShardsConflict(KeyValueServer server, string value) =>
+        value.Length == 0 ? null
+        : server.Member.View.LevelProblem(FeatureLevel.KeyMembers, "Several shards on a node")
+            ?? (server.Cluster.Topology.SettingOf(PlacementSettings.ShardedKey) is not null ? null
+                : "this cluster is not sharded. 'trefoil cluster manage --shards' converts it");
+
     public static string StoredPlacement(Topology topology, string value) =>
         value != PlacementSettings.Auto ? value
         : topology.IsManaged() ? topology.SettingOf(PlacementSettings.Key)! : PlacementSettings.Converting;

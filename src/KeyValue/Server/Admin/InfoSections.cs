@@ -111,7 +111,7 @@ internal static class InfoSections
         text.AddSize("used_memory_vm_total", interpreter + libraries.InterpreterBytes);
         text.Add("used_memory_functions", libraries.SourceBytes);
         text.AddSize("used_memory_scripts", scripts.SourceBytes + libraries.SourceBytes);
-        text.AddSize("maxmemory", server.Settings.MaxMemory);
+        text.AddSize("maxmemory", server.Member.MaxMemory);
         text.Add("maxmemory_policy", EvictionPolicies.NameOf(server.Settings.MaxMemoryPolicy));
         AddExcess(text, "allocator_frag", SlabHeap.ActiveBytes, SlabHeap.AllocatedBytes);
         AddExcess(text, "allocator_rss", SlabHeap.ResidentBytes, SlabHeap.ActiveBytes);
@@ -266,6 +266,11 @@ internal static class InfoSections
         {
             text.Add("cluster_placement", PlacementSettings.Auto);
             text.Add("cluster_sharded", topology.IsSharded() ? 1 : 0);
+            if (topology.PlacesByMachine())
+            {
+                text.Add("cluster_shards", topology.SettingOf(KeyMembers.ShardsKey)!);
+            }
+
             text.Add("cluster_standbys", Ids(topology.IsStandby));
             text.Add("cluster_draining", Ids(topology.IsDraining));
         }

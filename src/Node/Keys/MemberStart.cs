@@ -1,0 +1,20 @@
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Keys;
+
+/// <summary>What differs between the key members of a node.</summary>
+/// <param name="Cluster">The cluster under the member's id.</param>
+/// <param name="Keys">Its store, still empty.</param>
+/// <param name="First">The topology that it starts with: it never begins an epoch that this one has.</param>
+/// <param name="Port">The RESP port that it binds.</param>
+internal sealed record MemberStart(IClusterSource Cluster, Keyspace Keys, Topology First, int Port)
+{
+    /// <summary>Its id if it is hosted; none for the node's own member.</summary>
+    public NodeId Hosted { get; init; }
+
+    /// <summary>Above the session numbers of the members that this process has started before.</summary>
+    public uint FirstNumber { get; init; }
+}
