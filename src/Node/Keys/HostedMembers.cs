@@ -37,8 +37,8 @@ internal sealed class HostedMembers(NodeContext node, ControlHosting control, Pr
     /// <summary>Starts those that are known. Later ones that fail are logged, and tried again.</summary>
     public async Task<StartFailure?> StartAsync()
     {
-        // A node that is about to found or join a cluster checks the ports that three machines would need.
-        var shards = Source.Topology.AssignedSlots == 0 ? node.Config.Shards : "";
+        // A node that is still alone checks the ports that three machines would need.
+        var shards = Source.Topology.Machines.Count <= 1 ? node.Config.Shards : "";
         var failure = await FollowAsync(shards.Length == 0 ? 1 : KeyMembers.MembersFor(shards, machines: 3));
         if (failure is null)
         {

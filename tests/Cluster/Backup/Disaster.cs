@@ -97,11 +97,7 @@ internal sealed class Disaster(TestRepository repository) : IAsyncDisposable
         UntilMs = NowMs;
         await ReachAsync(UntilMs + 1000);
         await History.StopAsync();
-        foreach (var primary in await site.PrimariesAsync())
-        {
-            await Eventually.Equals("FLUSHALL", "OK", () => site.CallAsync(primary, "FLUSHALL"), Site.Deadline);
-        }
-
+        await Eventually.Equals("FLUSHALL", "", site.FlushAsync, Site.Deadline);
         await site.QueryAsync("DROP DATABASE d");
         await site.InsistAsync("/v1/admin/retract", $$"""{"id":"{{Data.Winner}}"}""");
     }

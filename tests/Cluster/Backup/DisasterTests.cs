@@ -29,6 +29,27 @@ public sealed class DisasterTests
         await recovery.PruneAsync();
     }
 
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task A_secured_cluster_with_a_shard_per_machine_is_restored_into_other_sizes()
+    {
+        using var certs = await PeerCerts.CreateAsync();
+        using var repository = new TestRepository();
+        await using var disaster = new Disaster(repository);
+        await using (var source = await Site.StartAsync(3, certs, "--shards", "auto"))
+        {
+            await disaster.RunAsync(source, bulkKeys: 10_000, movesSlots: true);
+        }
+
+        var recovery = new Recovery(repository, disaster);
+        await using (var target = await Site.StartAsync(1, certs))
+        {
+            await recovery.RestoreBackupAsync(target);
+        }
+
+        await recovery.RestoreUntilAsync(() => Site.StartAsync(5, certs, "--shards", "auto"));
+    }
+
     [Theory]
     [InlineData(6, false)]
     [InlineData(3, true)]

@@ -113,9 +113,18 @@ internal sealed class Site : IAsyncDisposable
         reply => reply.Status == 200 && !reply.Body.Contains("\"error\"", StringComparison.Ordinal), Deadline);
 
     public async Task<List<SeededNode>> PrimariesAsync() => await TopologyAsync() is var topology
-        ? [.. Running.Where(node => topology.Nodes.Any(
-            member => member.Endpoints.RespPort == node.Port && topology.SlotCountOf(member.Id) > 0))]
+        ? [.. Running.Where(node => topology.Machines.Any(
+            member => member.Endpoints.RespPort == node.Port && topology.SlotsOn(member.Id) > 0))]
         : [];
+
+    /// <summary>Sends FLUSHALL to every primary, and returns the errors.</summary>
+    public async Task<string> FlushAsync()
+    {
+        var topology = await TopologyAsync();
+        var replies = await Task.WhenAll(topology.Nodes.Where(node => topology.SlotCountOf(node.Id) > 0).Select(node =>
+            Keys.SendToAsync(new("127.0.0.1", node.Endpoints.RespPort), new RespCommand("FLUSHALL"), default)));
+        return replies.Length == 0 ? "no primary" : string.Concat(replies.Where(r => r.IsError).Select(r => r.Text));
+    }
 
     /// <summary>Kills the primary with SIGKILL, and returns it and the time once another has taken over.</summary>
     public async Task<(SeededNode Node, long KilledMs)> KillPrimaryAsync()
@@ -127,9 +136,16 @@ internal sealed class Site : IAsyncDisposable
         return (primary, killedMs);
     }
 
-    /// <summary>Ends standalone mode, starts another node and moves half of the slots to it.</summary>
+    /// <summary>Starts another node with slots. Unless each machine has a shard, it gets half of them by hand.</summary>
     public async Task AddPrimaryAsync()
     {
+        if ((await TopologyAsync()).PlacesByMachine())
+        {
+            await SeededNodes.StartAsync(_nodes[_size]);
+            await SettleAsync();
+            return;
+        }
+
         await ChangeAsync("CONFIG", "SET", "sharded", "yes");
         await ChangeAsync("CONFIG", "SET", "placement", "manual");
         await SeededNodes.StartAsync(_nodes[_size]);
@@ -144,7 +160,9 @@ internal sealed class Site : IAsyncDisposable
     {
         var (count, copies) = (Running.Count(), Math.Min(3, _size));
         await Eventually.See("placement", $"{count} nodes and {copies} copies", TopologyAsync, topology =>
-            topology.Nodes.Count == count
+            topology.Machines.Count == count
+            && (!topology.PlacesByMachine()
+                || topology.Machines.All(node => topology.SlotsOn(node.Id) >= HashSlot.Count / count))
             && topology.Shards.Where(shard => shard.ReplicaSet.Count == copies)
                 .Sum(shard => topology.SlotCountOf(shard.Primary)) == HashSlot.Count
             && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).All(range => range.Serving >= copies), Deadline);

@@ -30,6 +30,22 @@ public sealed class LiveImportTests
         });
     }
 
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task A_target_with_a_shard_per_machine_ends_equal_although_it_loses_one()
+    {
+        using var source = await ImportSource.StartAsync("valkey-9.1", isCluster: true);
+        using var target = new SeededNodes("start", 3, seeds: 3, Shards.Layout.KeysOnly);
+        await SeededNodes.StartAsync(target.All);
+        await Shards.Layout.AwaitEvenAsync(target);
+
+        await FollowAsync(source, target[0].Port, target[1].Port, databases: 1, () =>
+        {
+            target[2].Dispose();
+            return Task.CompletedTask;
+        });
+    }
+
     [Theory]
     [MemberData(nameof(Sources))]
     [Trait(Soak.Trait, Soak.Only)]

@@ -174,9 +174,9 @@ public sealed class RestartTests
     internal static async Task AwaitCopiesAsync(SeededNodes nodes)
     {
         var running = nodes.All.FindAll(node => node.IsRunning);
-        await Eventually.See("replication", "three copies of everything", running[0].TopologyAsync, topology =>
-            topology.Nodes.Count == running.Count && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges)
+        var seen = await Eventually.See("replication", "three copies of all", running[0].TopologyAsync, topology =>
+            topology.Machines.Count == running.Count && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges)
                 .All(range => range is { Serving: 3, Owners.Count: 3 }), Deadline);
-        await nodes.ShardsAsync(1);
+        await (seen.Machines.Count < seen.Nodes.Count ? Shards.Layout.AwaitEvenAsync(nodes) : nodes.ShardsAsync(1));
     }
 }

@@ -11,15 +11,15 @@ internal sealed class MachineRoom : IAsyncDisposable
 {
     private readonly Dictionary<SeededNode, LoopDisk> _disks = [];
 
-    private MachineRoom(string ack) => Nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));
+    private MachineRoom(string[] flags) => Nodes = new SeededNodes("start", 3, seeds: 3, flags);
 
     public SeededNodes Nodes { get; }
 
     public Ledger Ledger { get; private set; } = null!;
 
-    public static async Task<MachineRoom> OpenAsync(string ack)
+    public static async Task<MachineRoom> OpenAsync(string ack, params string[] flags)
     {
-        var room = new MachineRoom(ack);
+        var room = new MachineRoom([.. AckModes.Flags(ack), .. flags]);
         try
         {
             foreach (var node in room.Nodes.All)

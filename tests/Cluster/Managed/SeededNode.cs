@@ -26,6 +26,9 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     /// <summary>Further environment variables of the next start.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
+    /// <summary>For its further key members. The default ones would be ephemeral ports.</summary>
+    public int[] MemberPorts { get; set; } = arguments.Contains("--shards") ? [Ports.Take(), Ports.Take()] : [];
+
     public string Api => $"http://127.0.0.1:{_ports[0]}";
 
     public string Influx => $"http://127.0.0.1:{_ports[1]}";
@@ -56,6 +59,7 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
         [
             .. arguments, .. Flags, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
             "--line-protocol-port", $"{_ports[1]}", "--rpc-port", $"{_ports[2]}", "--swim-port", $"{_ports[3]}",
+            .. MemberPorts.Length == 0 ? [] : new[] { "--member-ports", string.Join(',', MemberPorts) },
         ]);
         _process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data);
         _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);

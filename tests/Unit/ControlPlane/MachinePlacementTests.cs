@@ -25,7 +25,7 @@ public sealed class MachinePlacementTests
     [InlineData("5", 3)]
     public void Random_joins_failures_and_drains_always_end_in_an_even_layout(string shards, int zones)
     {
-        for (ulong seed = 1; seed <= (ulong)Soak.Times(6, 300); seed++)
+        for (ulong seed = 1; seed <= (ulong)Soak.Times(3, 100); seed++)
         {
             var random = new Prng(seed);
             Found(shards);

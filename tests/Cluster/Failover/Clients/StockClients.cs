@@ -40,6 +40,33 @@ internal static class StockClients
         return clients;
     }
 
+    /// <summary>The three libraries in cluster mode. Each counts in a hundred keys, and checks every count.</summary>
+    public static async Task<List<Pulse>> InClusterModeAsync(int port)
+    {
+        var (scripts, npm) = (Path.Combine(AppContext.BaseDirectory, "Scripts"), await Tool.NpmScripts.Value);
+        var (redis, turns) = (await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port}"), 0);
+        return
+        [
+            Pulse.Of("StackExchange.Redis", CountAsync, pauseMs: 10, redis.DisposeAsync),
+            Pulse.Of("redis-py", "/usr/bin/python3", [$"{scripts}/redis_py_pulse.py", "cluster", $"{port}"]),
+            Pulse.Of("ioredis", "node", [$"{npm}/ioredis_pulse.js", "cluster", $"{port}"]),
+        ];
+
+        async Task<string?> CountAsync()
+        {
+            try
+            {
+                var turn = turns++;
+                var count = await redis.GetDatabase().StringIncrementAsync($"dotnet:{turn % 100}");
+                return count == (turn / 100) + 1 ? null : $"write {turn} counted {count}";
+            }
+            catch (Exception error) when (error is RedisException or TimeoutException)
+            {
+                return error.Message;
+            }
+        }
+    }
+
     public static async Task<Pulse> DotNetAsync(string mode, int[] ports, bool isTuned)
     {
         var options = ConfigurationOptions.Parse(string.Join(',', ports.Select(port => $"127.0.0.1:{port}")));
