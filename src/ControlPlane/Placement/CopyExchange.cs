@@ -54,7 +54,9 @@ internal sealed class CopyExchange(PlacementLayout layout, SparePool spares)
         var free = spares.Free(layout.Targets[0]).DistinctBy(node => node.MachineId).ToList();
         var hasZones = _topology.Machines.DistinctBy(DomainOf).Skip(1).Any();
         return layout.Targets.Select(shard => TakeSpare(shard, free))
-            .Concat(hasZones && layout.Copies == PlacementSettings.Copies ? layout.Targets.Select(Swap) : []);
+            .Concat(hasZones && layout.Copies == PlacementSettings.Copies
+                ? layout.Targets.Select(shard => Swap(shard, free))
+                : []);
     }
 
     /// <summary>How many more copies share a zone once the member has moved from its group to the shard.</summary>
@@ -71,8 +73,8 @@ internal sealed class CopyExchange(PlacementLayout layout, SparePool spares)
         orderby burden
         select spares.Enlist(spare, shard)).FirstOrDefault();
 
-    /// <summary>Without a spare, the other shard has two copies until it gets one of this shard's members.</summary>
-    private PlacementStep? Swap(ShardRecord shard)
+    /// <summary>Takes another shard's member. That shard has two copies until it gets ours, or a spare.</summary>
+    private PlacementStep? Swap(ShardRecord shard, List<NodeRecord> free)
     {
         var assigned = layout.Assigned(shard);
         return (
@@ -81,8 +83,9 @@ internal sealed class CopyExchange(PlacementLayout layout, SparePool spares)
             from donor in spares.Donors(shard)
             let other = _topology.ShardOf(donor.Id)!
             let theirs = layout.Assigned(other)
-            where layout.IsTarget(other.Id) && layout.MayJoin(ours, other)
-            where Overlap(donor, assigned.Except([ours])) + Overlap(ours, theirs.Except([donor]))
+            from successor in free.Prepend(ours)
+            where layout.IsTarget(other.Id) && layout.MayJoin(successor, other)
+            where Overlap(donor, assigned.Except([ours])) + Overlap(successor, theirs.Except([donor]))
                 < Overlap(ours, assigned) + Overlap(donor, theirs)
             select spares.StandBy(donor, shard)).FirstOrDefault();
     }

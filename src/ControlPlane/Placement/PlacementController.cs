@@ -13,6 +13,10 @@ internal sealed class PlacementController
     /// <summary>The cause of an aborted migration, such as a full target, is likely to last.</summary>
     private static readonly TimeSpan PauseAfterAbort = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long primaries stay where others have put them. A node that handed over may be stopping.</summary>
+    private static readonly TimeSpan HandBackDelay = TimeSpan.FromSeconds(10);
+
+    private readonly RecentOwners _owners = new();
     private Topology? _seen;
     private TimeSpan _nextCheck;
     private TimeSpan _nextMigration;
@@ -21,8 +25,8 @@ internal sealed class PlacementController
     // The nodes' health when the last topology needed no step, and no pause was running.
     private NodeCondition[]? _settled;
 
-    /// <summary>How long primaries stay where others have put them. A node that handed over may be stopping.</summary>
-    public TimeSpan HandBackDelay { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>For a dry run, which leaves no time between changes of primaries.</summary>
+    public bool IsDryRun { get; init; }
 
     /// <summary>The next step, if one is due. Its command has no request id yet.</summary>
     public PlacementStep? Tick(TimeSpan now, long wallMs, Topology topology, Func<NodeId, NodeCondition> condition)
@@ -42,8 +46,9 @@ internal sealed class PlacementController
         Pause(now, topology);
         _seen = topology;
         var step = Steps(new PlacementLayout(topology, condition), now, wallMs).FirstOrDefault(step =>
-            step is not null && TopologyRules.Decide(topology, step.Command).Result is CommandResult.Done);
-        _settled = step is null && now >= _nextMigration && now >= _nextHandOver ? health : null;
+            step is not null && !_owners.HoldsBack(now, step)
+            && TopologyRules.Decide(topology, step.Command).Result is CommandResult.Done);
+        _settled = step is null && now >= _nextMigration && now >= _nextHandOver && now >= _owners.Until ? health : null;
         return step;
     }
 
@@ -63,7 +68,7 @@ internal sealed class PlacementController
         return stages.SelectMany(stage => stage());
     }
 
-    /// <summary>Starts the pauses after an aborted migration, and after an election that was not asked for.</summary>
+    /// <summary>Starts the pauses after an aborted migration, and after a change of primary.</summary>
     private void Pause(TimeSpan now, Topology topology)
     {
         if (_seen is not null && topology.Migrations.Any(move =>
@@ -72,7 +77,13 @@ internal sealed class PlacementController
             _nextMigration = now + PauseAfterAbort;
         }
 
-        if (topology.PlacesByMachine() && (_seen is null || topology.Shards.Any(IsUnasked)))
+        if (IsDryRun || !topology.PlacesByMachine())
+        {
+            return;
+        }
+
+        _owners.Observe(now, _seen ?? topology, topology);
+        if (_seen is null || topology.Shards.Any(IsUnasked))
         {
             _nextHandOver = now + HandBackDelay;
         }

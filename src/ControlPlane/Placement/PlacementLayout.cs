@@ -19,6 +19,9 @@ internal enum NodeCondition
 /// <summary>One topology command that the controller wants, and its description for logs and dry runs.</summary>
 internal sealed record PlacementStep(string Description, TopologyCommand Command)
 {
+    /// <summary>The slots that get another primary through this step.</summary>
+    public IReadOnlyList<SlotRange> Slots { get; init; } = [];
+
     public static PlacementStep Set(string description, string key, string value) =>
         new(description, new TopologyCommand.SetSetting(default, key, value));
 }

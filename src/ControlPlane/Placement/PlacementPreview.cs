@@ -15,41 +15,47 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
     /// <summary>Runs the controller to its end, after applying <paramref name="changes"/>.</summary>
     public static PlacementPreview Of(Topology topology, Func<NodeId, bool> isUp, params Setting[] changes)
     {
-        var isNodeUp = isUp;
-        isUp = member => isNodeUp(topology.MachineOf(member));
         foreach (var (key, value) in changes)
         {
-            Apply(new TopologyCommand.SetSetting(default, key, value));
+            TryApply(ref topology, new TopologyCommand.SetSetting(default, key, value));
         }
 
-        var (controller, steps) = (new PlacementController { HandBackDelay = default }, new List<PlacementStep>());
-        for (var i = 0; i < MaxCommands && topology.IsManaged(); i++)
+        var (controller, steps) = (new PlacementController { IsDryRun = true }, new List<PlacementStep>());
+        while (steps.Count < MaxCommands && topology.IsManaged())
         {
-            if (Reactions(topology, isUp).Any(Apply))
-            {
-                continue;
-            }
-
-            if (controller.Tick(TimeSpan.FromMinutes(i), 0, topology, Condition) is not { } step)
+            topology = Reacted(topology, isUp);
+            if (controller.Tick(TimeSpan.FromMinutes(steps.Count), 0, topology, Condition) is not { } step)
             {
                 break;
             }
 
             steps.Add(step);
-            Apply(step.Command);
+            TryApply(ref topology, step.Command);
         }
 
         return new PlacementPreview(steps, topology);
 
-        NodeCondition Condition(NodeId node) => isUp(node) ? NodeCondition.Up : NodeCondition.Lost;
+        NodeCondition Condition(NodeId node) => isUp(topology.MachineOf(node)) ? NodeCondition.Up : NodeCondition.Lost;
+    }
 
-        bool Apply(TopologyCommand command)
+    /// <summary>The topology once nodes, primaries and elections have nothing more to commit.</summary>
+    public static Topology Reacted(Topology topology, Func<NodeId, bool> isUp)
+    {
+        for (var i = 0; i < MaxCommands && Reactions(topology, IsUp).Any(next => TryApply(ref topology, next)); i++)
         {
-            var version = topology.Version + 1;
-            var (next, result) = TopologyRules.Decide(topology, command with { Request = new(NodeId.None, version) });
-            topology = next with { Version = version };
-            return result is CommandResult.Done;
         }
+
+        return topology;
+
+        bool IsUp(NodeId member) => isUp(topology.MachineOf(member));
+    }
+
+    private static bool TryApply(ref Topology topology, TopologyCommand command)
+    {
+        var version = topology.Version + 1;
+        var (next, result) = TopologyRules.Decide(topology, command with { Request = new(NodeId.None, version) });
+        topology = next with { Version = version };
+        return result is CommandResult.Done;
     }
 
     private static NodeId Wanted(Topology topology, ShardRecord shard) =>

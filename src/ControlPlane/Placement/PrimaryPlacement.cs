@@ -20,7 +20,10 @@ internal static class PrimaryPlacement
         return mark == topology.SettingOf(KeyMembers.SuccessorKey) ? null : PlacementStep.Set(
             shard is null ? "clear the mark of a hand-over"
                 : $"let {layout.NameOf(successor!.Id)} take over from {layout.NameOf(shard.Primary)}",
-            KeyMembers.SuccessorKey, mark ?? "");
+            KeyMembers.SuccessorKey, mark ?? "") with
+        {
+            Slots = shard is null ? [] : [.. topology.RangesOf(shard.Primary)],
+        };
     }
 
     /// <summary>An election restarts a migration, so nothing is handed over until the slots have moved.</summary>

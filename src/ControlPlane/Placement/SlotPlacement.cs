@@ -36,7 +36,10 @@ internal static class SlotPlacement
                 target.Primary, SlotRanges.TakeFirst([.. topology.RangesOf(source.Primary)], count).Taken)
             select new PlacementStep(
                 $"move {count} slots from {layout.NameOf(source.Primary)} to {layout.NameOf(target.Primary)}",
-                new TopologyCommand.BeginMigrations(default, source.Primary, [part], nowMs));
+                new TopologyCommand.BeginMigrations(default, source.Primary, [part], nowMs))
+            {
+                Slots = part.Ranges,
+            };
 
         int Surplus(ShardRecord shard) => topology.SlotCountOf(shard.Primary) - shareOf.GetValueOrDefault(shard.Id);
 

@@ -76,7 +76,10 @@ internal sealed class SparePool(PlacementLayout layout)
     }
 
     public PlacementStep StandBy(NodeRecord node, ShardRecord? destination = null) => PlacementStep.Set(
-        $"make {layout.NameOf(node.Id)} a standby", StandbyPrefix + node.Id, $"{node.ShardId}{destination?.Id}");
+        $"make {layout.NameOf(node.Id)} a standby", StandbyPrefix + node.Id, $"{node.ShardId}{destination?.Id}") with
+    {
+        Slots = [.. _topology.RangesOf(node.Id)],
+    };
 
     /// <summary>Turns replicas that no shard needs into empty primaries, which frees their memory too.</summary>
     public IEnumerable<PlacementStep> Detachments() =>

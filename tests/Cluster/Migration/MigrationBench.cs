@@ -8,102 +8,75 @@ using Xunit;
 
 namespace Trefoil.Cluster.Migration;
 
-/// <summary>What <c>./build.sh bench migration</c> runs: a thousand slots moved under load, by redis-cli between redis-servers and at once between nodes of Trefoil.</summary>
+/// <summary><c>./build.sh bench migration</c>: Valkey and Trefoil each move a thousand slots under load.</summary>
 [Interop]
 public sealed class MigrationBench
 {
     private const int Slots = 1000;
     private const int Clients = 4;
     private const int Probes = 4;
-    private static readonly TimeSpan Watch = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Watch = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
-    private static int Keys => int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_BENCH_KEYS"), out var keys) ? keys : 500_000;
+    private static int Keys => Setting("KEYS", 500_000);
 
-    private static TimeSpan Pause => TimeSpan.FromMilliseconds(int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_BENCH_PAUSE_MS"), out var ms) ? ms : 1);
+    private static TimeSpan Pause => TimeSpan.FromMilliseconds(Setting("PAUSE_MS", 1));
 
-    [Fact(Explicit = true)]
-    public async Task A_thousand_slots_under_load()
+    [Theory(Explicit = true)]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_thousand_slots_under_load(int replicas)
     {
-        Row(
-            "", "keys", "s", "keys/s", "errors", "TRYAGAIN", "ASK", "MOVED", "most per client and slot", "p99 before / during / after, ms", "longest pause of a slot before / during, ms",
-            "requests/s before / during", "wrong or lost");
-        var redis = await MeasureAsync(await RedisCluster.UpAsync(nodes: 3, replicas: 0), "redis-cli --cluster reshard", (cluster, load) => ReshardAsync(cluster));
-        var trefoil = await MeasureAsync(await TrefoilCluster.UpAsync("asynchronous", nodes: 3, replicas: 0), "Trefoil, MIGRATESLOTS", MigrateAsync);
-        Line($"Trefoil moves {trefoil.Rate / redis.Rate:0.0} times as many keys per second (bar: 10); load average {File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
-        Assert.Equal("none", trefoil.Errors);
+        var (nodes, valkey, trefoil) = (3 * (replicas + 1), new List<Round>(), new List<Round>());
+        for (var round = 0; round < Setting("ROUNDS", 5); round++)
+        {
+            valkey.Add(await MeasureAsync(await RedisCluster.UpAsync(nodes, replicas, "valkey-server")));
+            trefoil.Add(await MeasureAsync(
+                await TrefoilCluster.UpAsync(replicas == 0 ? "asynchronous" : "quorum", nodes, replicas)));
+        }
+
+        Row($"{replicas} replicas, medians", "keys/s", "p99 before, ms", "p99 during, ms", "ratio", "ratio by round",
+            "longest pause of a slot, ms", "requests during / before");
+        foreach (var (name, rounds) in new[] { ("Valkey", valkey), ("Trefoil", trefoil) })
+        {
+            Row(name, Median(each => each.Rate, "0"), Median(each => each.Before, "0.00"),
+                Median(each => each.During, "0.00"), Median(each => each.During / each.Before, "0.0"),
+                string.Join(' ', rounds.Select(each => Text(each.During / each.Before, "0.0"))),
+                Median(each => each.Pause, "0"), Median(each => each.Served, "0.00"));
+
+            string Median(Func<Round, double> of, string format) =>
+                Text(rounds.Select(of).Order().ElementAt(rounds.Count / 2), format);
+        }
     }
 
-    private static async Task<(double Rate, string Errors)> MeasureAsync(
-        IFailoverCluster cluster, string name, Func<IFailoverCluster, MovingLoad, Task<TimeSpan>> move)
+    /// <summary>The migration lasts until the source has deleted its keys. Any error or lost write fails.</summary>
+    private static async Task<Round> MeasureAsync(IFailoverCluster cluster)
     {
         await using var owned = cluster;
         var stock = new Stock(0, Slots, Keys / Slots);
         stock.Fill(cluster, 1);
         using var load = new MovingLoad(cluster, stock, Clients, Probes, Pause);
-        await load.RequestsAsync(500, Patience);
-        var before = Stopwatch.GetTimestamp();
-        var (done, began) = (load.Done, 0L);
         await WatchAsync();
-        var doneBefore = load.Done - done;
-        (done, began) = (load.Done, Stopwatch.GetTimestamp());
-        var took = await move(cluster, load);
-        var ended = Stopwatch.GetTimestamp();
-        var doneDuring = load.Done - done;
+        var (before, doneAtFirst) = (Stopwatch.GetTimestamp(), load.Done);
         await WatchAsync();
-        var after = Stopwatch.GetTimestamp();
+        var (began, doneBefore) = (Stopwatch.GetTimestamp(), load.Done);
+        Assert.Equal("OK", cluster.Move(1, 2, 0, Slots - 1));
+        Assert.Equal("success", (await cluster.EndedAsync(1, Patience))["state"]);
+        await cluster.SeeAsync(1, "the cleanup", seen => seen.GetValueOrDefault("clean") != "0", Patience);
+        var (ended, doneDuring) = (Stopwatch.GetTimestamp(), load.Done);
         await load.StopAsync();
 
-        var errors = load.Errors.ToString();
         load.Verify();
-        var wrong = stock.Verify(cluster, cluster.OwnersAt(1));
-        var surplus = cluster.KeysOfAll(1) - stock.Keys - (2 * Probes);
-        var rate = stock.Keys / took.TotalSeconds;
-        Row(
-            name, Text(stock.Keys), took.TotalSeconds.ToString("0.00", CultureInfo.InvariantCulture), Text((long)rate), errors, Text(load.TriedAgain), Text(load.Asked), Text(load.Moved),
-            Text(load.MostMovedOfASlot), $"{Ms(load.Percentile99(before, began))} / {Ms(load.Percentile99(began, ended))} / {Ms(load.Percentile99(ended, after))}",
-            $"{Ms(load.LongestPause(before, began))} / {Ms(load.LongestPause(began, ended))}",
-            $"{doneBefore / Watch.TotalSeconds:0} / {doneDuring / Stopwatch.GetElapsedTime(began, ended).TotalSeconds:0}",
-            wrong.Count + (load.Errors.Count == 0 || load.Errors.ToString() == errors ? 0 : 1) == 0 && surplus == 0 ? "none" : $"{wrong}; {surplus} keys too many; {load.Errors}");
-        return (rate, errors);
+        Assert.Equal(("none", 0), (load.Errors.ToString(), stock.Verify(cluster, cluster.OwnersAt(1)).Count));
+        var seconds = Stopwatch.GetElapsedTime(began, ended).TotalSeconds;
+        return new(
+            stock.Keys / seconds, load.Percentile99(before, began).TotalMilliseconds,
+            load.Percentile99(began, ended).TotalMilliseconds, load.LongestPause(began, ended).TotalMilliseconds,
+            (doneDuring - doneBefore) / seconds / ((doneBefore - doneAtFirst) / Watch.TotalSeconds));
     }
 
-    private static async Task<TimeSpan> ReshardAsync(IFailoverCluster cluster)
-    {
-        var clock = Stopwatch.StartNew();
-        var reshard = await Tool.RunLongAsync(
-            "redis-cli", "--cluster", "reshard", cluster.At(1).ToString(), "--cluster-from", cluster.Id(1), "--cluster-to", cluster.Id(2), "--cluster-slots",
-            Text(Slots), "--cluster-yes");
-        var took = clock.Elapsed;
-        reshard.Ok();
-        return took;
-    }
-
-    /// <summary>Until the target owns the slots and the source has emptied them; the time that counts ends with the first.</summary>
-    private static async Task<TimeSpan> MigrateAsync(IFailoverCluster cluster, MovingLoad load)
-    {
-        var clock = Stopwatch.StartNew();
-        Assert.Equal("OK", cluster.Move(1, 2, 0, Slots - 1));
-        var (phases, phase) = (new List<string>(), "");
-        var ended = await cluster.SeeAsync(
-            1, "the migration ends",
-            seen =>
-            {
-                if (seen["phase"] != phase)
-                {
-                    phases.Add($"{phase = seen["phase"]} from {clock.Elapsed.TotalSeconds:0.00} s");
-                }
-
-                return seen["state"] is "success" or "failed" or "cancelled";
-            },
-            Patience);
-        var took = clock.Elapsed;
-        Line(string.Join(", ", phases));
-        Assert.Equal("success", ended["state"]);
-        await cluster.CleanAsync(1, Patience);
-        Line($"the source had emptied the slots after {clock.Elapsed.TotalSeconds:0.00} s; it counts a pause of {cluster.Newest(1)["longest_pause_ms"]} ms and {ended["attempt"]} attempt");
-        return took;
-    }
+    private static int Setting(string name, int otherwise) =>
+        int.TryParse(Environment.GetEnvironmentVariable($"TREFOIL_BENCH_{name}"), out var value) ? value : otherwise;
 
     private static async Task WatchAsync()
     {
@@ -111,9 +84,7 @@ public sealed class MigrationBench
         await timer.WaitForNextTickAsync();
     }
 
-    private static string Ms(TimeSpan time) => time.TotalMilliseconds.ToString("0.0", CultureInfo.InvariantCulture);
-
-    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Text(double number, string format) => number.ToString(format, CultureInfo.InvariantCulture);
 
     private static void Row(params string[] cells) => Line("| " + string.Join(" | ", cells) + " |");
 
@@ -125,4 +96,6 @@ public sealed class MigrationBench
             File.AppendAllText(file, line + "\n");
         }
     }
+
+    private sealed record Round(double Rate, double Before, double During, double Pause, double Served);
 }

@@ -57,7 +57,7 @@ public sealed class MachinePlacementTests
             {
                 Settle();
                 var problem = PlacementOracle.Problem(_topology, _topology.FixedShards() ?? _topology.Machines.Count);
-                Assert.True(problem is null, $"seed {seed}, {_topology.Machines.Count} machines: {problem}");
+                Assert.True(problem is null, $"seed {seed}, {_topology.Machines.Count} machines: {problem}\n{Layout()}");
             }
         }
     }
@@ -110,6 +110,32 @@ public sealed class MachinePlacementTests
 
         PlacementStep? At(int second) =>
             controller.Tick(TimeSpan.FromSeconds(second), 0, _topology, _ => NodeCondition.Up);
+    }
+
+    [Fact]
+    public void No_slot_gets_two_new_primaries_within_five_seconds()
+    {
+        Grow(4);
+        Set(PlacementSettings.DrainPrefix + Member(1), "true");
+        var (controller, changedAt) = (new PlacementController(), new double[HashSlot.Count]);
+
+        for (var second = 10.0; !_topology.IsDrained(Member(1)); second += 0.1)
+        {
+            Assert.InRange(second, 0, 60);
+            var before = _topology;
+            if (controller.Tick(TimeSpan.FromSeconds(second), 0, _topology, _ => NodeCondition.Up) is { } step)
+            {
+                Apply(step.Command);
+                _topology = PlacementPreview.Reacted(_topology, _ => true);
+            }
+
+            foreach (var slot in Enumerable.Range(0, HashSlot.Count)
+                .Where(slot => before.OwnerOf(slot)!.Id != _topology.OwnerOf(slot)!.Id))
+            {
+                Assert.InRange(second - changedAt[slot], 5, double.MaxValue);
+                changedAt[slot] = second;
+            }
+        }
     }
 
     [Fact]
@@ -175,6 +201,9 @@ public sealed class MachinePlacementTests
         });
     }
 
+    private string Layout() => string.Join('\n', _topology.Shards.Select(shard => string.Join(
+        ' ', _topology.MembersOf(shard).Select(node => $"{node.Endpoints.Host}/{node.Zone}"))));
+
     private void Found(string shards)
     {
         (_topology, _joined) = (Of(1).Topology, 1);
@@ -215,7 +244,8 @@ public sealed class MachinePlacementTests
 
     private void Apply(TopologyCommand command)
     {
-        var (next, result) = TopologyRules.Decide(_topology, command);
+        var request = new RequestId(NodeId.None, _topology.Version + 1);
+        var (next, result) = TopologyRules.Decide(_topology, command with { Request = request });
         Assert.IsType<CommandResult.Done>(result);
         _topology = next with { Version = _topology.Version + 1 };
     }
