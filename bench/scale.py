@@ -1,4 +1,4 @@
-"""Starts clusters of several sizes at their defaults, and measures the CPU that their idle nodes use."""
+"""Starts clusters of several sizes with a shard per machine, and measures the CPU that their idle nodes use."""
 import argparse
 import json
 import os
@@ -41,9 +41,9 @@ def idle_percents(nodes: list[Node], seconds: int) -> tuple[list[float], float]:
     return [(total - part) * percent for total, part in zip(used, compiling)], statistics.mean(compiling) * percent
 
 
-def measure(program: str, count: int, settle: int, seconds: int) -> Figures:
+def measure(program: str, count: int, settle: int, seconds: int, flags: list[str]) -> Figures:
     began = time.monotonic()
-    with cluster(program, count=count) as nodes:
+    with cluster(program, *flags, count=count) as nodes:
         formed = time.monotonic() - began
         percents, compiler = idle_percents(nodes, seconds)
         while compiler > QUIET_PERCENT and time.monotonic() - began < formed + settle:
@@ -63,6 +63,7 @@ def main() -> None:
     parser.add_argument("nodes", type=int, nargs="*", default=[3, 24], help="sizes, from 3 to 100 (default: 3 24)")
     parser.add_argument("--settle", type=int, default=300, help="most seconds to wait for the compiler (default: 300)")
     parser.add_argument("--seconds", type=int, default=30, help="seconds to measure (default: 30)")
+    parser.add_argument("--standalone", action="store_true", help="one keyspace instead of --shards auto")
     parser.add_argument("--program", help="another trefoil than the launcher's build")
     options = parser.parse_args()
     if not all(3 <= count <= 100 for count in options.nodes) or options.settle < 0 or options.seconds < 2:
@@ -70,9 +71,10 @@ def main() -> None:
     if options.program is None:
         subprocess.run(["./trefoil", "--version"], check=True)
     program = options.program or os.path.realpath(LAUNCHED)
+    flags = [] if options.standalone else ["--shards", "auto"]
     results = []
     for count in options.nodes:
-        results.append(measure(program, count, options.settle, options.seconds))
+        results.append(measure(program, count, options.settle, options.seconds, flags))
         print(", ".join(f"{name}: {value:.3g}" for name, value in results[-1].items()), flush=True)
     Path(time.strftime("bench/results/scale-%Y%m%d-%H%M%S.json")).write_text(json.dumps(results, indent=1) + "\n")
 

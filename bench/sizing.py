@@ -16,6 +16,7 @@ from pathlib import Path
 
 LAUNCHED = "artifacts/launcher/current/trefoil"
 PORTS = ("resp", "api", "line-protocol", "rpc", "swim")
+MEMBER_PORTS = 2
 BATCH = 5000
 DEADLINE = 120
 IDLE_SECONDS = 10
@@ -43,6 +44,9 @@ class Node:
         self.ports = {name: base + offset for offset, name in enumerate(PORTS)}
         self.command = [program, "start", "--data-dir", str(folder), "--seeds", seeds, *flags]
         self.command += [word for name, port in self.ports.items() for word in (f"--{name}-port", str(port))]
+        if "--shards" in flags:
+            members = range(base + len(PORTS), base + len(PORTS) + MEMBER_PORTS)
+            self.command += ["--set", f"member_ports={','.join(map(str, members))}"]
         self.start()
 
     def start(self) -> None:
@@ -97,9 +101,10 @@ Loader = Callable[[list[Node], range], None]
 
 @contextmanager
 def cluster(program: str, *flags: str, count: int = 3) -> Iterator[list[Node]]:
-    ports = count * len(PORTS)
+    stride = len(PORTS) + MEMBER_PORTS
+    ports = count * stride
     base = next(first for first in range(24000, 32000, ports) if all(map(is_free, range(first, first + ports))))
-    bases = range(base, base + ports, len(PORTS))
+    bases = range(base, base + ports, stride)
     deadline, pause = DEADLINE * max(1, count / 6), 0.05 if count <= 3 else 2
     with tempfile.TemporaryDirectory(prefix="trefoil-bench-") as folder:
         seeds = ",".join(f"127.0.0.1:{at}" for at in bases[:3])

@@ -71,6 +71,9 @@ public interface IMigratingSlots
     /// <returns>The log's newest LSN, handed to the kernel.</returns>
     ulong Clear(IReadOnlyList<SlotRange> ranges);
 
+    /// <summary>Source: clients are using this node, so copying must leave them the CPU.</summary>
+    internal bool IsBusy => false;
+
     /// <summary>How much of the log up to an LSN this node has synced. Asks for a sync of the rest, and does not wait.</summary>
     internal ulong Synced(ulong lsn) => lsn;
 

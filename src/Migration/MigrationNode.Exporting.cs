@@ -7,6 +7,9 @@ public sealed partial class MigrationNode
 {
     private const int LeastCost = 256;
 
+    /// <summary>What a paced turn copies. The target and its replicas apply that much without a break.</summary>
+    private const int PacedStepBytes = 32 << 10;
+
     private Export Follow(Export export, MigrationRecord record, List<MigrationEffect> effects)
     {
         if (export.Record.Attempt != record.Attempt)
@@ -112,6 +115,7 @@ public sealed partial class MigrationNode
     private bool Produce(Export export, Attempt attempt)
     {
         var (budget, fresh) = (_config.StepBytes, attempt.Stream.Fresh);
+        var isPaced = _bucket.Rate == 0 && _slots.IsBusy; // A rate that the user has set replaces the duty cycle.
         while (HasRoom(attempt))
         {
             if (budget <= 0)
@@ -139,8 +143,21 @@ public sealed partial class MigrationNode
             {
                 return true;
             }
+            else if (isPaced && !_duty.Allows(_now))
+            {
+                WakeBy(_duty.FreeAt(_now));
+                _resting++;
+                return false;
+            }
             else if (_bucket.Allows(_now))
             {
+                if (isPaced)
+                {
+                    _duty.Begin(_now);
+                    WakeBy(_now);
+                    budget = Math.Min(budget, PacedStepBytes);
+                }
+
                 if (_slots.CopySlice(export.Record.Id, attempt.NextSlot, fresh) is { } lsn)
                 {
                     attempt.Copied(lsn);

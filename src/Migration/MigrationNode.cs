@@ -17,6 +17,7 @@ public sealed partial class MigrationNode
     private readonly MigrationConfig _config;
     private readonly IMigratingSlots _slots;
     private readonly TokenBucket _bucket;
+    private readonly DutyCycle _duty;
     private List<Export> _exports = [];
     private List<Import> _imports = [];
     private List<Cleaning> _cleanings = [];
@@ -26,6 +27,7 @@ public sealed partial class MigrationNode
     private ulong _serving;
     private ulong _epoch;
     private ulong _token;
+    private int _resting;
     private TimeSpan _now;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
 
@@ -36,6 +38,7 @@ public sealed partial class MigrationNode
         ArgumentNullException.ThrowIfNull(slots);
         (Self, _config, _slots, _now) = (self, config, slots, now);
         _bucket = new TokenBucket(config.Burst, now);
+        _duty = new DutyCycle(now);
     }
 
     /// <summary>This node's id.</summary>
@@ -43,6 +46,10 @@ public sealed partial class MigrationNode
 
     /// <summary>When <see cref="Tick"/> next has something to do; in the past if it has more to do at once.</summary>
     public TimeSpan Deadline => IsActive ? _wakeAt : TimeSpan.MaxValue;
+
+    /// <summary>All that this node does waits for the duty cycle. News of the WAL can wait for the deadline.</summary>
+    internal bool IsResting => _resting > 0 && _resting == _exports.Count(export => export.Running is not null)
+        && _imports.Count + _cleanings.Count == 0;
 
     /// <summary>This node serves the topology's current epoch, to which all state here belongs.</summary>
     private bool IsActive => _epoch != 0 && _serving == _epoch;
@@ -96,6 +103,7 @@ public sealed partial class MigrationNode
     {
         ArgumentNullException.ThrowIfNull(effects);
         Advance(now);
+        _resting = 0;
         if (!IsActive || _exports.Count + _imports.Count + _cleanings.Count == 0)
         {
             _wakeAt = TimeSpan.MaxValue;
@@ -258,7 +266,11 @@ public sealed partial class MigrationNode
         }
     }
 
-    private void Advance(TimeSpan now) => _now = now > _now ? now : _now;
+    private void Advance(TimeSpan now)
+    {
+        _now = now > _now ? now : _now;
+        _duty.Advance(_now);
+    }
 
     private void WakeBy(TimeSpan at) => _wakeAt = at < _wakeAt ? at : _wakeAt;
 }

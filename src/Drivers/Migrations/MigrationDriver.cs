@@ -144,7 +144,7 @@ public sealed class MigrationDriver : IDisposable
                 _node.Tick(Now, _effects);
                 Perform();
                 var status = _node.Status();
-                _busy = status.Migrations.Count > 0;
+                _busy = status.Migrations.Count > 0 && !_node.IsResting;
                 _callbacks.Reported(status, Now);
             }
             while (_inbox.Take(batch, Patience()));

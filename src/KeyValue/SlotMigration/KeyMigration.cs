@@ -19,6 +19,9 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
     /// <summary>WAL bytes scanned before yielding to writers.</summary>
     private const int LookBytes = 64 << 10;
 
+    /// <summary>More than monitoring and health checks send.</summary>
+    private const int BusyCommandsPerSecond = 200;
+
     private const int RecordHeader = sizeof(ushort);
     private const ushort AllSlots = ushort.MaxValue;
 
@@ -44,6 +47,8 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
 
     /// <inheritdoc/>
     public ulong LastLsn => _log.CommittedLsn;
+
+    bool IMigratingSlots.IsBusy => _server.Statistics.CommandsPerSecond >= BusyCommandsPerSecond;
 
     /// <inheritdoc/>
     public bool StartReading(MigrationId id)

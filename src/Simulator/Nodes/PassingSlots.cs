@@ -24,6 +24,8 @@ internal sealed class PassingSlots(IMigratingSlots slots) : IMigratingSlots
 
     public ulong LastLsn => slots.LastLsn;
 
+    bool IMigratingSlots.IsBusy => slots.IsBusy;
+
     public bool StartReading(MigrationId id) => slots.StartReading(id);
 
     public void StopReading(MigrationId id) => slots.StopReading(id);

@@ -66,6 +66,9 @@ internal sealed class ModelSlots(ModelLog log, Prng random) : IMigratingSlots
 
     ulong IMigratingSlots.Synced(ulong lsn) => Math.Min(lsn, SyncLimit);
 
+    /// <summary>Clients keep the node busy, so copying is paced.</summary>
+    public bool IsBusy { get; set; }
+
     /// <summary>A client's write at the owner: the next version of the key. The record's LSN.</summary>
     public ulong Write(int slot, int key, uint unique) =>
         log.Write(RegisterOf(slot, key), (((this[slot, key].Value >> 32) + 1) << 32) | unique);

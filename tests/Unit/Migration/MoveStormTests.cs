@@ -53,6 +53,7 @@ public sealed class MoveStormTests
         for (var seed = 1UL; seed <= (ulong)Soak.Times(6, 400); seed++)
         {
             var world = new MoveWorld(seed, StormPlan(seed));
+            world.Members[0].Slots.IsBusy = seed % 3 == 1;
             Check(world, seed, () =>
             {
                 for (var turn = 0; turn < 60; turn++)

@@ -60,7 +60,8 @@ internal static class ConfigTable
         ClusterWide(FeatureLevel.Key, "Feature level. Level 1 lets nodes of release 0.1.0 join; `trefoil cluster upgrade` raises it.",
             Whole(FeatureLevel.First, FeatureLevel.Newest), Format(FeatureLevel.Newest),
             topology => Format(FeatureLevel.Of(topology))),
-        ClusterWide("migration_rate", "Maximum bytes per second that a node copies for slot migrations (0 = unlimited).",
+        ClusterWide("migration_rate",
+            "Maximum bytes per second that a node copies for slot migrations (0 = paced by its clients' load).",
             Size(0), "0") with { Name = "slot-migration-rate", Key = "slot_migration_rate" },
     ];
 

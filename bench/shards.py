@@ -1,0 +1,72 @@
+"""Writes to three nodes with a shard per machine and to three with one shard, and compares their CPU per write."""
+import argparse
+import json
+import os
+import statistics
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from servers import call, cpu_seconds
+from sizing import LAUNCHED, Node, cluster
+
+FORMS = {"--shards auto": ["--shards", "auto"], "--sharded": ["--sharded"]}
+CLIENTS = 16
+WRITES = {1: 40_000, 16: 500_000}  # Of each generator, by pipeline depth.
+
+
+def owner_of(tag: str, port: int) -> int:
+    answer = call(port, "SET", f"{{{tag}}}", "")
+    return int(answer.rpartition(":")[2]) if answer.startswith("MOVED") else port
+
+
+def targets(nodes: list[Node]) -> list[tuple[str, int]]:
+    """Three hash tags with their primaries' ports: one at each primary if there are three."""
+    owners = [(str(tag), owner_of(str(tag), nodes[0].ports["resp"])) for tag in range(64)]
+    spread = list({port: (tag, port) for tag, port in owners}.values())
+    return spread if len(spread) == len(nodes) else owners[:len(nodes)]
+
+
+def cost(nodes: list[Node], depth: int) -> list[float]:
+    """Each node's microseconds of CPU per write to the cluster, lowest first."""
+    commands = [["redis-benchmark", "-q", "-p", str(port), "-c", str(CLIENTS), "-P", str(depth), "-r", "100000",
+                 "-n", str(WRITES[depth]), "SET", f"{{{tag}}}:__rand_int__", "x" * 64] for tag, port in targets(nodes)]
+    before = [cpu_seconds([node.process.pid]) for node in nodes]
+    generators = [subprocess.Popen(command, stdout=subprocess.DEVNULL) for command in commands]
+    if any([generator.wait() for generator in generators]):
+        sys.exit("redis-benchmark failed")
+    writes = WRITES[depth] * len(commands)
+    return sorted((cpu_seconds([node.process.pid]) - start) * 1e6 / writes for node, start in zip(nodes, before))
+
+
+def measure(program: str, rounds: int) -> dict[str, list[list[float]]]:
+    """Both clusters run throughout and take turns. The first two rounds warm them up."""
+    found: dict[str, list[list[float]]] = {}
+    with cluster(program, *FORMS["--shards auto"]) as spread, cluster(program, *FORMS["--sharded"]) as single:
+        for number in range(-2, rounds):
+            for depth in WRITES:
+                for form, nodes in zip(FORMS, (spread, single)):
+                    figures = cost(nodes, depth)
+                    if number >= 0:
+                        found.setdefault(f"-P {depth}, {form}", []).append(figures)
+    return found
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="./build.sh bench shards", description=__doc__)
+    parser.add_argument("--rounds", type=int, default=5, help="rounds after the warm-up (default: 5)")
+    options = parser.parse_args()
+    if options.rounds < 1:
+        parser.error("--rounds must be at least 1")
+    subprocess.run(["./trefoil", "--version"], check=True)
+    found = measure(os.path.realpath(LAUNCHED), options.rounds)
+    print("microseconds of CPU per write, medians")
+    for name, rounds in found.items():
+        nodes = " / ".join(f"{statistics.median(column):.2f}" for column in zip(*rounds))
+        print(f"{name:<22} by node {nodes}, together {statistics.median(map(sum, rounds)):.2f}")
+    Path(time.strftime("bench/results/shards-%Y%m%d-%H%M%S.json")).write_text(json.dumps(found, indent=1) + "\n")
+
+
+if __name__ == "__main__":
+    main()
