@@ -46,7 +46,7 @@ class Node:
         self.command += [word for name, port in self.ports.items() for word in (f"--{name}-port", str(port))]
         if "--shards" in flags:
             members = range(base + len(PORTS), base + len(PORTS) + MEMBER_PORTS)
-            self.command += ["--set", f"member_ports={','.join(map(str, members))}"]
+            self.command += ["--member-ports", ",".join(map(str, members))]
         self.start()
 
     def start(self) -> None:

@@ -26,7 +26,7 @@ USER 10001:10001
 WORKDIR /var/lib/trefoil
 VOLUME /var/lib/trefoil
 ENV TREFOIL_BIND=0.0.0.0
-EXPOSE 6379 8086 18180 18181 18182 18183 18183/udp
+EXPOSE 6379 16379 26379 8086 18180 18181 18182 18183 18183/udp
 
 # It reads the container's TREFOIL_ variables, so set ports and certs_dir there and not as flags.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=2m CMD ["trefoil", "health"]

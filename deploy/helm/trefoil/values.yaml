@@ -10,7 +10,8 @@ image:
 replicas: 3
 
 # Further settings of the nodes, by their names in docs/reference/settings.md, such as `maxmemory_policy: allkeys-lru`.
-# Clients see one plain Redis server. With `sharded: true` at installation they see a Redis Cluster.
+# Clients see one plain Redis server. With `shards: auto` at installation they see a Redis Cluster in which every pod is
+# a primary.
 settings: {}
 
 auth:

@@ -12,7 +12,8 @@ internal sealed record ClusterPicture(
     string Leader, string Term, IReadOnlyList<string> Voters, bool StateOk)
 {
     /// <summary>Builds a snapshot. If no node replies, the state in <paramref name="before"/> is kept.</summary>
-    public static ClusterPicture From(IReadOnlyList<NodeView?> views, ClusterPicture? before)
+    public static ClusterPicture From(
+        IReadOnlyList<NodeDirectory> nodes, IReadOnlyList<NodeView?> views, ClusterPicture? before)
     {
         var ids = views.Select((v, i) => v?.Id ?? before?.Ids[i] ?? "").ToList();
         var answering = views.Select(v => v is not null).ToList();
@@ -24,9 +25,13 @@ internal sealed record ClusterPicture(
                 : before with { Answering = answering, StateOk = false };
         }
 
-        var members = best.Nodes.ToDictionary(line => line.Id, line => new MemberPicture(
-            $"{line.Address}", line.IsDead ? "dead" : line.IsSuspect ? "suspected" : "alive",
-            SlotRanges.Count(line.Ranges)));
+        // The key members of a node count as that node.
+        var lines = best.Nodes.ToLookup(
+            line => DemoCluster.NodeAt(nodes, line.Address) is { } node ? LocalCluster.RespOf(node) : line.Address);
+        var members = best.Nodes.Where(line => lines.Contains(line.Address)).ToDictionary(
+            line => line.Id, line => new MemberPicture(
+                $"{line.Address}", line.IsDead ? "dead" : line.IsSuspect ? "suspected" : "alive",
+                lines[line.Address].Sum(member => SlotRanges.Count(member.Ranges))));
         return new ClusterPicture(
             answering, ids, members, best.Raft.GetValueOrDefault("raft_leader", ""), best.Raft.GetValueOrDefault("raft_term", ""),
             [.. best.Voters.Order(StringComparer.Ordinal)], best.StateOk);

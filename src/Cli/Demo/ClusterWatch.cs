@@ -17,7 +17,7 @@ internal static class ClusterWatch
             var answers = await Task.WhenAll(
                 cluster.Nodes.Select(
                     n => NodeView.AskAsync(LocalCluster.RespOf(n), Timeouts.Glance, time, cancellation)));
-            var now = ClusterPicture.From([.. answers.Select(a => a.View)], before);
+            var now = ClusterPicture.From(cluster.Nodes, [.. answers.Select(a => a.View)], before);
             if (before is not null)
             {
                 foreach (var change in ClusterChanges.Between(before, now))

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Trefoil.Cli.Local;
 using Trefoil.Cli.Output;
+using Trefoil.Client;
+using Trefoil.ControlPlane.Placement;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -11,7 +13,7 @@ internal static class DemoCluster
 {
     /// <summary>Writes the nodes' configuration. They may get the default ports if all of those are free.</summary>
     public static (LocalDirectory? Directory, CliFailure? Failure) Create(
-        string path, int nodes, TimeProvider time, bool mayTakeDefaultPorts = true)
+        string path, int nodes, TimeProvider time, bool mayTakeDefaultPorts = true, bool isSharded = false)
     {
         var areFree = mayTakeDefaultPorts && FreePorts.FirstTaken(NodePorts.Defaults, nodes, withSentinel: true) is null;
         int? basePort = areFree ? NodePorts.Defaults : null;
@@ -32,11 +34,35 @@ internal static class DemoCluster
                 // A data model that cannot start is an error here, not a warning in a log.
                 ("assertions", "true"),
                 ("timeseries", "true"),
-                ("sentinel_port", node.Ports.Sentinel.ToString(CultureInfo.InvariantCulture)),
+                .. isSharded
+                    ? ((string, string)[])
+                    [
+                        (KeyMembers.ShardsKey, TomlText.Quote(KeyMembers.Auto)),
+                        ("member_ports", TomlText.Quote(string.Join(',', node.Ports.Members))),
+                    ]
+                    : [("sentinel_port", node.Ports.Sentinel.ToString(CultureInfo.InvariantCulture))],
             ]);
         }
 
         return created;
+    }
+
+    /// <summary>The demo's node that listens on a Redis address.</summary>
+    public static NodeDirectory? NodeAt(IEnumerable<NodeDirectory> nodes, HostPort? address) =>
+        nodes.FirstOrDefault(node => address is { Host: LocalCluster.Host, Port: var port }
+            && (node.Ports.Resp == port || node.Ports.Members.Contains(port)));
+
+    /// <summary>Null once every node is the primary of a shard that has all its copies.</summary>
+    public static async Task<CliFailure?> UnshardedAsync(
+        LocalCluster cluster, ClusterClient client, CancellationToken cancellation)
+    {
+        var (first, nodes) = (LocalCluster.RespOf(cluster.Nodes[0]), cluster.Nodes.Count);
+        var reply = await client.SendToAsync(first, new RespCommand("TREFOIL.TOPOLOGY", "0"), cancellation);
+        return reply.Bytes is { } bytes && Topology.TryDecode(bytes.Span, out var topology)
+            && topology.Machines.Count(machine => topology.SlotsOn(machine.Id) > 0) == nodes
+            && PlacementPreview.IsSettled(topology, _ => true)
+                ? null
+                : CliFailure.Failed("the nodes run, but the shards were not spread over them.");
     }
 
     /// <summary>What is missing before the primary may be killed; null if nothing is.</summary>

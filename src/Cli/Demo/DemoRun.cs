@@ -9,7 +9,8 @@ namespace Trefoil.Cli.Demo;
 /// <summary>The demo's lifecycle: start, load, show, check or follow, stop.</summary>
 internal static class DemoRun
 {
-    public static async Task<CliFailure?> RunAsync(int nodes, bool check, TextWriter output, TimeProvider time, CancellationToken cancellation)
+    public static async Task<CliFailure?> RunAsync(
+        int nodes, bool isSharded, bool check, TextWriter output, TimeProvider time, CancellationToken cancellation)
     {
         if (nodes is < 1 or > NodePorts.MostNodes)
         {
@@ -17,7 +18,7 @@ internal static class DemoRun
         }
 
         var path = System.IO.Directory.CreateTempSubdirectory("trefoil-demo-").FullName;
-        var (directory, failure) = DemoCluster.Create(path, nodes, time);
+        var (directory, failure) = DemoCluster.Create(path, nodes, time, isSharded: isSharded);
         if (directory is null)
         {
             return failure;
@@ -27,7 +28,7 @@ internal static class DemoRun
         try
         {
             failure = await StartAsync(cluster, directory, output, cancellation)
-                ?? await ShowAsync(cluster, check, output, time, cancellation);
+                ?? await ShowAsync(cluster, isSharded, check, output, time, cancellation);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -53,16 +54,20 @@ internal static class DemoRun
             ? "on the default ports"
             : "on other ports, since a default port is in use";
         await output.WriteLineAsync($"starting {cluster.Nodes.Count} nodes in {directory.Path}, {ports}");
-        return await cluster.StartAsync(cluster.Nodes, cancellation)
-            ?? await cluster.ReadyAsync(DemoCluster.Missing, cancellation);
+        return await cluster.StartAsync(cluster.Nodes, cancellation);
     }
 
-    private static async Task<CliFailure?> ShowAsync(LocalCluster cluster, bool check, TextWriter output, TimeProvider time, CancellationToken cancellation)
+    private static async Task<CliFailure?> ShowAsync(
+        LocalCluster cluster, bool isSharded, bool check, TextWriter output, TimeProvider time,
+        CancellationToken cancellation)
     {
         var (ports, now) = (cluster.Nodes[0].Ports, time.GetUtcNow());
         var seeds = cluster.Nodes.Select(LocalCluster.RespOf).ToList();
         await using var client = new ClusterClient(seeds, LocalCluster.ClientOptions, time);
-        if (await RetryAsync(() => SampleData.LoadAsync(client, cancellation)) is { } refused)
+        var unready = isSharded
+            ? await RetryAsync(() => DemoCluster.UnshardedAsync(cluster, client, cancellation))
+            : await cluster.ReadyAsync(DemoCluster.Missing, cancellation);
+        if ((unready ?? await RetryAsync(() => SampleData.LoadAsync(client, cancellation))) is { } refused)
         {
             return refused;
         }
@@ -78,10 +83,10 @@ internal static class DemoRun
         await PrintEndpointsAsync(cluster, output);
         if (check)
         {
-            return await new SelfTest(cluster, client, output, time, cancellation).RunAsync();
+            return await new SelfTest(cluster, client, output, time, cancellation).RunAsync(isSharded);
         }
 
-        await PrintCommandsAsync(ports, output);
+        await PrintCommandsAsync(ports, isSharded, output);
         using var following = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var load = new DemoLoad(cluster, client, time, following.Token).RunAsync();
         try
@@ -109,20 +114,28 @@ internal static class DemoRun
         await output.WriteAsync(TextTable.Format(["NODE", "PID", "RESP", "HTTP", "INFLUX", "LOG"], [.. rows]));
     }
 
-    private static async Task PrintCommandsAsync(NodePorts ports, TextWriter output)
+    private static async Task PrintCommandsAsync(NodePorts ports, bool isSharded, TextWriter output)
     {
         var port = ports.Resp;
         await output.WriteLineAsync();
         await output.WriteLineAsync($"dashboard: http://127.0.0.1:{ports.Api}/ui");
         await output.WriteLineAsync();
         await output.WriteLineAsync("try, in another terminal:");
-        await output.WriteLineAsync($"  redis-cli -p {port} hgetall user:1");
-        await output.WriteLineAsync($"  redis-cli -p {ports.Sentinel} sentinel get-master-addr-by-name mymaster");
-        await output.WriteLineAsync($"  redis-benchmark -p {port} -t set,get -n 100000 -q");
+        await output.WriteLineAsync($"  redis-cli -p {port}{(isSharded ? " -c" : "")} hgetall user:1");
+        await output.WriteLineAsync(isSharded
+            ? $"  redis-cli --cluster check 127.0.0.1:{port}"
+            : $"  redis-cli -p {ports.Sentinel} sentinel get-master-addr-by-name mymaster");
+        await output.WriteLineAsync(
+            $"  redis-benchmark -p {port}{(isSharded ? " --cluster" : "")} -t set,get -n 100000 -q");
         await output.WriteLineAsync($"  ./trefoil cluster status --node 127.0.0.1:{port}");
         await output.WriteLineAsync($"  ./trefoil assert explain --subject drug/aspirin --lens authority --url http://127.0.0.1:{ports.Api}");
         await output.WriteLineAsync($"  ./trefoil ts query \"SELECT max(humidity) FROM greenhouse GROUP BY house\" --db {SamplePoints.Database} --url http://127.0.0.1:{ports.LineProtocol}");
         await output.WriteLineAsync();
+        if (!isSharded)
+        {
+            await output.WriteLineAsync("to make every node a primary, run the demo with --shards auto.");
+        }
+
         await output.WriteLineAsync("following the cluster; kill a node by its pid to see a failover. Ctrl-C stops everything.");
     }
 

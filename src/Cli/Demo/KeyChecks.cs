@@ -1,12 +1,14 @@
 using Trefoil.Cli.Connections;
 using Trefoil.Client;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Cli.Demo;
 
 /// <summary>The Redis checks of <c>demo --check</c>. Each step is repeatable and returns its problem.</summary>
 internal sealed class KeyChecks(
-    ClusterClient client, IReadOnlyList<HostPort> nodes, TimeProvider time, CancellationToken cancellation)
+    ClusterClient client, IReadOnlyList<HostPort> nodes, bool isSharded, TimeProvider time,
+    CancellationToken cancellation)
 {
     private bool _hasExpiringKey;
 
@@ -14,7 +16,9 @@ internal sealed class KeyChecks(
     [
         ("every node reports that the cluster is ok", EveryNodeIsOkAsync),
         ("a client follows a MOVED redirect", MovedIsFollowedAsync),
-        ("every node is a plain Redis server with several databases", EveryNodeIsStandaloneAsync),
+        isSharded
+            ? ("every node is the primary of a shard", EveryNodeIsPrimaryAsync)
+            : ("every node is a plain Redis server with several databases", EveryNodeIsStandaloneAsync),
         ("INCR increments a counter", IncrementCountsAsync),
         ("a hash keeps its fields", HashKeepsFieldsAsync),
         ("a key expires", KeyExpiresAsync),
@@ -22,7 +26,8 @@ internal sealed class KeyChecks(
 
     private async Task<string?> EveryNodeIsOkAsync()
     {
-        string[] lines = ["cluster_state:ok", "cluster_slots_assigned:16384", $"cluster_known_nodes:{nodes.Count}"];
+        var members = nodes.Count * (isSharded ? KeyMembers.MembersFor(KeyMembers.Auto, nodes.Count) : 1);
+        string[] lines = ["cluster_state:ok", "cluster_slots_assigned:16384", $"cluster_known_nodes:{members}"];
         foreach (var node in nodes)
         {
             var info = (await client.SendToAsync(node, new RespCommand("CLUSTER", "INFO"), cancellation)).Text ?? "";
@@ -49,6 +54,13 @@ internal sealed class KeyChecks(
         return await ExpectAsync("OK", "SET", "check:moved", "x")
             ?? await ExpectAsync("1", "DEL", "check:moved")
             ?? (client.RedirectsFollowed - before is not 1 and var count ? $"{count} redirects, expected 1" : null);
+    }
+
+    private async Task<string?> EveryNodeIsPrimaryAsync()
+    {
+        await client.RefreshAsync(cancellation);
+        var primaries = Enumerable.Range(0, HashSlot.Count).Select(client.Map.OwnerOf).Distinct().Count();
+        return primaries == nodes.Count ? null : $"there are {primaries} primaries";
     }
 
     private async Task<string?> EveryNodeIsStandaloneAsync()

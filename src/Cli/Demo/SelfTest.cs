@@ -14,10 +14,10 @@ internal sealed class SelfTest(
     private readonly List<string> _acknowledged = [];
 
     /// <summary>Prints one line per step and stops at the first that fails.</summary>
-    public async Task<CliFailure?> RunAsync()
+    public async Task<CliFailure?> RunAsync(bool isSharded)
     {
         await output.WriteLineAsync();
-        foreach (var (name, step) in Steps())
+        foreach (var (name, step) in Steps(isSharded))
         {
             // On a slow machine a reply can be lost to an election, so a step fails only if it keeps failing.
             var problem = await Timeouts.RetryAsync(step, time, cancellation);
@@ -36,10 +36,11 @@ internal sealed class SelfTest(
         return null;
     }
 
-    private IEnumerable<(string Name, Func<Task<string?>> Step)> Steps()
+    private IEnumerable<(string Name, Func<Task<string?>> Step)> Steps(bool isSharded)
     {
         yield return ("every node has the sample keys, claims and points", () => EachAsync(ReadAllAsync));
-        foreach (var step in new KeyChecks(client, [.. _live.Select(LocalCluster.RespOf)], time, cancellation).Steps)
+        var keys = new KeyChecks(client, [.. _live.Select(LocalCluster.RespOf)], isSharded, time, cancellation);
+        foreach (var step in keys.Steps)
         {
             yield return step;
         }
@@ -95,7 +96,7 @@ internal sealed class SelfTest(
     private async Task<string?> DestroyPrimaryAsync()
     {
         await client.RefreshAsync(cancellation);
-        if (_live.Find(node => LocalCluster.RespOf(node) == client.Map.OwnerOf(0)) is not { } primary)
+        if (DemoCluster.NodeAt(_live, client.Map.OwnerOf(0)) is not { } primary)
         {
             return "no node is the primary";
         }

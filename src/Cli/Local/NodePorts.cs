@@ -40,6 +40,9 @@ internal readonly record struct NodePorts(int Base, int Index)
     public IReadOnlyList<(string Key, int Port)> OfSentinel =>
         [("sentinel_port", Sentinel), ("sentinel_data_port", Sentinel + SentinelSettings.DataPortOffset)];
 
+    /// <summary>Of the further key members in a sharded demo, which has no use for Sentinel's ports.</summary>
+    public IEnumerable<int> Members => OfSentinel.Select(each => each.Port);
+
     /// <summary>The configuration key of each port that every node has, and the port.</summary>
     public IReadOnlyList<(string Key, int Port)> All =>
     [

@@ -58,6 +58,17 @@ public sealed class HelmTests
     }
 
     [Fact]
+    public async Task A_shard_per_pod_gives_the_pods_member_ports_instead_of_Sentinel()
+    {
+        var release = await Release.RenderAsync("settings.shards=auto");
+        var pods = $"{release.Find("StatefulSet", Release.Name)}";
+
+        Assert.All(["TREFOIL_SHARDS", "16379"], text => Assert.Contains(text, pods, StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            "sentinel", $"{pods}{release.Find("Service", Release.Name)}", StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Fact]
     public async Task The_backup_pods_have_valid_commands_and_the_variables_for_S3()
     {
         var release = await Release.RenderAsync($"{BackupToS3},tls.enabled=true,tls.existingSecret=own");

@@ -9,6 +9,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly Type[] Long =
     [
         typeof(Backup.S3DisasterTests), typeof(Backup.DisasterTests), typeof(Dashboard.BrowserTests),
+        typeof(Shards.ScalingTests), typeof(Shards.OperatingTests), typeof(Shards.LossTests),
         typeof(Backup.ObjectStoreTests), typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests),
         typeof(Lifecycle.RemovalTests), typeof(Lifecycle.RestartTests), typeof(Docs.ExampleTests),
         typeof(Security.TlsClientTests), typeof(Managed.MachineLossTests), typeof(Observability.ClusterMetricsTests),

@@ -15,6 +15,9 @@ public sealed class MigrationBench
     private const int Slots = 1000;
     private const int Clients = 4;
     private const int Probes = 4;
+
+    /// <summary>The JIT compiler's work after the fill would raise the p99 that the migration is compared with.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan Watch = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
@@ -56,9 +59,9 @@ public sealed class MigrationBench
         var stock = new Stock(0, Slots, Keys / Slots);
         stock.Fill(cluster, 1);
         using var load = new MovingLoad(cluster, stock, Clients, Probes, Pause);
-        await WatchAsync();
+        await WaitAsync(WarmUp);
         var (before, doneAtFirst) = (Stopwatch.GetTimestamp(), load.Done);
-        await WatchAsync();
+        await WaitAsync(Watch);
         var (began, doneBefore) = (Stopwatch.GetTimestamp(), load.Done);
         Assert.Equal("OK", cluster.Move(1, 2, 0, Slots - 1));
         Assert.Equal("success", (await cluster.EndedAsync(1, Patience))["state"]);
@@ -78,9 +81,9 @@ public sealed class MigrationBench
     private static int Setting(string name, int otherwise) =>
         int.TryParse(Environment.GetEnvironmentVariable($"TREFOIL_BENCH_{name}"), out var value) ? value : otherwise;
 
-    private static async Task WatchAsync()
+    private static async Task WaitAsync(TimeSpan time)
     {
-        using var timer = new PeriodicTimer(Watch);
+        using var timer = new PeriodicTimer(time);
         await timer.WaitForNextTickAsync();
     }
 

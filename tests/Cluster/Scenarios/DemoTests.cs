@@ -24,6 +24,16 @@ public sealed class DemoTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task The_self_test_passes_with_a_shard_on_every_node()
+    {
+        var demo = (await Tool.TrefoilAsync("demo", "--check", "--shards", "auto")).Ok();
+
+        Assert.Equal(12, demo.Output.Split('\n').Count(line => line.StartsWith("ok ", StringComparison.Ordinal)));
+        Assert.Contains("ok    every node is the primary of a shard", demo.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_demo_takes_the_default_ports_only_if_they_are_free()
     {
         // Where something else has a default port, as a developer's Redis may, only the second half can be tested.

@@ -34,5 +34,5 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{/* Not empty if the cluster is sharded, in any spelling that a node accepts. */}}
 {{- define "trefoil.sharded" -}}
-{{ if has (lower (toString .Values.settings.sharded)) (list "true" "yes") }}true{{ end }}
+{{ if or .Values.settings.shards (has (lower (toString .Values.settings.sharded)) (list "true" "yes")) }}true{{ end }}
 {{- end }}

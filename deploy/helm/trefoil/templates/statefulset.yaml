@@ -76,6 +76,9 @@ spec:
             {{- if not (include "trefoil.sharded" .) }}
             - {name: sentinel, containerPort: 26379}
             - {name: sentinel-data, containerPort: 26479}
+            {{- else if and .Values.settings.shards (not .Values.settings.member_ports) }}
+            - {name: redis-2, containerPort: 16379}
+            - {name: redis-3, containerPort: 26379}
             {{- end }}
             - {name: influx, containerPort: 8086}
             - {name: http, containerPort: 18180}
