@@ -1,6 +1,7 @@
 using Trefoil.Consensus;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.ControlPlane;
 
@@ -10,6 +11,10 @@ internal sealed class ClusterLifecycle(
     LocalMember local, MemberDirectory members, RaftGroup group, Proposals proposals, JoinOffer offer,
     Action forgetCluster)
 {
+    /// <summary>The default time-series shards with <c>--shards</c>. Other clusters keep the released number, because
+    /// a node cannot bring points into a cluster that has another.</summary>
+    private const string PointShards = "64";
+
     private (ulong Token, bool Hard, TimeSpan Deadline)? _reset;
     private ulong _keptEpoch;
 
@@ -23,12 +28,15 @@ internal sealed class ClusterLifecycle(
         var state = isForming ? PlacementSettings.Forming : PlacementSettings.Auto;
         var mode = config.IsSharded ? PlacementSettings.ShardedKey : PlacementSettings.StandaloneKey;
         TopologyCommand[] slots = [new TopologyCommand.AssignSlots(default, local.Id, [SlotRange.All])];
-        TopologyCommand[] shards = config.Shards.Length == 0 ? []
-            : [new TopologyCommand.SetSetting(default, KeyMembers.ShardsKey, config.Shards)];
+        TopologyCommand[] shards = config.Shards.Length == 0 ? [] :
+        [
+            new TopologyCommand.SetSetting(default, KeyMembers.ShardsKey, config.Shards),
+            new TopologyCommand.SetSetting(default, RangeSettings.ShardsKey(RangeKind.TimeSeries), PointShards),
+        ];
         TopologyCommand[] first = !config.IsManaged ? [] :
         [
-            .. config.Settings.Select(setting => new TopologyCommand.SetSetting(default, setting.Key, setting.Value)),
             .. shards,
+            .. config.Settings.Select(setting => new TopologyCommand.SetSetting(default, setting.Key, setting.Value)),
             new TopologyCommand.SetSetting(default, mode, "true"),
             new TopologyCommand.SetSetting(default, PlacementSettings.Key, state),
             .. isForming ? [] : slots,

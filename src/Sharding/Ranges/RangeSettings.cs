@@ -30,7 +30,8 @@ public sealed record RangeSettings(
     /// <summary>In the order of the others; shards of time series are neither split nor merged.</summary>
     private static readonly RangeSetting[] OfTimeSeries =
     [
-        new("timeseries_shards", 1, MetaRange.MaxShards, 16, "Number of time-series shards. Fixed once the shards exist."),
+        new("timeseries_shards", 1, MetaRange.MaxShards, 16,
+            "Number of time-series shards (64 if founded with --shards). Fixed once the shards exist."),
         new("timeseries_replicas", 0, RangeDescriptor.MaxOwners, 0, "Copies of each point (0 = three, or all nodes if there are fewer)."),
         new("timeseries_replace_after", 1, 1_000_000, 300, "Seconds before a dead owner of a time-series shard is replaced."),
         new("timeseries_moves", 1, MetaRange.MaxShards, 16, "Maximum time-series shards that move at once."),

@@ -58,6 +58,7 @@ public sealed class OperatingTests
         int[] ports = [node.Port, .. node.MemberPorts];
         await StartAsync(node);
         (await ClusterAsync(nodes, "manage", "--shards", "3")).Ok();
+        Assert.EndsWith("\n64", await RespCall.LocalAsync(node.Port, "CONFIG", "GET", "timeseries-shards"));
         Assert.Equal("OK", await RespCall.LocalAsync(
             ports[2], "CONFIG", "SET", "maxmemory", $"{limit}", "maxmemory-policy", "allkeys-lru"));
         Assert.Equal("OK", await RespCall.LocalAsync(ports[1], "CONFIG", "REWRITE"));
