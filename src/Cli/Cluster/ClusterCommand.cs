@@ -59,7 +59,8 @@ internal static class ClusterCommand
         return common.Changing(
             "manage", "Turn on automatic placement of slots and replicas, as with 'trefoil start'.", [shards, sharded],
             (parsed, session, cancellation) =>
-                ManagedVerbs.ManageAsync(session, parsed.GetValue(sharded), parsed.GetValue(shards), cancellation));
+                ManagedVerbs.ManageAsync(
+                    session, parsed.GetValue(sharded), parsed.GetValue(shards)?.ToLowerInvariant(), cancellation));
     }
 
     private static Command Add(ClusterOptions common)

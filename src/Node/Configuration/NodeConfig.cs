@@ -55,7 +55,11 @@ public sealed record NodeConfig
 
     /// <summary>With automatic placement: a Redis Cluster with this many shards, or with one per machine
     /// (<c>auto</c>). Empty leaves it to <see cref="Sharded"/>.</summary>
-    public string Shards { get => this[KeyMembers.ShardsKey]; init => this[KeyMembers.ShardsKey] = value; }
+    public string Shards
+    {
+        get => this[KeyMembers.ShardsKey].ToLowerInvariant();
+        init => this[KeyMembers.ShardsKey] = value;
+    }
 
     /// <summary>The RESP ports of further key members; empty derives them from <see cref="RespPort"/>.</summary>
     public IReadOnlyList<int> MemberPorts { get; init; } = [];

@@ -12,17 +12,17 @@ internal static class KeyMetrics
 {
     private const string Prefix = "trefoil_keys";
 
-    public static void Register(MetricRegistry metrics, Probes probes)
+    public static void Register(MetricRegistry metrics, NodeContext node)
     {
         metrics.Gauge(Prefix, "Keys on this node, as a primary or a replica.", Sum(keys => keys.Store.Count));
         metrics.Gauge(
             Prefix + "_is_primary", "1 if this node is the primary of a shard with slots.",
-            () => probes.Keys?.Cluster is { } cluster ? Math.Sign(cluster.Topology.SlotsOn(cluster.Self)) : null);
+            () => node.Probes.Keys?.Cluster is { } cluster ? Math.Sign(cluster.Topology.SlotsOn(cluster.Self)) : null);
         metrics.Gauge(Prefix + "_memory_bytes", "Memory that counts against maxmemory.", Sum(keys => keys.Memory.Used));
         metrics.Gauge(Prefix + "_allocator_resident_bytes", "Native memory of the keys, with holes and free pages.",
-            () => probes.Keys is null ? null : SlabHeap.ResidentBytes);
+            () => node.Probes.Keys is null ? null : SlabHeap.ResidentBytes);
         metrics.Gauge(
-            Prefix + "_max_memory_bytes", "maxmemory; 0 if unlimited.", () => probes.Keys?.Settings.MaxMemory);
+            Prefix + "_max_memory_bytes", "maxmemory; 0 if unlimited.", () => node.Probes.Keys?.Settings.MaxMemory);
         metrics.Counter(
             Prefix + "_evicted_total", "Keys evicted because of maxmemory.", Sum(keys => keys.Store.EvictedCount));
         metrics.Counter(Prefix + "_expired_total", "Keys that expired.", Sum(keys => keys.Store.ExpiredCount));
@@ -31,17 +31,17 @@ internal static class KeyMetrics
         metrics.Gauge(Prefix + "_clients", "Connections to the RESP port.", Sum(keys => keys.Clients.Count));
         metrics.Gauge(
             Prefix + "_relayed_clients", "Connections that this node passes on to the primary, in standalone mode.",
-            () => probes.Keys?.Primary.Count(RouteState.Outgoing));
+            () => node.Probes.Keys?.Primary.Count(RouteState.Outgoing));
         metrics.Gauge(
             Prefix + "_waiting_clients", "New connections that wait for a primary, in standalone mode.",
-            () => probes.Keys?.Primary.Count(RouteState.Waiting));
+            () => node.Probes.Keys?.Primary.Count(RouteState.Waiting));
         metrics.Counter(
             Prefix + "_rejected_connections_total", "Connections refused by the RESP port.",
             Sum(keys => keys.Statistics.RejectedConnections.Value));
         metrics.Counter(
             "trefoil_commands_total", "Commands run. Except for get and set, a command is absent until its first call.",
             ["command"],
-            () => from keys in probes.AllKeys
+            () => from keys in node.Probes.AllKeys
                   from spec in keys.Table.All
                   let calls = keys.Statistics.Of(spec).Calls
                   where calls > 0 || spec.Name is "get" or "set"
@@ -53,10 +53,11 @@ internal static class KeyMetrics
         metrics.Durations(
             "trefoil_command_duration_seconds",
             "Time to run a data or pub/sub command, without waiting for the WAL sync, replicas or a blocked key.", [],
-            () => probes.Keys is null ? []
-                : [new(Timings.Sum(probes.AllKeys.Select(keys => keys.Statistics.Durations)))]);
+            () => node.Probes.Keys is null ? []
+                : [new(Timings.Sum(node.Probes.AllKeys.Select(keys => keys.Statistics.Durations)))]);
 
-        Func<long?> Sum(Func<KeyValueServer, long> read) => () => probes.Keys is null ? null : probes.AllKeys.Sum(read);
+        Func<long?> Sum(Func<KeyValueServer, long> read) =>
+            () => node.Probes.Keys is null ? null : node.Probes.AllKeys.Sum(read);
 
         Func<long?> Errors(bool areRedirects) => Sum(keys => keys.Statistics.Errors
             .Where(error => (error.Key is "MOVED" or "ASK") == areRedirects).Sum(error => error.Value));

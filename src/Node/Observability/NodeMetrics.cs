@@ -27,7 +27,7 @@ internal static class NodeMetrics
             "trefoil_hint_bytes", "Bytes of hints that this node keeps for unreachable nodes.", ["model"],
             () => node.Probes.Leaderless.Select(model => new Reading(model.HintBytes(), model.Name)));
         BackupMetrics.Register(metrics, node);
-        KeyMetrics.Register(metrics, node.Probes);
+        KeyMetrics.Register(metrics, node);
         metrics.Durations(
             "trefoil_query_duration_seconds", "Time to answer a client's query, on the node that received it.", ["model"],
             () => node.Probes.Leaderless.Select(model => new TimingSeries(model.Queries, model.Name)));

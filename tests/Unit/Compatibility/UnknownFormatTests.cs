@@ -163,7 +163,7 @@ public sealed class UnknownFormatTests : IDisposable
     [Theory]
     [InlineData(1, 30, "message kind 30")]
     [InlineData(1, 250, "message kind 250")]
-    [InlineData(2, 1, "envelope version 2")]
+    [InlineData(3, 1, "envelope version 3")]
     public async Task An_unknown_peer_message_is_logged_and_the_node_goes_on(byte version, byte kind, string name)
     {
         var config = _nodes.Config("a");

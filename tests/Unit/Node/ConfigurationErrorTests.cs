@@ -93,6 +93,7 @@ public sealed class ConfigurationErrorTests : IDisposable
     public void Every_enumerated_value_is_taken_in_any_case()
     {
         var choices = ConfigKeys.All.SelectMany(key => key.Name == "timeseries_strategy" ? ["ByMeasurement", "ByTime:1h"]
+            : key.Name == "shards" ? ["auto", "3"]
             : key.Form.Contains('|', StringComparison.Ordinal) ? key.Form.Split('|') : [], (key, value) => (key, value)).ToList();
 
         Assert.Contains(choices, choice => choice is ({ Name: "appendfsync" }, "always"));

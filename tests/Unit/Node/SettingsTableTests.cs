@@ -29,6 +29,7 @@ public sealed class SettingsTableTests : IDisposable
         ["timeseries_strategy"] = "ByMeasurement",
         ["placement"] = "auto",
         ["feature_level"] = "2",
+        ["shards"] = "1",
         ["max_clients"] = "77",
         ["maxmemory"] = "1099511627776", // Above the machine's memory, so the heap limit of this process stays.
         ["maxmemory_eviction_tenacity"] = "50",
@@ -60,10 +61,14 @@ public sealed class SettingsTableTests : IDisposable
             row => Assert.Equal((row.Name, row.Default), (row.Name, row.Get(session.Server))));
     }
 
-    [Fact]
-    public async Task Every_parameter_given_at_start_is_in_force()
+    /// <summary>Two of the changed values exclude each other, so each run leaves one out.</summary>
+    [Theory]
+    [InlineData("shards")]
+    [InlineData("feature_level")]
+    public async Task Every_parameter_given_at_start_is_in_force(string except)
     {
-        var given = ConfigKeys.All.Where(key => key.Parameter is { IsImmutable: false }).ToDictionary(key => key, Changed);
+        var given = ConfigKeys.All.Where(key => key.Parameter is { IsImmutable: false } && key.Name != except)
+            .ToDictionary(key => key, Changed);
         var flags = given.Select(pair => KeyValuePair.Create(pair.Key.Name, pair.Value)).ToList();
         var config = ConfigLoader.LoadOver(
             _nodes.Config("node"), null, new Dictionary<string, string>(), flags, out var problems, ConfigKeys.All);

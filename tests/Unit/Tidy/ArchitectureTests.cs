@@ -54,7 +54,7 @@ public sealed class ArchitectureTests
         "KeyValue: Cli Gateway Node Sentinel Simulator",
         "KeyValue.Engine: Backup Cli KeyValue Node Simulator",
         "Membership: Node Simulator",
-        "Migration: KeyValue Simulator",
+        "Migration: Drivers KeyValue Simulator",
         "Node: Cli",
         "Primitives: Assertions Backup Cli Client ControlPlane Drivers Gateway KeyValue.Engine Node Sharding Storage",
         "Replication: Assertions Drivers KeyValue KeyValue.Engine Node Simulator TimeSeries",

@@ -71,28 +71,7 @@ internal static class ManagedVerbs
             await session.SayAsync(PortsNotice);
         }
 
-        Setting[] count = shards is null ? [] : [new(KeyMembers.ShardsKey, shards)];
-        Setting[] settings =
-        [
-            new(PlacementSettings.ShardedKey, isSharded ? "true" : ""),
-            .. count,
-            .. view.IsManaged ? Array.Empty<Setting>() : [new(PlacementSettings.Key, PlacementSettings.Converting)],
-        ];
-
-        // Sharding is set first: in between, the controller would begin to merge all shards.
-        string[][] commands =
-        [
-            ["CONFIG", "SET", PlacementSettings.ShardedKey, isSharded ? "yes" : "no"],
-            .. count.Select(setting => (string[])["CONFIG", "SET", setting.Key, setting.Value]),
-            ["CONFIG", "SET", PlacementSettings.Key, PlacementSettings.Auto],
-        ];
-        var done = switches ? "the cluster is managed and sharded" : "the cluster is managed";
-        var goal = new Goal("manage", settings, commands, done, (topology, isUp) =>
-            topology.LackingMembers().FirstOrDefault(machine => isUp(machine.Id)) is { } lacking
-                ? $"{view.NameOf(lacking.RespId)} has not opened its further ports (see its log)"
-            : PlacementPreview.IsSettled(topology, isUp) && topology.IsManaged() ? null
-            : "placement has not settled");
-        return await ReachAsync(session, view, goal with { EndsStandalone = switches }, cancellation);
+        return await ReachAsync(session, view, Managed(view, isSharded, shards, switches), cancellation);
     }
 
     /// <summary>Moves all data off a node, or cancels that request.</summary>
@@ -126,6 +105,34 @@ internal static class ManagedVerbs
         : CliFailure.Failed(
             $"{node.Address} is not drained. First `trefoil cluster drain {node.Address}`, then remove it. "
             + "Nothing was changed.");
+
+    private static Goal Managed(ClusterView view, bool isSharded, string? shards, bool switches)
+    {
+        Setting[] count = shards is null ? [] : [new(KeyMembers.ShardsKey, shards)];
+        Setting[] settings =
+        [
+            new(PlacementSettings.ShardedKey, isSharded ? "true" : ""),
+            .. count,
+            .. view.IsManaged ? Array.Empty<Setting>() : [new(PlacementSettings.Key, PlacementSettings.Converting)],
+        ];
+
+        // Sharding is set first: in between, the controller would begin to merge all shards.
+        string[][] commands =
+        [
+            ["CONFIG", "SET", PlacementSettings.ShardedKey, isSharded ? "yes" : "no"],
+            .. count.Select(setting => (string[])["CONFIG", "SET", setting.Key, setting.Value]),
+            ["CONFIG", "SET", PlacementSettings.Key, PlacementSettings.Auto],
+        ];
+        var done = switches ? "the cluster is managed and sharded" : "the cluster is managed";
+        return new Goal("manage", settings, commands, done, (topology, isUp) =>
+            topology.LackingMembers().FirstOrDefault(machine => isUp(machine.Id)) is { } lacking
+                ? $"{view.NameOf(lacking.RespId)} has not opened its further ports (see its log)"
+            : PlacementPreview.IsSettled(topology, isUp) && topology.IsManaged() ? null
+            : "placement has not settled")
+        {
+            EndsStandalone = switches,
+        };
+    }
 
     private static string? Undrained(Topology topology, NodeId node) =>
         topology.IsDrained(node) || topology.Find(node) is null ? null

@@ -53,8 +53,13 @@ internal static class ConfigTable
         },
         ClusterWide(KeyMembers.ShardsKey,
             "Be a Redis Cluster with this many shards, or with one per machine (auto). Each node holds several.",
-            TextOf(KeyMembers.ShardsForm, value => value.Length == 0 || KeyMembers.IsValid(value) ? null
-                : $"argument must be {KeyMembers.ShardsForm}") with { Form = "auto|N" },
+            TextOf(KeyMembers.ShardsForm, value => value.Length == 0 || KeyMembers.IsValid(value.ToLowerInvariant())
+                ? null
+                : $"argument must be {KeyMembers.ShardsForm}") with
+            {
+                Form = "auto|N",
+                Normalize = value => value.ToLowerInvariant(),
+            },
             "") with { Conflict = ShardsConflict },
         Range(PlacementSettings.ReplaceAfter),
         ClusterWide(FeatureLevel.Key, "Feature level. Level 1 lets nodes of release 0.1.0 join; `trefoil cluster upgrade` raises it.",
