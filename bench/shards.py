@@ -64,7 +64,8 @@ def main() -> None:
     print("microseconds of CPU per write, medians")
     for name, rounds in found.items():
         nodes = " / ".join(f"{statistics.median(column):.2f}" for column in zip(*rounds))
-        print(f"{name:<22} by node {nodes}, together {statistics.median(map(sum, rounds)):.2f}")
+        together = statistics.median([sum(figures) for figures in rounds])
+        print(f"{name:<22} by node {nodes}, together {together:.2f}")
     Path(time.strftime("bench/results/shards-%Y%m%d-%H%M%S.json")).write_text(json.dumps(found, indent=1) + "\n")
 
 

@@ -114,6 +114,9 @@ def cluster(program: str, *flags: str, count: int = 3) -> Iterator[list[Node]]:
             check = [program, "cluster", "check", "--node", f"127.0.0.1:{base}"]
             wait("three copies", lambda: b"all is well" in subprocess.run(check, capture_output=True).stdout,
                  deadline, pause)
+            if "--shards" in flags:
+                settle = [program, "cluster", "manage", "--node", f"127.0.0.1:{base}"]
+                wait("placement", lambda: subprocess.run(settle, capture_output=True).returncode == 0, deadline, pause)
             yield nodes
         finally:
             for node in nodes:

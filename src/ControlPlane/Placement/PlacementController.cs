@@ -48,7 +48,9 @@ internal sealed class PlacementController
         var step = Steps(new PlacementLayout(topology, condition), now, wallMs).FirstOrDefault(step =>
             step is not null && !_owners.HoldsBack(now, step)
             && TopologyRules.Decide(topology, step.Command).Result is CommandResult.Done);
-        _settled = step is null && now >= _nextMigration && now >= _nextHandOver && now >= _owners.Until ? health : null;
+        _settled = step is null && now >= _nextMigration && now >= _nextHandOver && now >= _owners.Until
+            ? health
+            : null;
         return step;
     }
 

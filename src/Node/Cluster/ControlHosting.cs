@@ -10,7 +10,6 @@ using Trefoil.Drivers.Control;
 using Trefoil.Drivers.Peers;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Store;
 using Trefoil.Membership;
 using Trefoil.Node.Configuration;

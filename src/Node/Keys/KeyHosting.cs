@@ -14,10 +14,10 @@ namespace Trefoil.Node.Keys;
 internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IDataModel
 {
     private Func<string?> _unwritable = static () => null;
-    private HostedMembers? _hosted;
+    private Func<string?> _hostedUnready = static () => null;
 
     public string? Unready() => node.Cluster.AcceptsWrites
-        ? _unwritable() ?? _hosted?.Unready()
+        ? _unwritable() ?? _hostedUnready()
         : node.Cluster.RefusalReason ?? "writes are refused";
 
     /// <summary>The control plane moves a leaving node's slots and replicas.</summary>
@@ -59,9 +59,10 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             control.Source.Password = node.Password;
             control.Source.HandOverThrough(own.Replication!.TakeOverAsync);
             WatchPrimary(own, control);
-            _hosted = new HostedMembers(node, control, node.Random.Fork(), stopRequested);
-            node.Stops.Push(_hosted.DisposeAsync);
-            failure = await _hosted.StartAsync();
+            var hosted = new HostedMembers(node, control, node.Random.Fork(), stopRequested);
+            node.Stops.Push(hosted.DisposeAsync);
+            _hostedUnready = hosted.Unready;
+            failure = await hosted.StartAsync();
         }
 
         return failure ?? await ListenAsync(server, cancellation);

@@ -136,7 +136,7 @@ internal sealed class Site : IAsyncDisposable
         return (primary, killedMs);
     }
 
-    /// <summary>Starts another node with slots. Unless each machine has a shard, it gets half of them by hand.</summary>
+    /// <summary>Starts another node. Unless each machine has a shard, it gets half of the slots by hand.</summary>
     public async Task AddPrimaryAsync()
     {
         if ((await TopologyAsync()).PlacesByMachine())

@@ -16,7 +16,7 @@ public sealed class MigrationBench
     private const int Clients = 4;
     private const int Probes = 4;
 
-    /// <summary>The JIT compiler's work after the fill would raise the p99 that the migration is compared with.</summary>
+    /// <summary>The JIT compiler's work after the fill would raise the p99 before the migration.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan Watch = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);

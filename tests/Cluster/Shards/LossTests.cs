@@ -77,7 +77,8 @@ public sealed class LossTests
         Assert.Equal("OK", await RespCall.LocalAsync(nodes[2].MemberPorts[0], "SAVE"));
         Assert.Equal("OK", await RespCall.LocalAsync(nodes[2].MemberPorts[1], "SAVE"));
         await nodes[2].StopAsync();
-        var dump = Directory.GetFiles(Path.Combine(nodes[2].Data, "members"), "dump.rdb", SearchOption.AllDirectories)[0];
+        var members = Path.Combine(nodes[2].Data, "members");
+        var dump = Directory.GetFiles(members, "dump.rdb", SearchOption.AllDirectories)[0];
         var bytes = await File.ReadAllBytesAsync(dump, TestContext.Current.CancellationToken);
         bytes[bytes.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(dump, bytes, TestContext.Current.CancellationToken);

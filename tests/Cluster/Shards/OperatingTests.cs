@@ -67,7 +67,8 @@ public sealed class OperatingTests
 
         foreach (var key in Keys)
         {
-            await Eventually.Equals("a write", "100001", () => node.CallAsync("SETRANGE", key, "100000", "x"), Deadline);
+            await Eventually.Equals(
+                "a write", "100001", () => node.CallAsync("SETRANGE", key, "100000", "x"), Deadline);
         }
 
         var metrics = (await NodeCalls.GetAsync($"{node.Api}/metrics")).Body;
@@ -123,7 +124,8 @@ public sealed class OperatingTests
     private static async Task SeeMachinesAsync(SeededNodes nodes)
     {
         Assert.Matches(
-            @"^cluster ok: 3 nodes, 3 primaries, 6 replicas.*\n.*\n\nNODE .*\n(\S+ +ok +- +546\d +33.3 % +1 +2 +300 .*\n){3}",
+            @"^cluster ok: 3 nodes, 3 primaries, 6 replicas.*\n.*\n\nNODE .*\n"
+            + @"(\S+ +ok +- +546\d +33.3 % +1 +2 +300 .*\n){3}",
             (await ClusterAsync(nodes, "status")).Output);
         var status = JsonElement.Parse((await ClusterAsync(nodes, "status", "-o", "json")).Output);
         Assert.Equal(nodes.All.Select(node => node.Address).Order(), Texts(status.GetProperty("machines"), "address"));

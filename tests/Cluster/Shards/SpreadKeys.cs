@@ -36,7 +36,8 @@ internal sealed class SpreadKeys : IAsyncDisposable
     {
         foreach (var keys in _acknowledged.ToArray().Chunk(500))
         {
-            var values = await Task.WhenAll(keys.Select(key => SendAsync(new("GET", key) { IsRepeatable = true }, key)));
+            var values = await Task.WhenAll(
+                keys.Select(key => SendAsync(new("GET", key) { IsRepeatable = true }, key)));
             Assert.Equal(keys, values.Select(value => value.Text));
         }
     }

@@ -57,7 +57,8 @@ public sealed class MachinePlacementTests
             {
                 Settle();
                 var problem = PlacementOracle.Problem(_topology, _topology.FixedShards() ?? _topology.Machines.Count);
-                Assert.True(problem is null, $"seed {seed}, {_topology.Machines.Count} machines: {problem}\n{Layout()}");
+                Assert.True(
+                    problem is null, $"seed {seed}, {_topology.Machines.Count} machines: {problem}\n{Layout()}");
             }
         }
     }

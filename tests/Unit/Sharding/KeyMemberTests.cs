@@ -52,7 +52,8 @@ public sealed class KeyMemberTests
     public void A_hosted_member_leaves_with_its_node_and_not_by_itself()
     {
         Apply(new TopologyCommand.Replicate(default, Hosted, Member(1)));
-        Assert.Contains("key member of", Refusal(new TopologyCommand.RemoveNode(default, Hosted, 0)), StringComparison.Ordinal);
+        Assert.Contains(
+            "key member of", Refusal(new TopologyCommand.RemoveNode(default, Hosted, 0)), StringComparison.Ordinal);
 
         Apply(new TopologyCommand.RemoveNode(default, Member(2), 0));
 
@@ -65,7 +66,8 @@ public sealed class KeyMemberTests
     {
         Apply(new TopologyCommand.Replicate(default, Hosted, Member(1)));
         var shard = _topology.ShardOf(Hosted)!;
-        Apply(new TopologyCommand.ChangeReplicaSet(default, shard.Id, shard.ConfigVersion, [Member(1), Hosted], shard.Mode));
+        Apply(new TopologyCommand.ChangeReplicaSet(
+            default, shard.Id, shard.ConfigVersion, [Member(1), Hosted], shard.Mode));
 
         Apply(new TopologyCommand.AddNode(default, Record(2) with { MemberId = 3 }, []));
 
