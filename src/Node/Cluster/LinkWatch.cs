@@ -31,7 +31,9 @@ internal sealed class LinkWatch(
     /// <summary>Schedules a test of the link to a member. Any thread.</summary>
     public void Doubt(NodeId member) => _doubted.TryAdd(member, true);
 
-    public void Start() => _running = RunAsync();
+    /// <summary>On a thread of its own: each tick of a timer would wake several threads of an idle node.</summary>
+    public void Start() => _running = Task.Factory.StartNew(
+        Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public async ValueTask DisposeAsync()
     {
@@ -40,10 +42,10 @@ internal sealed class LinkWatch(
         _stop.Dispose();
     }
 
-    private async Task RunAsync()
+    private void Run()
     {
-        using var timer = new PeriodicTimer(Interval, time);
-        while (await timer.WaitForNextTickAsync(_stop.Token))
+        Thread.CurrentThread.Name = "link-watch";
+        while (!_stop.Token.WaitHandle.WaitOne(Interval))
         {
             Look(source.Topology, swim.Elapsed);
         }
