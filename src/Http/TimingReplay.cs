@@ -8,7 +8,7 @@ namespace Trefoil.Http;
 internal sealed class TimingReplay : IDisposable
 {
     private readonly Meter _meter = new(MetricRegistry.MeterName);
-    private readonly Dictionary<Timings, TimingBucket[]> _copied = [];
+    private readonly Dictionary<(string Metric, string Labels), TimingBucket[]> _copied = [];
     private readonly List<(MetricInfo Metric, Histogram<double> Target)> _histograms;
 
     public TimingReplay(IEnumerable<MetricInfo> metrics) => _histograms =
@@ -32,7 +32,8 @@ internal sealed class TimingReplay : IDisposable
         {
             foreach (var (timings, labels) in metric.Timings!())
             {
-                var (before, now) = (_copied.GetValueOrDefault(timings), _copied[timings] = timings.Read());
+                var series = (metric.Name, string.Join('\n', labels));
+                var (before, now) = (_copied.GetValueOrDefault(series), _copied[series] = timings.Read());
                 Copy(before ?? new TimingBucket[now.Length], now, target, MetricInfo.Tags(metric.Labels, labels));
             }
         }

@@ -52,9 +52,10 @@ internal sealed class VitalSampler : IAsyncDisposable
         var cores = (cpu - _cpu).TotalSeconds / seconds;
         (_sampledAt, _cpu) = (now, cpu);
         var keys = probes.AllKeys;
-        var lag = _node.Cluster.Topology.Nodes
-            .SelectMany(peer => keys.Select(server => server.Replication.LagOf(peer.Id))
-                .Concat(peer.IsHosted ? [] : probes.Leaderless.Select(model => model.LagOf(peer.Id))))
+        var lag = keys.Select(server => server.Replication)
+            .SelectMany(view => (view.Status?.Followers ?? []).Select(follower => view.LagOf(follower.Id)))
+            .Concat(_node.Cluster.Topology.Machines
+                .SelectMany(peer => probes.Leaderless.Select(model => model.LagOf(peer.Id))))
             .DefaultIfEmpty().Max().TotalSeconds;
         return new(
             _node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
