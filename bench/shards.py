@@ -11,7 +11,6 @@ from pathlib import Path
 from servers import call, cpu_seconds
 from sizing import LAUNCHED, Node, cluster
 
-FORMS = {"--shards auto": ["--shards", "auto"], "--sharded": ["--sharded"]}
 CLIENTS = 16
 WRITES = {1: 40_000, 16: 500_000}  # Of each generator, by pipeline depth.
 
@@ -28,10 +27,11 @@ def targets(nodes: list[Node]) -> list[tuple[str, int]]:
     return spread if len(spread) == len(nodes) else owners[:len(nodes)]
 
 
-def cost(nodes: list[Node], depth: int) -> list[float]:
+def cost(nodes: list[Node], depth: int, count: int) -> list[float]:
     """Each node's microseconds of CPU per write to the cluster, lowest first."""
     commands = [["redis-benchmark", "-q", "-p", str(port), "-c", str(CLIENTS), "-P", str(depth), "-r", "100000",
-                 "-n", str(WRITES[depth]), "SET", f"{{{tag}}}:__rand_int__", "x" * 64] for tag, port in targets(nodes)]
+                 "-n", str(WRITES[depth]), "SET", f"{{{tag}}}:__rand_int__", "x" * 64]
+                for tag, port in targets(nodes)[:count]]
     before = [cpu_seconds([node.process.pid]) for node in nodes]
     generators = [subprocess.Popen(command, stdout=subprocess.DEVNULL) for command in commands]
     if any([generator.wait() for generator in generators]):
@@ -43,13 +43,14 @@ def cost(nodes: list[Node], depth: int) -> list[float]:
 def measure(program: str, rounds: int) -> dict[str, list[list[float]]]:
     """Both clusters run throughout and take turns. The first two rounds warm them up."""
     found: dict[str, list[list[float]]] = {}
-    with cluster(program, *FORMS["--shards auto"]) as spread, cluster(program, *FORMS["--sharded"]) as single:
+    with cluster(program, "--shards", "auto") as spread, cluster(program, "--sharded") as single:
+        cases = [("--shards auto", spread, 3), ("--sharded", single, 3), ("--sharded", single, 1)]
         for number in range(-2, rounds):
             for depth in WRITES:
-                for form, nodes in zip(FORMS, (spread, single)):
-                    figures = cost(nodes, depth)
+                for form, nodes, generators in cases:
+                    figures = cost(nodes, depth, generators)
                     if number >= 0:
-                        found.setdefault(f"-P {depth}, {form}", []).append(figures)
+                        found.setdefault(f"-P {depth}, {form}, {generators * CLIENTS} clients", []).append(figures)
     return found
 
 
@@ -65,7 +66,7 @@ def main() -> None:
     for name, rounds in found.items():
         nodes = " / ".join(f"{statistics.median(column):.2f}" for column in zip(*rounds))
         together = statistics.median([sum(figures) for figures in rounds])
-        print(f"{name:<22} by node {nodes}, together {together:.2f}")
+        print(f"{name:<34} by node {nodes}, together {together:.2f}")
     Path(time.strftime("bench/results/shards-%Y%m%d-%H%M%S.json")).write_text(json.dumps(found, indent=1) + "\n")
 
 
