@@ -23,6 +23,10 @@ internal static class Check
         Current(view).Select(report => report.Signature).Distinct(StringComparer.Ordinal).Count() > 1
         || Current(view).Select(report => report.TopologyVersion).Distinct().Count() > 1;
 
+    /// <summary>Whether a running node has a key member that does not answer, as just after it was added.</summary>
+    public static bool IsOpeningPorts(ClusterView view) =>
+        view.Members.Any(member => member.Report is null && view.MachineOf(member).Report is not null);
+
     /// <summary>Skips nodes with a hung disk: they cannot follow the topology, which needs no extra finding.</summary>
     private static IEnumerable<NodeReport> Current(ClusterView view) =>
         view.Members.Where(member => member.Stall is null).Select(member => member.Report).OfType<NodeReport>();

@@ -1,5 +1,7 @@
+using Trefoil.Admin.Checks;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Unit.Cli.Cluster;
 using Xunit;
 using static Trefoil.Unit.Sharding.Cluster;
 
@@ -124,6 +126,20 @@ public sealed class KeyMemberTests
     public void A_bad_number_of_shards_is_refused(string value) => Assert.Equal(
         "ERR shards must be auto, or a number from 1 to 4096",
         Refusal(new TopologyCommand.SetSetting(default, KeyMembers.ShardsKey, value)));
+
+    [Theory]
+    [InlineData(new[] { 1, 2, 3 }, true)]
+    [InlineData(new[] { 1, 2, 3, 21 }, false)]
+    [InlineData(new[] { 1, 3 }, false)]
+    public void The_tools_wait_for_a_silent_member_only_if_its_node_answers(int[] answering, bool waits)
+    {
+        var ids = _topology.Nodes.Select(node => node.RespId).ToList();
+        var view = Pictures.Of(
+            [.. ids.Select((id, i) => Pictures.Line(i + 1, "master", null).Replace(Pictures.Id(i + 1), id))],
+            (node, report) => answering.Contains((int)_topology.Nodes[node - 1].Id.Low) ? report : null);
+
+        Assert.Equal(waits, Check.IsOpeningPorts(view with { Topology = _topology }));
+    }
 
     private static TopologyCommand.HostMember Host(int machine, NodeId id) => new(default, Member(machine), 1, id, 16379);
 

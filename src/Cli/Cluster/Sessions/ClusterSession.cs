@@ -88,7 +88,8 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
         while (true)
         {
             var (view, failure) = await look();
-            if (view is null || !Check.IsUnsettled(view) || Calls.Time.GetElapsedTime(start) > SettleWithin)
+            if (view is null || !(Check.IsUnsettled(view) || Check.IsOpeningPorts(view))
+                || Calls.Time.GetElapsedTime(start) > SettleWithin)
             {
                 return (view, failure);
             }

@@ -49,7 +49,7 @@ internal static class ManagedVerbs
         }
 
         var isSharded = sharded ?? (view.IsSharded || view.IsSwitching);
-        if (!view.IsSwitching && view.Members.FirstOrDefault(member => member.Report is null) is { } silent)
+        if (!view.IsSwitching && view.Machines.FirstOrDefault(member => member.Report is null) is { } silent)
         {
             return CliFailure.Unreachable(
                 $"{silent.Failure} Start it, or `trefoil cluster forget` it. Nothing was changed.");
