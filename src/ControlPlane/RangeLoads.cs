@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.Sharding.Planning;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.ControlPlane;
@@ -8,58 +7,64 @@ namespace Trefoil.ControlPlane;
 /// every leader decides the same.</summary>
 internal sealed class RangeLoads
 {
-    private readonly SortedDictionary<NodeId, int> _loads = [];
-    private readonly SortedDictionary<NodeId, RangeCandidate> _members = [];
+    private readonly Dictionary<NodeId, Holder> _byId = []; // looked up, never walked
+    private readonly List<Holder> _usable = [];
 
     public RangeLoads(IEnumerable<RangeCandidate> members, IEnumerable<RangeDescriptor> ranges)
     {
+        // A zone is known by its first member. A node without a zone is a zone of its own.
+        var zones = new Dictionary<string, int>(StringComparer.Ordinal); // looked up, never walked
         foreach (var member in members)
         {
-            _members.Add(member.Node, member);
-            _loads.Add(member.Node, 0);
+            zones.TryAdd(member.Zone, _byId.Count);
+            var holder = new Holder(member, member.Zone.Length == 0 ? _byId.Count : zones[member.Zone]);
+            _byId.Add(member.Node, holder);
+            if (member is { IsAlive: true, IsGone: false })
+            {
+                _usable.Add(holder);
+            }
         }
 
+        _usable.Sort(static (a, b) => a.Member.Node.CompareTo(b.Member.Node));
         foreach (var owner in ranges.SelectMany(range => range.Owners))
         {
             Add(owner.Node, 1);
         }
     }
 
-    public bool Has(NodeId node) => _members.ContainsKey(node);
+    public bool Has(NodeId node) => _byId.ContainsKey(node);
 
-    public bool IsAlive(NodeId node) => _members.TryGetValue(node, out var member) && member.IsAlive;
+    public bool IsAlive(NodeId node) => _byId.TryGetValue(node, out var holder) && holder.Member.IsAlive;
 
-    public bool IsGone(NodeId node) => _members.TryGetValue(node, out var member) && member.IsGone;
+    public bool IsGone(NodeId node) => _byId.TryGetValue(node, out var holder) && holder.Member.IsGone;
 
-    public void Add(NodeId node, int count)
-    {
-        if (_loads.TryGetValue(node, out var load))
-        {
-            _loads[node] = load + count;
-        }
-    }
+    public void Add(NodeId node, int count) => _byId.GetValueOrDefault(node)?.Load += count;
 
     /// <summary>Picks an additional owner: alive, in another zone if possible, with the fewest ranges. Null if there is
     /// no candidate.</summary>
     public NodeId? Lightest(IReadOnlyCollection<NodeId> beside)
     {
-        (int Shared, int Load, NodeId Node)? best = null;
-        foreach (var (node, member) in _members)
+        var (others, best, fewest) = (HoldersOf(beside), (Holder?)null, int.MaxValue);
+        foreach (var holder in _usable)
         {
-            if (member is { IsAlive: true, IsGone: false } && !beside.Contains(node))
+            var shared = holder.Neighbours(others);
+            if ((shared < fewest || (shared == fewest && holder.Load < best!.Load)) && !others.Contains(holder))
             {
-                var candidate = (Neighbours(member, beside), _loads[node], node);
-                best = best is null || candidate.CompareTo(best.Value) < 0 ? candidate : best;
+                (best, fewest) = (holder, shared);
             }
         }
 
-        return best?.Node;
+        return best?.Member.Node;
     }
 
     /// <summary>Picks the owner to drop: gone, else dead, else sharing a zone, else with the most ranges.</summary>
-    public NodeId Surplus(IReadOnlyCollection<NodeId> owners) => owners.MaxBy(node => _members.TryGetValue(node, out var member)
-        ? (member.IsGone ? 2 : member.IsAlive ? 0 : 1, Neighbours(member, owners), _loads[node], node)
-        : (3, 0, 0, node));
+    public NodeId Surplus(IReadOnlyCollection<NodeId> owners)
+    {
+        var all = HoldersOf(owners);
+        return owners.MaxBy(node => _byId.TryGetValue(node, out var holder)
+            ? (holder.Member.IsGone ? 2 : holder.Member.IsAlive ? 0 : 1, holder.Neighbours(all), holder.Load, node)
+            : (3, 0, 0, node));
+    }
 
     /// <summary>An owner swap that spreads the range over more zones or evens the load; null if none does.</summary>
     public (NodeId Comes, NodeId Goes)? Better(IReadOnlyCollection<NodeId> owners)
@@ -71,15 +76,50 @@ internal sealed class RangeLoads
 
         NodeId[] both = [.. owners, comes];
         var goes = Surplus(both);
-        var zones = CountZones(both.Where(node => node != goes)) - CountZones(owners);
-        return goes != comes && (zones > 0 || (zones == 0 && _loads[goes] >= _loads[comes] + 2)) ? (comes, goes) : null;
+        var zones = CountZones([.. both.Where(node => node != goes)]) - CountZones(owners);
+        return goes != comes && (zones > 0 || (zones == 0 && _byId[goes].Load >= _byId[comes].Load + 2))
+            ? (comes, goes)
+            : null;
     }
 
-    private int Neighbours(RangeCandidate member, IEnumerable<NodeId> nodes) =>
-        Zones.Overlap(member.Node, nodes, ZoneOf);
+    private List<Holder> HoldersOf(IReadOnlyCollection<NodeId> nodes)
+    {
+        var holders = new List<Holder>(nodes.Count);
+        foreach (var node in nodes)
+        {
+            if (_byId.TryGetValue(node, out var holder))
+            {
+                holders.Add(holder);
+            }
+        }
 
-    private int CountZones(IEnumerable<NodeId> nodes) => nodes.DistinctBy(ZoneOf).Count();
+        return holders;
+    }
 
-    /// <summary>A node without a zone is a zone of its own.</summary>
-    private string ZoneOf(NodeId node) => Zones.Of(_members.GetValueOrDefault(node)?.Zone ?? "", node.ToString());
+    /// <summary>A node that is no member is a zone of its own.</summary>
+    private int CountZones(IReadOnlyCollection<NodeId> nodes)
+    {
+        var holders = HoldersOf(nodes);
+        return nodes.Count - holders.Count + holders.DistinctBy(holder => holder.Zone).Count();
+    }
+
+    private sealed class Holder(RangeCandidate member, int zone)
+    {
+        public RangeCandidate Member => member;
+
+        public int Zone => zone;
+
+        public int Load { get; set; }
+
+        public int Neighbours(List<Holder> group)
+        {
+            var count = 0;
+            foreach (var other in group)
+            {
+                count += other != this && other.Zone == zone ? 1 : 0;
+            }
+
+            return count;
+        }
+    }
 }

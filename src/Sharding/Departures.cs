@@ -19,7 +19,7 @@ internal static class Departures
     public const string DamageField = "damage";
 
     public static bool IsLeaving(this Topology topology, NodeId node) =>
-        topology.SettingOf(PlacementSettings.DrainPrefix + node) == Leaving;
+        topology.SettingOf(PlacementSettings.DrainPrefix, node) == Leaving;
 
     /// <summary>True on a removed node until it is given slots or other members.</summary>
     public static bool IsRemoved(this Topology topology) =>

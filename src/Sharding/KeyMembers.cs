@@ -88,7 +88,7 @@ internal static class KeyMembers
         respPort + (ordinal <= 2 ? 10_000 * ordinal : 20_000 + (100 * (ordinal - 2)));
 
     public static bool IsEmptying(this Topology topology, NodeId node) =>
-        topology.SettingOf(EmptyingPrefix + node) is not null;
+        topology.SettingOf(EmptyingPrefix, node) is not null;
 
     /// <summary>The value of <see cref="SuccessorKey"/> that asks for this successor.</summary>
     public static string SuccessorMark(ShardRecord shard, NodeId successor) =>

@@ -49,7 +49,7 @@ internal static class PlacementSettings
     public static bool IsStandalone(this Topology topology) => topology.SettingOf(StandaloneKey) is not null;
 
     public static bool IsDraining(this Topology topology, NodeId node) =>
-        topology.SettingOf(DrainPrefix + topology.MachineOf(node)) is not null;
+        topology.SettingOf(DrainPrefix, topology.MachineOf(node)) is not null;
 
     /// <summary>True once no data model depends on a draining node.</summary>
     public static bool IsDrained(this Topology topology, NodeId node)
@@ -77,7 +77,7 @@ internal static class PlacementSettings
     });
 
     public static bool IsStandby(this Topology topology, NodeId node) =>
-        topology.IsManaged() && topology.SettingOf(StandbyPrefix + node) is { } mark
+        topology.IsManaged() && topology.SettingOf(StandbyPrefix, node) is { } mark
         && topology.Find(node) is { } member && mark.StartsWith(member.ShardId.ToString(), StringComparison.Ordinal);
 
     /// <summary>True if the shard owns slots or is receiving some.</summary>

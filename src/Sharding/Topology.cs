@@ -229,6 +229,20 @@ public sealed record Topology
         return null;
     }
 
+    /// <summary>As <see cref="SettingOf(string)"/> for a prefix and an id. Most prefixes have no setting.</summary>
+    internal string? SettingOf(string prefix, NodeId node)
+    {
+        for (var i = 0; i < Settings.Count; i++)
+        {
+            if (Settings[i].Key.StartsWith(prefix, StringComparison.Ordinal))
+            {
+                return SettingOf(prefix + node);
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>The whole snapshot as bytes.</summary>
     public byte[] Encode()
     {
