@@ -90,8 +90,9 @@ internal sealed class PlacementController
             _nextHandOver = now + HandBackDelay;
         }
 
+        // The mark may have been set since the last look, or cleared.
         bool IsUnasked(ShardRecord shard) => _seen.FindShard(shard.Id) is { } before && before.Epoch != shard.Epoch
-            && before.ReplicaSet.Count > 1 && _seen.SuccessorIn(before) is null;
+            && before.ReplicaSet.Count > 1 && (_seen.SuccessorIn(before) ?? topology.SuccessorIn(before)) is null;
     }
 
     private static IEnumerable<PlacementStep?> Settings(PlacementLayout layout)

@@ -24,13 +24,14 @@ internal readonly record struct SendRate(double Messages, double Bytes);
 /// </summary>
 internal sealed class LargeCluster(Simulation world, ClusterLifecycle lifecycle)
 {
-    public const string Idle = "idle";
+    public const string Idle = "idle", Return = "its return";
 
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>Even seeds shard the keys.</summary>
-    public static SimulationResult Run(ulong seed, int nodes) => Simulation.RunAnySize(new Scenario
+    /// <summary>Even seeds shard the keys, as does a value of the setting <paramref name="shards"/>.</summary>
+    public static SimulationResult Run(ulong seed, int nodes, string shards = "") => Simulation.RunAnySize(new Scenario
     {
+        Shards = shards,
         Name = ClusterLifecycle.Large,
         Lifecycle = ClusterLifecycle.Large,
         IsCalm = true,
@@ -69,7 +70,7 @@ internal sealed class LargeCluster(Simulation world, ClusterLifecycle lifecycle)
             zone.ForEach(node => node.Crash(CrashMode.LoseAll));
             lifecycle.Await(topology => Unserved(topology) ?? new Healing(world).Problem());
         });
-        Measure("its return", () =>
+        Measure(Return, () =>
         {
             zone.ForEach(node => node.Start());
             Converge();

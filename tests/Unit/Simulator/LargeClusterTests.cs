@@ -11,21 +11,23 @@ public sealed class LargeClusterTests(ITestOutputHelper output)
 
     [Theory]
     [Trait(Soak.Trait, "yes")]
-    [InlineData(1, 30, 500)]
-    [InlineData(2, 18, 60)]
-    public void A_large_cluster_converges_and_only_its_leader_sends_more(ulong seed, int inTest, int inSoak)
+    [InlineData(1, "", 30, 500)]
+    [InlineData(2, "", 18, 60)]
+    [InlineData(3, "auto", 15, 60)]
+    public void A_large_cluster_converges_and_only_its_leader_sends_more(
+        ulong seed, string shards, int inTest, int inSoak)
     {
         var nodes = Soak.Times(inTest, inSoak);
-        var (small, large) = (Idle(seed, Small), Idle(seed, nodes));
+        var (small, large) = (Idle(seed, Small, shards), Idle(seed, nodes, shards));
 
         Assert.InRange(large.Mean.Messages, 1, 2 * small.Mean.Messages);
         Assert.InRange(large.Busiest.Messages, 1, 2 * small.Busiest.Messages);
         Assert.InRange(large.Leader.Messages, 1, small.Leader.Messages * nodes / Small);
     }
 
-    private Phase Idle(ulong seed, int nodes)
+    private Phase Idle(ulong seed, int nodes, string shards)
     {
-        var result = LargeCluster.Run(seed, nodes);
+        var result = LargeCluster.Run(seed, nodes, shards);
         foreach (var (name, took, mean, busiest, leader) in result.Phases)
         {
             output.WriteLine(
@@ -33,6 +35,8 @@ public sealed class LargeClusterTests(ITestOutputHelper output)
         }
 
         Assert.True(result.Failure is null, result.Failure);
+        var back = result.Phases.Single(phase => phase.Name == LargeCluster.Return).Duration;
+        Assert.InRange(back.TotalSeconds, 0, nodes <= 30 ? 30 : 60);
         return result.Phases.Single(phase => phase.Name == LargeCluster.Idle);
 
         static string Show(SendRate rate) => $"{rate.Messages:F0} / {rate.Bytes / 1000:F1}";
