@@ -11,6 +11,12 @@ internal sealed class MemberGroup
     private readonly Dictionary<string, (string Value, long Version)> _settings = [];
     private ImmutableArray<ShardMember> _members = [];
     private long _version;
+    private long _queryBytes;
+
+    public int Count => _members.Length;
+
+    /// <summary>The capacity of the query buffers of all members' clients.</summary>
+    public long QueryBytes => Volatile.Read(ref _queryBytes);
 
     /// <summary>The bytes of all members' keys.</summary>
     public long KeyBytes
@@ -33,6 +39,8 @@ internal sealed class MemberGroup
     public void Add(ShardMember member) => ImmutableInterlocked.Update(ref _members, all => all.Add(member));
 
     public void Remove(ShardMember member) => ImmutableInterlocked.Update(ref _members, all => all.Remove(member));
+
+    public void QueryBufferChanged(long bytes) => Interlocked.Add(ref _queryBytes, bytes);
 
     public bool IsBehind(ShardMember member) => member.SettingsVersion < Volatile.Read(ref _version);
 

@@ -51,6 +51,9 @@ internal sealed class ShardMember : IDisposable
     public long MaxMemory =>
         Settings.MaxMemory is var all && _view.MemoryShare is < 1 and var share ? (long)Math.Ceiling(all * share) : all;
 
+    /// <summary>This member's part of <c>repl-backlog-size</c>.</summary>
+    public long BacklogBytes => Settings.ReplicationBacklogBytes / Math.Max(1, Group.Count);
+
     public ReplicationView Replication { get; }
 
     public MigrationView Moves { get; }

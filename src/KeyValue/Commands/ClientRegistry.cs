@@ -8,7 +8,6 @@ public sealed class ClientRegistry
     private readonly Lock _lock = new();
     private readonly SortedDictionary<long, Connection> _clients = [];
     private long _lastId;
-    private long _queryBytes;
     private int _count;
 
     /// <summary>The number of clients.</summary>
@@ -28,11 +27,6 @@ public sealed class ClientRegistry
 
     /// <summary>Ends a client's tracking, subscriptions and MONITOR, when it closes or sends RESET.</summary>
     internal Action<Connection> Forget { get; init; } = _ => { };
-
-    /// <summary>The capacity of all query buffers.</summary>
-    internal long QueryBytes => Volatile.Read(ref _queryBytes);
-
-    internal void QueryBufferChanged(long bytes) => Interlocked.Add(ref _queryBytes, bytes);
 
     /// <summary>The client with this id, or null.</summary>
     internal Connection? Find(long id)

@@ -141,7 +141,7 @@ public sealed partial class Connection
         get;
         internal set
         {
-            _clients.QueryBufferChanged(value - field);
+            _member.Group.QueryBufferChanged(value - field);
             field = value;
         }
     }

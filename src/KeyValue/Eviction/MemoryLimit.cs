@@ -40,7 +40,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
 
     /// <summary>The query buffers of all clients together take more than the process can spare.</summary>
     public bool AreQueriesTooLarge =>
-        member.Settings.MemoryRoom is > 0 and var room && clients.QueryBytes > room / 4;
+        member.Settings.MemoryRoom is > 0 and var room && member.Group.QueryBytes > room / 4;
 
     /// <summary>Total milliseconds over the limit, since start or CONFIG RESETSTAT.</summary>
     public long ExceededMs => Volatile.Read(ref _exceededMs);

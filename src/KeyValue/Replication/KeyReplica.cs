@@ -32,7 +32,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
         ArgumentNullException.ThrowIfNull(server);
         var storage = server.Storage ?? throw new ArgumentException("Without a storage there is no log.", nameof(server));
         (_server, _keys, _log) = (server, server.Store, storage.Log);
-        _log.BacklogLimit = server.Settings.ReplicationBacklogBytes;
+        _log.BacklogLimit = server.Member.BacklogBytes;
         _outgoing = new OutgoingSnapshots(storage, _keys, server.Time, post, run);
         _incoming = new IncomingSnapshot(storage, _keys, server.Memory, server.DiskFailed, post, run);
         _log.Commit();

@@ -26,6 +26,7 @@ public sealed class KeyValueServer : IDisposable
     private readonly StandaloneExit _standaloneExit;
     private readonly AuthorityWatch _authority;
     private volatile bool _shutdownCalledOff;
+    private int _members = 1; // among which the backlog was last divided
 
     /// <summary>A server over <paramref name="store"/>, with its topology from <paramref name="cluster"/>.</summary>
     /// <remarks>Without a <paramref name="storage"/>, keys are not persisted.</remarks>
@@ -300,6 +301,12 @@ public sealed class KeyValueServer : IDisposable
 
         Publishes.Tick();
         Member.Published.Tick(now);
+        if (Member.Group.Count != _members)
+        {
+            _members = Member.Group.Count;
+            Store.Log?.BacklogLimit = Member.BacklogBytes;
+        }
+
         Store.Log?.Tick(now);
         Import?.Tick(now);
         Unowned.Tick();

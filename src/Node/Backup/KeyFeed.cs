@@ -169,7 +169,7 @@ internal sealed class KeyFeed : IDisposable
     {
         lock (_leasing)
         {
-            _log.BacklogLimit = _server.Settings.ReplicationBacklogBytes;
+            _log.BacklogLimit = _server.Member.BacklogBytes;
             _timeline.IsArchived = _isReading = _isReading || _log.BeginReading();
             _leaseEnd.Change(Lease, Timeout.InfiniteTimeSpan);
         }

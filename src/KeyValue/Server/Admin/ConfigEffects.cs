@@ -62,7 +62,7 @@ internal static class ConfigEffects
     public static void SetBacklog(KeyValueServer server, string value)
     {
         server.Settings.ReplicationBacklogBytes = Math.Max(ToNumber(value), 16 * 1024);
-        server.Storage?.Log.BacklogLimit = server.Settings.ReplicationBacklogBytes;
+        server.Storage?.Log.BacklogLimit = server.Member.BacklogBytes;
     }
 
     public static string LeaseMs(KeyValueServer server) => server.Cluster.Topology.SettingOf("lease_ms") ?? DefaultLeaseMs;
