@@ -15,15 +15,17 @@ public sealed class BrowserCluster : IAsyncLifetime
     private static readonly string[] Secret = ["--secret", "a secret of the test cluster"];
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(4);
 
-    private readonly SeededNodes _nodes =
-        new("start", 3, 3, [.. Secret, "--requirepass", Password, "--require-signatures", "false"]);
+    private SeededNodes? _nodes;
     private GatewayProcess? _gateway;
     private Process? _driver;
     private Task<string>? _driverErrors;
 
+    internal string[] Flags { get; init; } = [];
+
     public async ValueTask InitializeAsync()
     {
         var scripts = Tool.NpmScripts.Value;
+        _nodes = new("start", 3, 3, [.. Secret, "--requirepass", Password, "--require-signatures", "false", .. Flags]);
         await SeededNodes.StartAsync(_nodes.All);
         _gateway = await GatewayProcess.StartAsync(_nodes.All.Select(node => node.Port), [.. Secret, "--password", Password]);
         var cluster = JsonSerializer.Serialize(new
@@ -49,7 +51,7 @@ public sealed class BrowserCluster : IAsyncLifetime
         }
 
         _gateway?.Dispose();
-        _nodes.Dispose();
+        _nodes?.Dispose();
     }
 
     /// <summary>Runs one function of a test script. Returns why it failed, or "".</summary>
