@@ -60,6 +60,15 @@ public sealed partial class ReplicaNode
         : _nextHousekeeping;
 
     /// <summary>
+    /// Until when a driver may sleep if no input comes. A steady replica does its housekeeping when a heartbeat
+    /// arrives, so it needs a timer only to notice silence.
+    /// </summary>
+    internal TimeSpan WakesAt =>
+        _follow is { IsRefused: false, LastHeard: { } heard } && IsSteady && _asking is null && _promotion is null
+            ? Later(Deadline, heard + Earlier(FailoverTimes.Silence, _config.LinkTimeout))
+            : Deadline;
+
+    /// <summary>
     /// A primary that serves, with no hand-over, snapshot or change of its set under way, or a replica that takes records.
     /// Before the <see cref="Deadline"/>, a tick then only ships and acknowledges: it touches neither the disk nor a slot.
     /// </summary>
@@ -268,6 +277,8 @@ public sealed partial class ReplicaNode
     private ulong NextNumber() => ((ulong)_config.Incarnation << 32) | ++_counter;
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private static TimeSpan Earlier(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     private static void Note(ReplicaEvent what, string detail, List<ReplicaEffect> effects) =>
         effects.Add(new ReplicaEffect.Note(what, detail));

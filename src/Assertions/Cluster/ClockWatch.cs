@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Rpc;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -46,7 +47,7 @@ public sealed class ClockWatch : IAsyncDisposable
             while (true)
             {
                 await JudgeAsync();
-                await Task.Delay(Interval, _time, _stop.Token);
+                await Polling.NextAsync(_time, Interval, _stop.Token);
             }
         }
         catch (OperationCanceledException)

@@ -114,7 +114,7 @@ public sealed class ReplicaDriver : IDisposable
             if (_running && _received.Count > 0)
             {
                 RunRound(_received);
-                if (_node.Deadline < _wakesAt)
+                if (_node.WakesAt < _wakesAt)
                 {
                     _inbox.Ring();
                 }
@@ -192,7 +192,7 @@ public sealed class ReplicaDriver : IDisposable
                 }
 
                 RunRound(batch);
-                _wakesAt = _node.Deadline;
+                _wakesAt = _node.WakesAt;
                 patience = _wakesAt == TimeSpan.MaxValue ? TellAgain : _wakesAt - Now;
             }
         }

@@ -74,9 +74,9 @@ internal sealed class JumpWatch : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(Interval, _clock);
-        for (var wasHeld = false; await timer.WaitForNextTickAsync(_stop.Token);)
+        for (var wasHeld = false; ;)
         {
+            await Polling.NextAsync(_clock, Interval, _stop.Token);
             var offset = _clock.OffsetMs;
             var jump = _clock.JumpOf(offset);
             var peers = jump == 0 ? [] : Peers.FindAll(peer => _node.Cluster.IsUp(peer.Id));

@@ -1,6 +1,7 @@
 using Trefoil.Http;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
+using Trefoil.Rpc;
 
 namespace Trefoil.Node.Observability;
 
@@ -8,7 +9,7 @@ namespace Trefoil.Node.Observability;
 internal sealed class VitalSampler : IAsyncDisposable
 {
     private readonly NodeContext _node;
-    private readonly PeriodicTimer _timer;
+    private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<Timings, TimingBucket[]> _seen = [];
     private readonly Task _running;
     private long _sampledAt;
@@ -16,27 +17,25 @@ internal sealed class VitalSampler : IAsyncDisposable
 
     public VitalSampler(NodeContext node)
     {
-        (_node, _timer, _sampledAt) = (node, new(Vitals.Interval, node.Time), node.Time.GetTimestamp());
+        (_node, _sampledAt) = (node, node.Time.GetTimestamp());
         _running = RunAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
-        _timer.Dispose();
-        await _running;
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
     }
 
     private async Task RunAsync()
     {
-        while (await _timer.WaitForNextTickAsync())
+        while (true)
         {
+            await Polling.NextAsync(_node.Time, Vitals.Interval, _stop.Token);
             try
             {
-                // After a pause of the process, two ticks may come at once.
-                if (_node.Time.GetElapsedTime(_sampledAt) >= Vitals.Interval / 4)
-                {
-                    _node.Vitals.Add(Sample());
-                }
+                _node.Vitals.Add(Sample());
             }
             catch (Exception fault) when (fault is not OutOfMemoryException)
             {

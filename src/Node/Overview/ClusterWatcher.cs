@@ -2,6 +2,7 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
+using Trefoil.Rpc;
 
 namespace Trefoil.Node.Overview;
 
@@ -20,8 +21,9 @@ internal sealed class ClusterWatcher : IAsyncDisposable
     {
         _node = node;
         _timeline = new(Now());
-        _timer = node.Time.CreateTimer(_ => Tick(), null, TimeSpan.Zero, Interval);
+        _timer = node.Time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         node.Cluster.TopologyChanged += Wake;
+        Wake();
     }
 
     public (Moment Now, IReadOnlyList<ClusterEvent> Events) Look()
@@ -43,6 +45,7 @@ internal sealed class ClusterWatcher : IAsyncDisposable
     /// <summary>An exception on the timer's thread would end the process, and on every node at once.</summary>
     private void Tick()
     {
+        _timer.Change(Polling.Until(_node.Time, Interval), Interval);
         try
         {
             Look();

@@ -358,7 +358,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
                 shards.Join();
             }
 
-            await Task.WhenAny(shards.Needed, Task.Delay(Look, time, _stopping.Token));
+            await Task.WhenAny(shards.Needed, Polling.NextAsync(time, Look, _stopping.Token));
         }
     }
 

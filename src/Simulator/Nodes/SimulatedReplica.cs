@@ -172,7 +172,7 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
         TellMigrations(status);
         member.Keys.Server.Replication.Publish(status, _node.Clock.Now);
         TellPosition(status);
-        var deadline = _node.Clock.WorldAt(_core.Deadline);
+        var deadline = _node.Clock.WorldAt(_core.WakesAt);
         if (deadline != TimeSpan.MaxValue && (deadline < _wakeAt || _wakeAt <= world.Now))
         {
             _wakeAt = deadline;

@@ -1,3 +1,4 @@
+using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Downsampling;
@@ -107,7 +108,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
                 Faulted(fault);
             }
 
-            await Task.Delay(Poll, _time, _stopping.Token);
+            await Polling.NextAsync(_time, Poll, _stopping.Token);
         }
     }
 
