@@ -8,6 +8,11 @@ public sealed class ClockWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
+    /// <summary>A clock that agrees and has not been stepped can only drift, so its peers are asked less often.</summary>
+    private static readonly TimeSpan SteadyInterval = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan SmallestStep = TimeSpan.FromMilliseconds(20);
+
     /// <summary>The most peers that are asked for a verdict.</summary>
     private const int MaxPeers = 9;
 
@@ -22,7 +27,7 @@ public sealed class ClockWatch : IAsyncDisposable
     /// <summary>Starts it.</summary>
     /// <param name="cluster">Whose peers are asked; it is told the verdict.</param>
     /// <param name="read">Looks at the clock behind an <c>rpc_port</c>; null if nobody answers.</param>
-    /// <param name="time">For the pauses.</param>
+    /// <param name="time">The clock that is judged, which also times the pauses.</param>
     /// <param name="judged">Told of each change: what is wrong, or null.</param>
     public ClockWatch(AssertionCluster cluster, Func<HostPort, CancellationToken, Task<ClockReading?>> read, TimeProvider time, Action<string?> judged)
     {
@@ -46,8 +51,14 @@ public sealed class ClockWatch : IAsyncDisposable
         {
             while (true)
             {
-                await JudgeAsync();
-                await Polling.NextAsync(_time, Interval, _stop.Token);
+                var (began, wall) = (_time.GetTimestamp(), _time.GetUtcNow());
+                var agrees = await JudgeAsync();
+                do
+                {
+                    await Polling.NextAsync(_time, Interval, _stop.Token);
+                }
+                while (agrees && _time.GetElapsedTime(began) is var passed && passed < SteadyInterval - (Interval / 2)
+                    && (_time.GetUtcNow() - wall - passed).Duration() < SmallestStep);
             }
         }
         catch (OperationCanceledException)
@@ -57,13 +68,16 @@ public sealed class ClockWatch : IAsyncDisposable
     }
 
     /// <summary>Asks the next two peers. Unless both agree with a clock that was in order, it asks more.</summary>
-    private async Task JudgeAsync()
+    /// <returns>Whether the first two were enough.</returns>
+    private async Task<bool> JudgeAsync()
     {
         var all = _cluster.Map.Peers.Where(peer => peer is { IsAlive: true, KeepsAssertions: true }).ToList();
         _turn = (_turn + ClockComparison.FewestPeers) % Math.Max(1, all.Count);
         var peers = all.Skip(_turn).Concat(all.Take(_turn)).Take(MaxPeers).ToList();
         var readings = await ReadAsync(peers.Take(ClockComparison.FewestPeers));
-        if (_cluster.ClockProblem is not null || readings.Count(ClockComparison.Agrees) < ClockComparison.FewestPeers)
+        var agrees = _cluster.ClockProblem is null
+            && readings.Count(ClockComparison.Agrees) >= ClockComparison.FewestPeers;
+        if (!agrees)
         {
             readings.AddRange(await ReadAsync(peers.Skip(ClockComparison.FewestPeers)));
         }
@@ -75,6 +89,7 @@ public sealed class ClockWatch : IAsyncDisposable
         }
 
         _cluster.ClockProblem = problem;
+        return agrees;
     }
 
     private async Task<List<ClockReading>> ReadAsync(IEnumerable<ClusterPeer> peers) =>

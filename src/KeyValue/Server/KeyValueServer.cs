@@ -26,6 +26,7 @@ public sealed class KeyValueServer : IDisposable
     private readonly StandaloneExit _standaloneExit;
     private readonly AuthorityWatch _authority;
     private volatile bool _shutdownCalledOff;
+    private (ClusterView? View, ulong? Lsn) _ticked;
     private int _members = 1; // among which the backlog was last divided
 
     /// <summary>A server over <paramref name="store"/>, with its topology from <paramref name="cluster"/>.</summary>
@@ -265,9 +266,10 @@ public sealed class KeyValueServer : IDisposable
     internal void ApplyNewSettings() => ConfigCommands.CatchUp(this);
 
     /// <summary>As <see cref="Tick"/>, without touching the disk.</summary>
-    internal void Housekeep()
+    /// <returns>False if the next tick may be late: there is no client, no change, and no work left over.</returns>
+    internal bool Housekeep()
     {
-        var now = NowMs;
+        var (now, start) = (NowMs, Time.GetTimestamp());
         Store.Clock.Advance(now);
         Gate.Tick(Time.GetTimestamp());
         Holds.Tick(Time.GetTimestamp());
@@ -313,6 +315,11 @@ public sealed class KeyValueServer : IDisposable
         _standaloneExit.Tick();
         Migrations.Links.Tick();
         Schedule?.Tick(now / 1000);
+
+        // Work with a time budget takes at least 2 ms if some of it is left.
+        (var before, _ticked) = (_ticked, (Member.View, Store.Log?.LastLsn));
+        return Clients.Count > 0 || _ticked.Lsn is null || before != _ticked
+            || Time.GetElapsedTime(start) >= TimeSpan.FromMilliseconds(1);
     }
 
     internal void Report(Exception fault)

@@ -14,6 +14,7 @@ internal sealed class EpollLoop : IDisposable
     public const int ReceiveBytes = 64 * 1024;
 
     private const int TickMs = 100;
+    private const int DormantTickMs = 500;
     private const int TendMs = 1000;
 
     // What another thread must wake the loop for: nothing, a post, or also a WAL release.
@@ -43,6 +44,7 @@ internal sealed class EpollLoop : IDisposable
     private int _sleep;
     private bool _accepting = true;
     private long _nextTend;
+    private bool _isDormant;
 
     public EpollLoop(KeyValueServer server, int index, LoopLock? shared, EpollAcceptor? acceptor)
     {
@@ -214,13 +216,13 @@ internal sealed class EpollLoop : IDisposable
         var nextTick = Environment.TickCount64 + period;
         while (!_stopping)
         {
-            _ready = Wait(_resuming.Count > 0 ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, period));
+            _ready = Wait(_resuming.Count > 0 ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, TendMs));
             RunRound();
-            if (Environment.TickCount64 >= nextTick)
+            if (Environment.TickCount64 >= nextTick || (_isDormant && _server.Clients.Count > 0))
             {
                 Tick();
                 CommitLog();
-                nextTick = Environment.TickCount64 + period;
+                nextTick = Environment.TickCount64 + (_isDormant ? DormantTickMs : period);
             }
         }
 
@@ -298,7 +300,7 @@ internal sealed class EpollLoop : IDisposable
         {
             using (Loan.Offer(null))
             {
-                _server.Housekeep();
+                _isDormant = !_server.Housekeep() && _accepting;
                 if (_server.HasNewSettings)
                 {
                     Lock?.RunAlone();

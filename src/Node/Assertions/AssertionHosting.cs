@@ -143,7 +143,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(_syncer.DisposeAsync);
         var clocks = new ClockWatch(
-            _cluster!, (peer, ended) => _records!.ReadClockAsync(peer, _service.WallClock, ClockTimeout, ended), time,
+            _cluster!, (peer, ended) => _records!.ReadClockAsync(peer, _service.WallClock, ClockTimeout, ended),
+            _service.WallClock,
             problem => NodeLog.ClockJudged(_log, problem ?? "this node's clock is in sync again"));
         stops.Push(clocks.DisposeAsync);
         source.OnPeerLost(() =>

@@ -1,4 +1,6 @@
+using System.Threading.Channels;
 using Trefoil.Assertions.Cluster;
+using Trefoil.Primitives;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Sharding.Ranges;
 using Trefoil.Unit.Testing;
@@ -46,6 +48,55 @@ public sealed class ClockWatchTests
         await clock.RoundEnded.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
         Assert.Equal((expected, hasProblem), (asked, silent.View.ClockProblem is not null));
+    }
+
+    [Fact]
+    public async Task Peers_are_asked_every_ten_seconds_and_at_once_after_a_step_of_the_clock()
+    {
+        var (clock, asked) = (new SteppedClock(), 0);
+        using var service = LoneService.Open(new FakeClock());
+        using var silent = new SilentCluster(service, () => MapOf(new RangeCluster(3, [1, 2, 3]), 1), new FakeClock());
+        await using var watch = new ClockWatch(
+            silent.View, ReadAsync, clock, _ => { });
+
+        List<int> seen = [];
+        for (var second = 0; second <= 14; second += 2)
+        {
+            await clock.Pauses.Reader.ReadAsync(TestContext.Current.CancellationToken);
+            seen.Add(asked);
+            clock.Step += TimeSpan.FromMilliseconds(second == 12 ? 500 : 0);
+            clock.Steady.Advance(TimeSpan.FromSeconds(2));
+        }
+
+        Assert.Equal([2, 2, 2, 2, 2, 4, 4, 6], seen);
+
+        Task<ClockReading?> ReadAsync(HostPort peer, CancellationToken cancellation)
+        {
+            asked++;
+            return Task.FromResult<ClockReading?>(new(0, 1));
+        }
+    }
+
+    private sealed class SteppedClock : TimeProvider
+    {
+        public FakeClock Steady { get; } = new();
+
+        public TimeSpan Step { get; set; }
+
+        public Channel<bool> Pauses { get; } = Channel.CreateUnbounded<bool>();
+
+        public override long TimestampFrequency => Steady.TimestampFrequency;
+
+        public override long GetTimestamp() => Steady.GetTimestamp();
+
+        public override DateTimeOffset GetUtcNow() => Steady.GetUtcNow() + Step;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = Steady.CreateTimer(callback, state, dueTime, period);
+            Pauses.Writer.TryWrite(true);
+            return timer;
+        }
     }
 
     /// <summary>Tells when the watch begins its first pause, which never ends.</summary>
