@@ -36,7 +36,7 @@ usage: ./build.sh COMMAND
 'interop' and 'soak' also need helm, docker-compose, actionlint, weed and valkey-server 9.1, which micromamba installs if they are not on PATH.
 'interop' and 'soak' build releases from the git history, for the rolling upgrades.
 'soak' installs Redis 8.8 too, unless TREFOIL_TEST_REDIS8 names its redis-server.
-'bench kv' installs Valkey and Redis with micromamba, and Garnet as a .NET tool, in artifacts/peers; 'bench failover' etcd.
+'bench kv' installs Valkey and Redis with micromamba, and Garnet as a .NET tool, in artifacts/peers; 'bench failover' and 'toolkit' etcd.
 'pack' and 'dist' need npm, for the dashboard.
 Exit codes: 0 ok, 1 failed, 2 usage, or something is not installed.
 EOF
@@ -63,7 +63,7 @@ missing_packages() {
     local package
     for package in "$@"; do
         case $package in
-            python3 | curl | shellcheck | flake8 | mypy | victoria-metrics | spin | gcc) command -v "$package" ;;
+            python3 | curl | shellcheck | flake8 | mypy | victoria-metrics | spin | gcc | serf) command -v "$package" ;;
             redis-server) command -v redis-server ;;
             redis-tools) command -v redis-cli && command -v redis-benchmark ;;
             nodejs) command -v node ;;
@@ -420,6 +420,7 @@ bench() {
     need_sdk
     need_packages python3 redis-server redis-tools influxdb victoria-metrics iproute2
     if [[ $name == failover ]]; then need_packages python3-redis nodejs npm ruby-sidekiq && need_deploy_tools; fi
+    if [[ $name == toolkit ]]; then need_packages curl serf; fi
     shift
     "bench/$name.sh" "$@"
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Trefoil.Drivers.Peers;
+using Trefoil.Hosting.Peers;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;

@@ -50,6 +50,15 @@ public sealed record RaftConfig
     /// <summary>How long a voter that lost a torn tail abstains when no leader shows up (correctness.md 4).</summary>
     public TimeSpan AbstainTimeout { get; init => field = Positive(value); } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Heartbeats are never slower than by default, so nodes can get a longer timeout one at a time.</summary>
+    internal static RaftConfig WithElectionTimeout(TimeSpan shortest) => new()
+    {
+        Id = 1,
+        ElectionTimeoutMin = shortest,
+        ElectionTimeoutMax = 2 * shortest,
+        HeartbeatInterval = TimeSpan.FromMilliseconds(Math.Min(100, (long)shortest.TotalMilliseconds / 3)),
+    };
+
     private static TimeSpan Positive(TimeSpan value)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);

@@ -59,6 +59,9 @@ internal sealed class Suspicion
     /// <summary>When the member is dead, unless it refutes. Confirmations bring it nearer.</summary>
     public TimeSpan Deadline { get; private set; }
 
+    /// <summary>Who raised it first.</summary>
+    public NodeId Accuser => _accusers[0];
+
     /// <summary>Counts one more accuser; false if it is not a new one, or enough have spoken (then it is no news to spread either).</summary>
     public bool Confirm(NodeId by)
     {

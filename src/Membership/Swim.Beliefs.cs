@@ -214,6 +214,7 @@ public sealed partial class Swim
         else if (claim.Incarnation >= _self.Incarnation)
         {
             Counters.Refutations++;
+            _health.Worsen(1);
             Announce(_self with { Incarnation = claim.Incarnation.Next() });
         }
         else if (!_news.Contains(_self.Id))
@@ -243,7 +244,11 @@ public sealed partial class Swim
     {
         var min = SuspicionTimeout.Min(_config, LiveMembers);
         var expected = SuspicionTimeout.ExpectedConfirmations(_config, LiveMembers);
-        peer.Suspicion = new Suspicion(accuser, expected, _now, min, min * _config.SuspicionMaxMultiplier);
+        var max = min * _config.SuspicionMaxMultiplier;
+
+        // A slow member may get the confirmations and miss the refutation, so they count for less there.
+        min = expected > 0 ? Earliest(_health.Stretch(min), max) : min;
+        peer.Suspicion = new Suspicion(accuser, expected, _now, min, max);
         _suspects[peer.Member.Id] = peer;
         Counters.Suspicions++;
     }
@@ -258,7 +263,12 @@ public sealed partial class Swim
     {
         foreach (var peer in _suspects.Values.Where(peer => _now >= peer.Suspicion!.Deadline).ToList())
         {
+            var suspicion = new Update(peer.Member, peer.Suspicion!.Accuser);
             Merge(new Update(peer.Member with { State = MemberState.Dead }, _self.Id));
+            if (_health.IsPoor)
+            {
+                _news.Add(suspicion); // In place of the death: the others' own timers are to decide.
+            }
         }
 
         if (_now >= _nextReclaim)

@@ -66,11 +66,16 @@ public sealed partial class Swim
         }
     }
 
-    private void Send(HostPort to, PacketMessage message)
+    private void Send(HostPort to, PacketMessage message, Update? first = null)
     {
         const int Limit = SwimLimits.MaxPacketBytes - SwimLimits.SealBytes;
         _packet.Clear();
         PacketCodec.Write(_packet, Header, message);
+        if (first is { } update)
+        {
+            SwimCodec.WriteUpdate(_packet, update);
+        }
+
         _news.Fill(_packet, Limit, BroadcastQueue.TransmitLimit(_config.RetransmitMultiplier, LiveMembers));
         Emit(to);
     }

@@ -5,7 +5,10 @@ namespace Trefoil.Membership;
 /// <summary>The failure detector: probe, then helpers and TCP, then suspicion (SWIM, section 3.1); and being a helper.</summary>
 public sealed partial class Swim
 {
+    private const int WorstHealth = 8;
+
     private readonly ProbeOrder _probeOrder;
+    private readonly LocalHealth _health;
     private readonly List<Relay> _relays = [];
     private Probe? _probe;
     private TimeSpan _nextProbe;
@@ -57,13 +60,13 @@ public sealed partial class Swim
 
     private void BeginProbe()
     {
-        _nextProbe = _now + _config.ProbeInterval;
+        _nextProbe = _now + _health.Stretch(_config.ProbeInterval);
         if (_probeOrder.Next(_roster) is not { } peer)
         {
             return;
         }
 
-        _probe = new Probe(peer.Member.Id, ++_sequence, _now + ProbeTimeout);
+        _probe = new Probe(peer.Member.Id, ++_sequence, _now + _health.Stretch(ProbeTimeout));
         peer.Contact = peer.Contact with { PingSent = _now };
         SendPing(peer.Member, _probe.Sequence);
     }
@@ -81,6 +84,7 @@ public sealed partial class Swim
         foreach (var helper in helpers)
         {
             Counters.PingRequestsSent++;
+            probe.Helpers++;
             Send(helper.Member.Address, new PacketMessage.PingRequest(probe.Sequence, probe.Target, target.Member.Address));
         }
 
@@ -91,6 +95,8 @@ public sealed partial class Swim
     {
         if (_probe is { Answered: false } failed && _roster.Find(failed.Target) is { Member.IsLive: true } peer)
         {
+            // A helper's nack shows that the silence is the target's.
+            _health.Worsen(failed.IsNacked ? 0 : failed.Helpers);
             Counters.ProbesFailed++;
             Merge(new Update(peer.Member with { State = MemberState.Suspect }, _self.Id));
         }
@@ -103,6 +109,11 @@ public sealed partial class Swim
     {
         if (_probe is { } probe && probe.Sequence == sequence && probe.Target == subject && _roster.Find(subject) is { } peer)
         {
+            if (!probe.Answered)
+            {
+                _health.Improve();
+            }
+
             probe.Answered = true;
             probe.Indirect = true;
             peer.Contact = peer.Contact with { AckReceived = _now };
@@ -136,7 +147,7 @@ public sealed partial class Swim
         var patience = (_config.ProbeInterval - ProbeTimeout) * 0.8;
         _relays.Add(new Relay(from, request.Sequence, request.Target, ++_sequence, _now + patience));
         Counters.PingsSent++;
-        Send(request.Address, new PacketMessage.Ping(_sequence, request.Target));
+        Send(request.Address, new PacketMessage.Ping(_sequence, request.Target), SuspicionOf(request.Target));
     }
 
     private void HandleAck(PacketMessage.Ack ack)
@@ -158,6 +169,7 @@ public sealed partial class Swim
         if (_probe?.Sequence == nack.Sequence)
         {
             Counters.NacksReceived++;
+            _probe.IsNacked = true;
         }
     }
 
@@ -174,8 +186,13 @@ public sealed partial class Swim
     private void SendPing(Member target, uint sequence)
     {
         Counters.PingsSent++;
-        Send(target.Address, new PacketMessage.Ping(sequence, target.Id));
+        Send(target.Address, new PacketMessage.Ping(sequence, target.Id), SuspicionOf(target.Id));
     }
+
+    /// <summary>The buddy system (Lifeguard, IV-C): a ping tells a suspect so, and its ack carries the refutation.</summary>
+    private Update? SuspicionOf(NodeId target) => _config.UsesLifeguard && _suspects.TryGetValue(target, out var peer)
+        ? new Update(peer.Member, peer.Suspicion!.Accuser)
+        : null;
 
     /// <summary>
     /// A tick that comes later than a probe's whole timeout means that this process was asleep: answers may be waiting unread, so the
@@ -210,6 +227,10 @@ public sealed partial class Swim
         public bool Indirect { get; set; }
 
         public bool Answered { get; set; }
+
+        public int Helpers { get; set; }
+
+        public bool IsNacked { get; set; }
     }
 
     /// <summary>A probe done for somebody else.</summary>

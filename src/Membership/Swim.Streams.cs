@@ -74,6 +74,19 @@ public sealed partial class Swim
         }
     }
 
+    /// <summary>Replaces the seeds, as when a name has new addresses. Joins at once only if one is new.</summary>
+    internal void SetSeeds(IReadOnlyList<HostPort> seeds)
+    {
+        _seeds.RemoveAll(seed => !seeds.Contains(seed));
+        var known = _seeds.Count;
+        if (_self.State != MemberState.Left)
+        {
+            var waited = _joinWaits;
+            Join(seeds);
+            _joinWaits = _seeds.Count > known || (waited && known > 0);
+        }
+    }
+
     /// <summary>
     /// A member was heard on another channel. If it is dead or unknown here, a partition has healed or it has a new
     /// address, so this node syncs with it at the next tick instead of at the next reconnect.

@@ -62,6 +62,7 @@ public sealed partial class Swim
         _clusterId = clusterId;
         _random = random;
         _probeOrder = new ProbeOrder(random);
+        _health = new LocalHealth(config.UsesLifeguard ? WorstHealth : 0);
         _sequence = (uint)random.Next();
         _self = new Member(self, address, new Incarnation(bootEpoch, 0), MemberState.Alive, 0, default);
     }

@@ -97,6 +97,9 @@ public sealed record SwimConfig
     /// <summary>Members remembered, dead ones included. Further ones are dropped and counted; it bounds memory and stream sizes.</summary>
     public int MaxMembers { get; init => field = InRange(value, 1, 65536); } = 16384;
 
+    /// <summary>Local health awareness and the buddy system. Off only to measure what they gain.</summary>
+    internal bool UsesLifeguard { get; init; } = true;
+
     private static TimeSpan Positive(TimeSpan value)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);

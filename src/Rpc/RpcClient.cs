@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Trefoil.Drivers.Peers;
+using Trefoil.Hosting.Peers;
 using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Security;

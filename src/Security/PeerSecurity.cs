@@ -11,4 +11,15 @@ internal sealed class PeerSecurity(params IReadOnlyList<string> secrets)
 
     /// <summary>Told why a peer was refused, every time. Any thread.</summary>
     public Action<string> Warn { get; init; } = _ => { };
+
+    /// <summary>Reads the secrets in a directory of certificates. They are optional if <c>secret</c> is set.</summary>
+    public static string[] ReadSecrets(string certsDir, string configured)
+    {
+        var path = Path.Combine(certsDir, Tls.SecretFile);
+        string[] secrets = File.Exists(path)
+            ? [.. TextFile.ReadAllLines(path).Select(line => line.Trim()).Where(line => line.Length > 0)]
+            : [];
+        return secrets.Length > 0 || configured.Length > 0 ? secrets
+            : throw new IOException($"'{path}' is missing or empty. Copy it from another node, or set secret");
+    }
 }

@@ -1,5 +1,6 @@
 using Trefoil.ControlPlane;
 using Trefoil.Drivers.Peers;
+using Trefoil.Hosting.Threads;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Wire.Peer;
@@ -37,25 +38,18 @@ public sealed record ControlCallbacks
 /// <summary>The thread that owns a <see cref="ControlNode"/>: one bounded inbox, one loop, effects performed in order.</summary>
 public sealed class ControlDriver : IDisposable
 {
-    private const int MaxInbox = 16384;
-    private const int MaxBatch = 512;
-    private static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(200);
-
     private readonly ControlNode _node;
     private readonly ControlStore _store;
     private readonly PeerTransport _transport;
     private readonly HostPort _self;
     private readonly ControlCallbacks _callbacks;
-    private readonly TimeProvider _time;
-    private readonly long _start;
-    private readonly Thread _thread;
-    private readonly object _lock = new();
-    private readonly Queue<ControlInput> _inbox = new();
+    private readonly RaftThread<ControlInput> _thread;
+    private readonly List<ControlEffect> _effects = [];
+    private readonly Lock _lock = new();
     private readonly Dictionary<ulong, TaskCompletionSource<CommandResult>> _waiting = [];
     private readonly AnswerThread _answers = new();
     private readonly TaskCompletionSource _firstRound = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ulong _nextToken;
-    private bool _stopped;
 
     /// <summary>Builds the driver; <see cref="Start"/> lets it run.</summary>
     /// <param name="node">The core, restored; owned by this driver's thread from now on.</param>
@@ -67,15 +61,20 @@ public sealed class ControlDriver : IDisposable
     public ControlDriver(
         ControlNode node, ControlStore store, PeerTransport transport, HostPort self, ControlCallbacks callbacks, TimeProvider time)
     {
+        ArgumentNullException.ThrowIfNull(callbacks);
         ArgumentNullException.ThrowIfNull(time);
         _node = node;
         _store = store;
         _transport = transport;
         _self = self;
         _callbacks = callbacks;
-        _time = time;
-        _start = time.GetTimestamp();
-        _thread = new Thread(Run) { IsBackground = true, Name = "control", Priority = ThreadPriority.AboveNormal };
+        _thread = new("control", time)
+        {
+            Deadline = () => node.Deadline,
+            Round = Round,
+            Late = callbacks.Late,
+            Fatal = callbacks.Fatal,
+        };
         Status = node.Status();
     }
 
@@ -93,24 +92,7 @@ public sealed class ControlDriver : IDisposable
     }
 
     /// <summary>Hands over an input from any thread; false, and the input dropped, when the inbox is full.</summary>
-    public bool Post(ControlInput input)
-    {
-        lock (_lock)
-        {
-            if (_stopped || _inbox.Count >= MaxInbox)
-            {
-                return false;
-            }
-
-            _inbox.Enqueue(input);
-            if (_inbox.Count == 1)
-            {
-                Monitor.Pulse(_lock);
-            }
-
-            return true;
-        }
-    }
+    public bool Post(ControlInput input) => _thread.Post(input);
 
     /// <summary>Hands over an input that is answered, and returns the answer: when it is OK, this node shows the change.</summary>
     /// <remarks>Who awaits it goes on at the thread of answers, as <see cref="AnswerThread"/> says.</remarks>
@@ -136,13 +118,7 @@ public sealed class ControlDriver : IDisposable
     /// <summary>Stops the loop and waits for it.</summary>
     public void Dispose()
     {
-        lock (_lock)
-        {
-            _stopped = true;
-            Monitor.Pulse(_lock);
-        }
-
-        if (_thread.IsAlive && _thread.Join(TimeSpan.FromSeconds(5)))
+        if (_thread.Stop())
         {
             _store.Seal(Status.Commit);
         }
@@ -156,64 +132,18 @@ public sealed class ControlDriver : IDisposable
         _answers.Dispose();
     }
 
-    private TimeSpan Now => _time.GetElapsedTime(_start);
-
-    private long TimestampOf(TimeSpan time) => _start + (long)(time.TotalSeconds * _time.TimestampFrequency);
-
-    private void Run()
+    private void Round(TimeSpan now, List<ControlInput> inputs)
     {
-        var batch = new List<ControlInput>(MaxBatch);
-        var effects = new List<ControlEffect>();
-        try
+        foreach (var input in inputs)
         {
-            while (Take(batch))
-            {
-                var began = Now;
-                foreach (var input in batch)
-                {
-                    _node.Handle(began, input, effects);
-                }
-
-                _node.Tick(began, effects);
-                Perform(effects);
-                effects.Clear();
-                Status = _node.Status();
-                _firstRound.TrySetResult();
-                if (Now - began > LateAfter)
-                {
-                    _callbacks.Late(Now - began);
-                }
-            }
+            _node.Handle(now, input, _effects);
         }
-        catch (Exception failure) when (failure is IOException or UnknownFormat)
-        {
-            // What was to be durable is not, or the cluster has committed something that this release cannot apply.
-            _callbacks.Fatal(failure);
-        }
-    }
 
-    /// <summary>Waits for inputs or the core's deadline; false when stopped.</summary>
-    private bool Take(List<ControlInput> batch)
-    {
-        batch.Clear();
-        lock (_lock)
-        {
-            while (_inbox.Count == 0 && !_stopped)
-            {
-                var wait = _node.Deadline - Now;
-                if (wait <= TimeSpan.Zero || !Monitor.Wait(_lock, TimeSpan.FromMilliseconds(Math.Ceiling(wait.TotalMilliseconds))))
-                {
-                    break;
-                }
-            }
-
-            while (batch.Count < MaxBatch && _inbox.TryDequeue(out var input))
-            {
-                batch.Add(input);
-            }
-
-            return !_stopped;
-        }
+        _node.Tick(now, _effects);
+        Perform(_effects);
+        _effects.Clear();
+        Status = _node.Status();
+        _firstRound.TrySetResult();
     }
 
     private void Perform(List<ControlEffect> effects)
@@ -242,10 +172,11 @@ public sealed class ControlDriver : IDisposable
 
                     break;
                 case ControlEffect.Lease lease:
-                    _callbacks.MemberLeased(lease, TimestampOf(lease.Promised), TimestampOf(lease.Until));
+                    var until = _thread.TimestampOf(lease.Until);
+                    _callbacks.MemberLeased(lease, _thread.TimestampOf(lease.Promised), until);
                     if (lease.Member.IsNone)
                     {
-                        _callbacks.Leased(lease.Epoch, TimestampOf(lease.Until));
+                        _callbacks.Leased(lease.Epoch, until);
                     }
 
                     break;

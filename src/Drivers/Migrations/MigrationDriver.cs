@@ -1,6 +1,7 @@
 using System.Globalization;
 using Trefoil.ControlPlane;
 using Trefoil.Drivers.Peers;
+using Trefoil.Hosting.Threads;
 using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Replication;

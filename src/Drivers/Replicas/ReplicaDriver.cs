@@ -1,5 +1,6 @@
 using Trefoil.ControlPlane;
 using Trefoil.Drivers.Peers;
+using Trefoil.Hosting.Threads;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;

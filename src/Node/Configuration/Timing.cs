@@ -26,15 +26,8 @@ internal static class Timing
                 + $"times the probe interval ({Probing(config).ProbeInterval.TotalMilliseconds} ms)"
         : null;
 
-    public static RaftConfig Raft(NodeConfig config) => new()
-    {
-        Id = 1,
-        ElectionTimeoutMin = TimeSpan.FromMilliseconds(config.ElectionTimeoutMs),
-        ElectionTimeoutMax = TimeSpan.FromMilliseconds(2L * config.ElectionTimeoutMs),
-
-        // Never slower than the default, so that nodes can be given a longer timeout one at a time.
-        HeartbeatInterval = TimeSpan.FromMilliseconds(Math.Min(100, config.ElectionTimeoutMs / 3)),
-    };
+    public static RaftConfig Raft(NodeConfig config) =>
+        RaftConfig.WithElectionTimeout(TimeSpan.FromMilliseconds(config.ElectionTimeoutMs));
 
     /// <summary>After this long a disk call counts as hung: 2 s by default, and longer with a longer lease.</summary>
     public static TimeSpan DiskStall(NodeConfig config) =>

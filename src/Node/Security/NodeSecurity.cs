@@ -50,7 +50,7 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
             {
                 tls = new(settings.CertsDir, settings.TlsMode, warning => SecurityLog.Warning(log, warning), time);
                 WarnOfCertificate(tls, config, log);
-                filed = ReadSecrets(Path.Combine(settings.CertsDir, Tls.SecretFile), config.Secret);
+                filed = PeerSecurity.ReadSecrets(settings.CertsDir, config.Secret);
             }
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
@@ -94,15 +94,5 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
             SecurityLog.Warning(log, $"others will refuse {Path.Combine(config.Security.CertsDir, Tls.CertificateFile)}: "
                 + $"{cause}. Replace it with 'trefoil cert init HOST --renew'");
         }
-    }
-
-    /// <summary>The file is optional if <c>secret</c> is set.</summary>
-    private static string[] ReadSecrets(string path, string configured)
-    {
-        string[] secrets = File.Exists(path)
-            ? [.. TextFile.ReadAllLines(path).Select(line => line.Trim()).Where(line => line.Length > 0)]
-            : [];
-        return secrets.Length > 0 || configured.Length > 0 ? secrets
-            : throw new IOException($"'{path}' is missing or empty. Copy it from another node, or set secret");
     }
 }

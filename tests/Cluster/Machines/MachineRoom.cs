@@ -38,6 +38,10 @@ internal sealed class MachineRoom : IAsyncDisposable
         }
     }
 
+    /// <summary>A thread that still ran would see its disk fail, which a machine without power does not.</summary>
+    public static Task AwaitStoppedAsync(int pid) =>
+        Eventually.See("SIGSTOP", "no running thread", () => Task.FromResult(IsStopped(pid)), isSo => isSo, Deadline);
+
     public LoopDisk DiskOf(SeededNode node) => _disks[node];
 
     /// <summary>The nodes end at one instant, and their disks keep only what was synced. They stay down.</summary>
@@ -46,9 +50,8 @@ internal sealed class MachineRoom : IAsyncDisposable
         (await Tool.RunAsync("bash", "-c", $"kill -STOP {string.Join(' ', victims.Select(node => node.Pid))}")).Ok();
         foreach (var node in victims)
         {
-            // A thread that still ran would see its disk fail, which a machine without power does not.
-            await Eventually.See(
-                "SIGSTOP", "no running thread", () => Task.FromResult(IsStopped(node)), isSo => isSo, Deadline);
+            Assert.False(node.HasExited, $"{node.Port} ended by itself: {node.Log}");
+            await AwaitStoppedAsync(node.Pid);
             _disks[node].CutPower();
         }
 
@@ -72,12 +75,11 @@ internal sealed class MachineRoom : IAsyncDisposable
         Nodes.Dispose();
     }
 
-    private static bool IsStopped(SeededNode node)
+    private static bool IsStopped(int pid)
     {
-        Assert.False(node.HasExited, $"{node.Port} ended by itself: {node.Log}");
         try
         {
-            return Directory.GetDirectories($"/proc/{node.Pid}/task").All(thread =>
+            return Directory.GetDirectories($"/proc/{pid}/task").All(thread =>
                 File.ReadAllText($"{thread}/status").Contains("State:\tT", StringComparison.Ordinal));
         }
         catch (IOException)

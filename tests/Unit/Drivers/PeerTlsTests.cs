@@ -7,6 +7,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Trefoil.ControlPlane;
 using Trefoil.Drivers.Peers;
+using Trefoil.Hosting.Peers;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Security;

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Trefoil.ControlPlane;
 using Trefoil.Drivers.Peers;
+using Trefoil.Hosting.Peers;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Unit.Testing;

@@ -1,5 +1,5 @@
 using System.Net;
-using Trefoil.Drivers;
+using Trefoil.Hosting.Gossip;
 using Trefoil.Security;
 using Trefoil.Wire.Peer;
 using Xunit;

@@ -10,6 +10,7 @@ using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Reliability;
 using Trefoil.Client;
 using Trefoil.Consensus;
+using Trefoil.Consensus.Machines;
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Encodings;
@@ -107,6 +108,7 @@ internal static class FuzzTargets
             "«INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:ok\t:cas\t[1 2]\n»"),
         ["swim"] = Swim,
         ["raft"] = () => Binary(Raft),
+        ["toolkit"] = () => Binary(input => _ = (MachineCodec.Read(input), MachineCommand.Decode(input))),
         ["topology"] = () => Binary(Topologies),
         ["control"] = () => Binary(input => _ = (ControlCodec.Read(input), Identity.Decode(input))),
         ["replication"] = () => Binary(input => _ = (ReplicaCodec.Read(input), MigrationCodec.Read(input))),

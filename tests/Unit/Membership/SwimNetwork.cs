@@ -17,6 +17,7 @@ internal sealed class SwimNetwork(SwimConfig config, ulong seed)
     private readonly List<SwimEffect> _effects = [];
     private long _serial;
     private ulong _lastStream;
+    private TimeSpan _sendsAt;
 
     public TimeSpan Now { get; private set; }
 
@@ -62,6 +63,10 @@ internal sealed class SwimNetwork(SwimConfig config, ulong seed)
         return _nodes[index] = new Node(index, core, boot);
     }
 
+    /// <summary>Holds back what a node sends and receives. Its timers stop too if the whole process is paused.</summary>
+    public void Stall(int index, TimeSpan duration, bool isPaused) =>
+        (_nodes[index].StalledUntil, _nodes[index].IsPaused) = (Now + duration, isPaused);
+
     public void Crash(int index) => _nodes[index].Up = false;
 
     /// <summary>Runs until <paramref name="condition"/> holds and returns how long that took; fails after <paramref name="limit"/>.</summary>
@@ -86,7 +91,7 @@ internal sealed class SwimNetwork(SwimConfig config, ulong seed)
         var end = Now + duration;
         while (true)
         {
-            var next = Running.Select(node => node.Core.Deadline).Append(TimeSpan.MaxValue).Min();
+            var next = Running.Select(node => node.Deadline).Append(TimeSpan.MaxValue).Min();
             if (_wire.TryPeek(out _, out var arrival) && arrival.At < next)
             {
                 next = arrival.At;
@@ -100,8 +105,9 @@ internal sealed class SwimNetwork(SwimConfig config, ulong seed)
 
             Now = next > Now ? next : Now;
             Deliver();
-            foreach (var node in Running.Where(node => node.Core.Deadline <= Now).ToList())
+            foreach (var node in Running.Where(node => node.HasInput || node.Deadline <= Now).ToList())
             {
+                node.HasInput = false;
                 node.Core.Tick(Now, _effects);
                 Perform(node);
             }
@@ -116,15 +122,21 @@ internal sealed class SwimNetwork(SwimConfig config, ulong seed)
         while (_wire.TryPeek(out var packet, out var arrival) && arrival.At <= Now)
         {
             _wire.Dequeue();
-            if (packet.To.Up && packet.To.Boot == packet.Boot)
+            if (packet.To.StalledUntil > Now)
+            {
+                _wire.Enqueue(packet, (packet.To.StalledUntil, _serial++));
+            }
+            else if (packet.To.Up && packet.To.Boot == packet.Boot)
             {
                 packet.To.Core.Handle(Now, packet.Input);
+                packet.To.HasInput = true;
             }
         }
     }
 
     private void Perform(Node node)
     {
+        _sendsAt = node.StalledUntil > Now ? node.StalledUntil : Now;
         foreach (var effect in _effects)
         {
             switch (effect)
@@ -159,7 +171,7 @@ internal sealed class SwimNetwork(SwimConfig config, ulong seed)
     }
 
     private void Schedule(Node to, SwimInput input) =>
-        _wire.Enqueue((to, to.Boot, input), (Now + _random.Between(Delay / 10, Delay), _serial++));
+        _wire.Enqueue((to, to.Boot, input), (_sendsAt + _random.Between(Delay / 10, Delay), _serial++));
 
     private Node? Find(HostPort address) => _indexes.TryGetValue(address, out var index) ? _nodes[index] : null;
 
@@ -179,6 +191,14 @@ internal sealed class SwimNetwork(SwimConfig config, ulong seed)
         public uint Boot { get; } = boot;
 
         public bool Up { get; set; } = true;
+
+        public TimeSpan StalledUntil { get; set; }
+
+        public bool IsPaused { get; set; }
+
+        public bool HasInput { get; set; }
+
+        public TimeSpan Deadline => IsPaused && StalledUntil > Core.Deadline ? StalledUntil : Core.Deadline;
 
         public IEnumerable<NodeId> Alive => Core.Members.Where(member => member.State == MemberState.Alive).Select(member => member.Id);
 

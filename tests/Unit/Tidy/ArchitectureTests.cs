@@ -13,7 +13,7 @@ public sealed class ArchitectureTests
     {
         ["Primitives"] = [],
         ["Membership"] = ["Primitives"],
-        ["Consensus"] = ["Primitives"],
+        ["Consensus"] = ["Primitives", "Storage.Files"],
         ["Sharding"] = ["Primitives"],
         ["Replication"] = ["Primitives", "Sharding", "Storage"],
         ["Migration"] = ["Primitives", "Sharding"],
@@ -22,9 +22,12 @@ public sealed class ArchitectureTests
         ["Aspire.Hosting"] = [],
         ["Http"] = ["Security"],
         ["Rpc"] = ["Http", "Primitives", "Security", "Wire"],
-        ["Storage"] = ["Primitives"],
+        ["Storage.Files"] = ["Primitives"],
+        ["Storage"] = ["Primitives", "Storage.Files"],
+        ["Hosting"] = ["Consensus", "Membership", "Primitives", "Security", "Storage.Files", "Wire"],
+        ["Hosting.Testing"] = ["Consensus", "Hosting", "Primitives", "Storage.Files"],
         ["ControlPlane"] = ["Consensus", "Primitives", "Sharding", "Storage"],
-        ["Drivers"] = ["ControlPlane", "Membership", "Migration", "Primitives", "Replication", "Security", "Sharding", "Wire"],
+        ["Drivers"] = ["ControlPlane", "Hosting", "Migration", "Primitives", "Replication", "Security", "Sharding", "Wire"],
         ["Client"] = ["Primitives", "Security", "Sharding", "Wire"],
         ["Admin"] = ["Client", "ControlPlane", "Primitives", "Sharding", "Wire"],
         ["KeyValue.Engine"] = ["Primitives", "Replication", "Sharding", "Storage", "Wire"],
@@ -46,26 +49,29 @@ public sealed class ArchitectureTests
         "Assertions: Backup Cli Node Simulator",
         "Backup: Cli",
         "Client: Admin Cli Gateway KeyValue Node Sentinel",
-        "Consensus: ControlPlane",
+        "Consensus: ControlPlane Hosting Hosting.Testing Node",
         "ControlPlane: Cli Drivers Node Simulator",
         "Drivers: Node",
         "Gateway: Cli Node",
+        "Hosting: Drivers Node",
         "Http: Assertions Gateway KeyValue Node Rpc Sentinel TimeSeries",
         "KeyValue: Cli Gateway Node Sentinel Simulator",
         "KeyValue.Engine: Backup Cli KeyValue Node Simulator",
-        "Membership: Node Simulator",
+        "Membership: Hosting Node Simulator",
         "Migration: Drivers KeyValue Simulator",
         "Node: Cli",
-        "Primitives: Assertions Backup Cli Client ControlPlane Drivers Gateway KeyValue.Engine Node Sharding Storage",
+        "Primitives: Assertions Backup Cli Client Consensus ControlPlane Drivers Gateway Hosting KeyValue.Engine Node "
+            + "Sharding Storage Storage.Files",
         "Replication: Assertions Drivers KeyValue KeyValue.Engine Node Simulator TimeSeries",
         "Rpc: Assertions Node TimeSeries",
-        "Security: Assertions Cli Client Drivers Gateway Http KeyValue Node Rpc Sentinel TimeSeries",
+        "Security: Assertions Cli Client Drivers Gateway Hosting Http KeyValue Node Rpc Sentinel TimeSeries",
         "Sentinel: Node",
         "Sharding: Admin Assertions Backup Cli Client ControlPlane Gateway KeyValue KeyValue.Engine Node "
             + "Replication Sentinel Simulator TimeSeries",
         "Storage: Assertions Backup KeyValue.Engine Node TimeSeries",
         "TimeSeries: Backup Cli Gateway Node Simulator",
-        "Wire: Cli Drivers Gateway KeyValue KeyValue.Engine",
+        "Storage.Files: Assertions Backup Consensus KeyValue.Engine Node Storage TimeSeries",
+        "Wire: Cli Drivers Gateway Hosting KeyValue KeyValue.Engine",
     ];
 
     private static readonly string[] Cores =
@@ -107,6 +113,9 @@ public sealed class ArchitectureTests
         var unused = Projects().Where(project => References(project).Length > 0).SelectMany(project =>
         {
             var used = AssemblyOf(Path.GetFileNameWithoutExtension(project)).GetReferencedAssemblies().Select(name => name.Name).ToHashSet();
+
+            // Storage forwards the types of Storage.Files, so programs built against a release still need it.
+            used.UnionWith(used.Contains("Trefoil.Storage.Files") ? ["Trefoil.Storage"] : []);
             return References(project)
                 .Where(reference => !used.Contains($"Trefoil.{reference}"))
                 .Select(reference => $"{Path.GetFileNameWithoutExtension(project)} lists {reference} and uses nothing of it");

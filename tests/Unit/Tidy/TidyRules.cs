@@ -44,7 +44,7 @@ internal static partial class TidyRules
     /// <remarks>A type that <paramref name="isReleased"/> knows by its full name keeps its namespace when it moves.</remarks>
     public static IEnumerable<string> NamespaceIsFolder(string path, string text, Func<string, bool>? isReleased = null)
     {
-        var parts = path.Replace("src/KeyValue.Engine/", "src/KeyValue/", StringComparison.Ordinal).Split('/')[1..^1];
+        var parts = Regex.Replace(path, @"^src/(\w+)\.(Engine|Files)/", "src/$1/").Split('/')[1..^1];
         var expected = $"Trefoil.{string.Join('.', parts)}";
         var found = Namespaces().Match(text);
         return found.Success && found.Groups[1].Value != expected

@@ -1,0 +1,69 @@
+namespace Trefoil.Consensus.Machines;
+
+/// <summary>Linearizable reads on any node: it asks the leader for a read index, and waits until that is applied.</summary>
+/// <remarks>One round serves all reads that began before it.</remarks>
+/// <param name="node">The node.</param>
+/// <param name="indexes">The leader's side.</param>
+/// <param name="round">Random, so that a reply to an earlier process at this address matches no round.</param>
+internal sealed class Reads(MachineContext node, ReadIndexes indexes, ulong round)
+{
+    private readonly List<Read> _reads = []; // oldest first
+    private int _confirmed; // how many have an index
+    private int _asked; // how many more are in the current round
+    private (ulong Term, ulong Leader) _askedOf;
+    private TimeSpan _askedAt;
+
+    public void Add(object token) => _reads.Add(new(token, node.RequestDeadline, 0));
+
+    public void Confirm(ulong confirmed, ulong index)
+    {
+        for (; confirmed == round && _asked > 0; _asked--, _confirmed++)
+        {
+            _reads[_confirmed] = _reads[_confirmed] with { Index = index };
+        }
+    }
+
+    /// <summary>Begins a round if reads wait for one, or if the last one has had no answer.</summary>
+    public void Flush()
+    {
+        var leader = (node.Raft.Term, Id: node.Raft.LeaderId);
+        if (_reads.Count == _confirmed || leader.Id == 0
+            || (_asked > 0 && leader == _askedOf && node.Now - _askedAt < MachineConfig.Retry))
+        {
+            return;
+        }
+
+        var number = ++round;
+        (_asked, _askedOf, _askedAt) = (_reads.Count - _confirmed, leader, node.Now);
+        if (node.IsLeader)
+        {
+            indexes.Ask(index => Confirm(number, index));
+        }
+        else
+        {
+            node.Send(leader.Id, new MachineMessage.ReadRequest(number));
+        }
+    }
+
+    /// <summary>Answers the reads whose index is applied, and those that have timed out.</summary>
+    public void Release()
+    {
+        var count = 0;
+        for (; count < _reads.Count; count++)
+        {
+            var (token, deadline, index) = _reads[count];
+            var isDone = count < _confirmed && index <= node.Raft.AppliedIndex;
+            if (!isDone && node.Now < deadline)
+            {
+                break;
+            }
+
+            node.Answer(token, isDone ? Outcome.Done([]) : Outcome.Unknown($"The read timed out: {node.Obstacle}."));
+        }
+
+        _reads.RemoveRange(0, count);
+        (_confirmed, _asked) = (Math.Max(0, _confirmed - count), Math.Clamp(_confirmed + _asked - count, 0, _asked));
+    }
+
+    private readonly record struct Read(object Token, TimeSpan Deadline, ulong Index);
+}

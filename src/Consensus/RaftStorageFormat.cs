@@ -1,0 +1,47 @@
+using Trefoil.Primitives;
+using Trefoil.Storage;
+
+namespace Trefoil.Consensus;
+
+/// <summary>Converts between Raft's types and the log store's.</summary>
+internal static class RaftStorageFormat
+{
+    public static RaftRestore ToRestore(RaftRecovery log) => new(
+        log.Term,
+        log.Vote,
+        log.Commit,
+        log.Snapshot is { } s ? new Snapshot(s.Index, s.Term, ConfigurationOf(s), s.Data) : null,
+        [.. log.Entries.Select(e => new Entry(e.Index, e.Term, (EntryKind)e.Kind, e.Data))],
+        null)
+    {
+        Abstain = log.TornBytes > 0,
+    };
+
+    public static RaftWrite ToWrite(Ready ready) => new()
+    {
+        Ballot = ready.Ballot,
+        Snapshot = ready.Snapshot is { } snapshot ? ToStored(snapshot) : null,
+        SnapshotReplacesLog = ready.Snapshot is not null,
+        Entries = [.. ready.Entries.Select(e => new StoredEntry(e.Index, e.Term, (byte)e.Kind, e.Data))],
+        Commit = ready.Commit,
+        MustSync = ready.MustSync,
+    };
+
+    /// <summary>The first write of a new cluster's log: a snapshot at term 1.</summary>
+    public static RaftWrite FirstWrite(Snapshot snapshot) => new()
+    {
+        Ballot = (1, 0),
+        Snapshot = ToStored(snapshot),
+        SnapshotReplacesLog = true,
+        Commit = snapshot.Index,
+        MustSync = true,
+    };
+
+    public static StoredSnapshot ToStored(Snapshot snapshot) =>
+        new(snapshot.Index, snapshot.Term, ConfigurationCodec.Encode(snapshot.Configuration), snapshot.Data);
+
+    private static Configuration ConfigurationOf(StoredSnapshot snapshot) =>
+        ConfigurationCodec.TryDecode(snapshot.Configuration.Span, out var configuration)
+            ? configuration
+            : throw new UnknownFormat("The Raft snapshot has a configuration of a later version");
+}

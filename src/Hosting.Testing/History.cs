@@ -1,0 +1,106 @@
+using Trefoil.Primitives;
+
+namespace Trefoil.Hosting.Testing;
+
+/// <summary>What a node's state machine did: it applied a command, or was restored if there is none.</summary>
+/// <param name="Position">How many commands its state includes afterwards.</param>
+/// <param name="Id">The simulation's number for the command.</param>
+/// <param name="Command">The application's bytes.</param>
+/// <param name="Result">What it returned.</param>
+/// <param name="State">What was observed afterwards.</param>
+internal sealed record Step(int Position, long Id, byte[]? Command, byte[] Result, object? State);
+
+/// <summary>The one order of all commands, with a reference instance that every node is compared with.</summary>
+internal sealed class History
+{
+    private const string Causes =
+        "Apply must depend only on the state and the command, and Restore must replace all of the state.";
+
+    private readonly World _world;
+    private readonly Subject _subject;
+    private readonly IStateMachine _reference;
+    private readonly List<Step> _steps;
+    private readonly Dictionary<long, int> _positions = [];
+    private (string Node, ulong Term, TimeSpan Until) _lease = ("", 0, TimeSpan.Zero);
+    private ClusterId _group;
+
+    public History(World world, Subject subject)
+    {
+        (_world, _subject, _reference) = (world, subject, subject.Create());
+        _steps = [new(0, 0, null, [], subject.Observe(_reference))];
+    }
+
+    /// <summary>The newest position that any caller has seen. A request that begins now must see it too.</summary>
+    public int Seen { get; private set; }
+
+    public void Check(string node, Step step)
+    {
+        if (step is { Command: { } command } && step.Position == _steps.Count)
+        {
+            Require(_positions.TryAdd(step.Id, step.Position), $"{node} applied a command twice.");
+            var result = _reference.Apply(command);
+            _steps.Add(step with { Result = [.. result], State = _subject.Observe(_reference) });
+            if (_world.IsTracing)
+            {
+                _world.Trace($"command {step.Position}: {Show(command)} returns {Show(result)}");
+            }
+        }
+
+        Require(step.Position < _steps.Count, $"{node} has commands that were never applied.");
+        var (expected, what) = (_steps[step.Position], step.Command is null ? "a restore at command" : "command");
+        if (step.Command is not null && !expected.Result.AsSpan().SequenceEqual(step.Result))
+        {
+            Require(expected.Id == step.Id, $"{node} applied another command {step.Position}.");
+            throw new Violation($"On {node}, command {step.Position} ({Show(step.Command)}) returned "
+                + $"{Show(step.Result)} instead of {Show(expected.Result)}. {Causes}");
+        }
+
+        Require(step.Command is null || expected.Id == step.Id, $"{node} applied another command {step.Position}.");
+        if (!Equals(expected.State, step.State))
+        {
+            throw new Violation(
+                $"After {what} {step.Position}, {node} has the state {step.State} instead of {expected.State}. {Causes}");
+        }
+    }
+
+    public void Proposed(string node, long id, int seenBefore, byte[] result)
+    {
+        var position = _positions.GetValueOrDefault(id);
+        Require(position > seenBefore, $"A proposal on {node} is missing, or precedes one that had completed.");
+        Require(_steps[position].Result.AsSpan().SequenceEqual(result), $"A proposal on {node} got a wrong result.");
+        Seen = Math.Max(Seen, position);
+    }
+
+    public void Read(string node, int position, int seenBefore)
+    {
+        Require(position >= seenBefore, $"A read on {node} missed commands {position + 1} to {seenBefore}.");
+        Seen = Math.Max(Seen, position);
+    }
+
+    /// <summary>A lease counts until it expires, even if its holder has given it up or crashed.</summary>
+    public void Leased(string node, ulong term, TimeSpan until)
+    {
+        var last = _lease;
+        Require(
+            until <= _world.Now || (term == last.Term ? node == last.Node : term > last.Term && _world.Now >= last.Until),
+            $"{node} got a lease in term {term} after {last.Node} got one in term {last.Term}.");
+        _lease = until > _world.Now && until > last.Until ? (node, term, until) : last;
+    }
+
+    public void Joined(ClusterId group)
+    {
+        _group = _group.IsNone ? group : _group;
+        Require(group.IsNone || group == _group, "Two groups were founded.");
+    }
+
+    private static string Show(byte[] bytes) =>
+        bytes.Length == 0 ? "nothing" : $"0x{Convert.ToHexString(bytes, 0, Math.Min(bytes.Length, 32))}";
+
+    private static void Require(bool condition, string otherwise)
+    {
+        if (!condition)
+        {
+            throw new Violation($"{otherwise} This is a bug in Trefoil.");
+        }
+    }
+}

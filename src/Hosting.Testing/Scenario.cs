@@ -1,0 +1,97 @@
+using Trefoil.Consensus;
+using Trefoil.Consensus.Machines;
+using Trefoil.Storage;
+
+namespace Trefoil.Hosting.Testing;
+
+/// <summary>One run: requests on all nodes during faults, after which every node must serve requests again.</summary>
+internal sealed class Scenario
+{
+    private const int RecoverySeconds = 60;
+
+    private readonly World _world;
+    private readonly Subject _subject;
+    private readonly Network _network;
+    private readonly History _history;
+    private readonly Faults _faults;
+    private readonly Random _commands;
+    private readonly HashSet<Node> _served = [];
+    private long _lastId;
+
+    public Scenario(World world, Subject subject, int nodes)
+    {
+        (_world, _subject, _network, _history) = (world, subject, new(world), new(world, subject));
+        (_faults, _commands) = (new(world, _network), new((int)world.Random.Next()));
+
+        // Small limits, so that a short run has many snapshots.
+        var config = new MachineConfig
+        {
+            Raft = new RaftConfig { Id = 1, SnapshotChunkBytes = 256 << world.Random.Below(10) },
+            Voters = Math.Min(nodes, 3),
+            RequestTimeout = TimeSpan.FromSeconds(4),
+            ReplaceAfter = TimeSpan.FromSeconds(3),
+            CompactBytes = 1024 << world.Random.Below(6),
+            KeepEntries = world.Random.Below(16),
+        };
+        _network.Nodes.AddRange(Enumerable.Range(1, nodes).Select(number =>
+            new Node($"node{number}", world, _network, _history, subject)
+            {
+                Config = config,
+                DiskFailed = node => _faults.CrashAndRestart(node, CrashMode.Tear),
+            }));
+    }
+
+    private List<Node> Nodes => _network.Nodes;
+
+    public void Run(TimeSpan duration)
+    {
+        Nodes.ForEach(node => _world.After(_world.Milliseconds(0, 500), node.Start));
+        Repeat(300, _network.Gossip);
+        Repeat(30, () => Request(Nodes[_world.Random.Below(Nodes.Count)]));
+        _world.RunFor(TimeSpan.FromMilliseconds(500));
+        _faults.Start();
+        _world.RunFor(duration);
+        _faults.Heal();
+        _served.Clear();
+        for (var second = 0; Missing() is { } missing; second++)
+        {
+            _world.RunFor(second < RecoverySeconds ? TimeSpan.FromSeconds(1)
+                : throw new Violation($"{RecoverySeconds} s after the last fault, {missing}."));
+        }
+    }
+
+    private string? Missing() =>
+        Nodes.Find(node => !node.IsUp || !_served.Contains(node)) is { } idle ? $"{idle.Name} completes no proposal"
+        : Nodes.Find(node => node.Raft.Configuration is var group && (group.Incoming.Count != node.Config.Voters
+            || !group.Members().SequenceEqual(Nodes.Select(each => each.Id).Order()))) is { } wrong
+            ? $"{wrong.Name} has the configuration {wrong.Raft.Configuration}"
+        : null;
+
+    private void Repeat(int mostMs, Action action) => _world.After(_world.Milliseconds(0, mostMs), () =>
+    {
+        action();
+        Repeat(mostMs, action);
+    });
+
+    private void Request(Node node)
+    {
+        var (id, seen) = (++_lastId, _history.Seen);
+        node.Post(_world.Random.Chance(0.4)
+            ? new MachineInput.Read(WhenDone(_ => _history.Read(node.Name, node.Position, seen)))
+            : new MachineInput.Propose(
+                WhenDone(result =>
+                {
+                    _history.Proposed(node.Name, id, seen, result);
+                    _served.Add(node);
+                }),
+                [.. BitConverter.GetBytes(id), .. _subject.NextCommand(_commands)]));
+
+        static Action<Outcome> WhenDone(Action<byte[]> check) => outcome =>
+        {
+            if (outcome.Kind == OutcomeKind.Done)
+            {
+                check(outcome.Result);
+            }
+        };
+    }
+}

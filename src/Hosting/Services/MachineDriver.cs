@@ -1,0 +1,129 @@
+using Trefoil.Consensus.Machines;
+using Trefoil.Hosting.Peers;
+using Trefoil.Hosting.Threads;
+using Trefoil.Membership;
+using Trefoil.Primitives;
+using Trefoil.Wire.Peer;
+
+namespace Trefoil.Hosting.Services;
+
+/// <summary>Runs a <see cref="MachineNode"/> on the thread, transport and store that a Trefoil node uses.</summary>
+internal sealed class MachineDriver : IFrameReader, IDisposable
+{
+    private readonly MachineNode _node;
+    private readonly MachineStore _store;
+    private readonly FrameTransport _transport;
+    private readonly Action<MachineEffect, TimeSpan> _perform;
+    private readonly RaftThread<MachineInput> _thread;
+    private readonly List<MachineEffect> _effects = [];
+    private readonly PeerEnvelope _envelope;
+    private volatile MachineStatus _status;
+    private volatile bool _hasFailed;
+
+    /// <param name="node">The core, which only this driver may use from now on.</param>
+    /// <param name="store">Performs its persistent effects.</param>
+    /// <param name="transport">Bound, but not started.</param>
+    /// <param name="address">Where others reach this process.</param>
+    /// <param name="perform">Performs its other effects, at the given time of the core.</param>
+    /// <param name="warn">Any thread.</param>
+    /// <param name="fatal">Raft has stopped, because the disk or the state machine failed.</param>
+    public MachineDriver(
+        MachineNode node, MachineStore store, FrameTransport transport, HostPort address,
+        Action<MachineEffect, TimeSpan> perform, Action<string> warn, Action<Exception> fatal)
+    {
+        (_node, _store, _transport, _perform, _status) = (node, store, transport, perform, node.Status());
+        _envelope = new(node.Identity.ClusterName, ClusterId.None, node.Identity.Node, address);
+        _thread = new("raft", TimeProvider.System)
+        {
+            Deadline = () => node.Deadline,
+            Round = Round,
+            Late = _ => warn("a round of Raft took over 200 ms: the disk, the CPU or the state machine is slow"),
+            Fatal = error =>
+            {
+                _hasFailed = true;
+                fatal(error);
+            },
+        };
+        transport.Unreachable = at => _thread.Post(new MachineInput.Unreachable(at));
+        transport.Unreadable = (what, peer) => warn($"{peer} sent {what}, which this release cannot read");
+    }
+
+    public MachineStatus Status => _status;
+
+    public void Start()
+    {
+        _transport.Start(() => this);
+        _thread.Start();
+    }
+
+    public void Post(MachineInput input) => _thread.Post(input, mayDrop: false);
+
+    public void Follow(IReadOnlyList<Member> members) => Post(new MachineInput.Peers(
+    [
+        .. from member in members
+           let address = MemberMetadata.RaftAddressOf(member)
+           where member.IsLive && member.Id != _envelope.Sender && address is not null
+           select (member.Id.Low, address.Value),
+    ]));
+
+    public bool Take(PeerEnvelope envelope, ReadOnlyMemory<byte> payload)
+    {
+        if (envelope.ClusterName != _envelope.ClusterName || MachineCodec.Read(payload.Span) is not { } message)
+        {
+            return false;
+        }
+
+        _thread.Post(new MachineInput.Peer(envelope.Sender.Low, envelope.Cluster, envelope.ReplyTo, message));
+        return true;
+    }
+
+    public void Dispose()
+    {
+        try
+        {
+            if (_thread.Stop() && !_hasFailed)
+            {
+                _store.Seal(_node.Raft.CommitIndex);
+            }
+        }
+        catch (IOException error)
+        {
+            _thread.Fatal(error);
+        }
+    }
+
+    private void Round(TimeSpan now, List<MachineInput> inputs)
+    {
+        try
+        {
+            foreach (var input in inputs)
+            {
+                _node.Handle(now, input, _effects);
+            }
+
+            _node.Tick(now, _effects);
+        }
+        catch (Exception error) when (error is not (IOException or UnknownFormat))
+        {
+            // Snapshot or Restore threw, so the state cannot be trusted.
+            throw new IOException($"The state machine failed: {error.Message}", error);
+        }
+
+        foreach (var effect in _effects)
+        {
+            if (effect is MachineEffect.Send send)
+            {
+                var frame = _transport.Begin(_envelope with { Cluster = send.Group });
+                MachineCodec.Write(frame, send.Message);
+                _transport.Send(send.To, frame);
+            }
+            else if (!_store.Perform(effect))
+            {
+                _perform(effect, _thread.Now);
+            }
+        }
+
+        _effects.Clear();
+        _status = _node.Status();
+    }
+}

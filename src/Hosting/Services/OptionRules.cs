@@ -1,0 +1,78 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Trefoil.Membership;
+using Trefoil.Primitives;
+
+namespace Trefoil.Hosting.Services;
+
+/// <summary>Checks <see cref="ClusterOptions"/>, and reads those that are text.</summary>
+internal sealed class OptionRules(IServiceProviderIsService services) : IValidateOptions<ClusterOptions>
+{
+    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(30), Longest = TimeSpan.FromDays(7);
+
+    public static string HostOf(ClusterOptions options) => options.Announce.Length > 0 ? options.Announce : options.Bind;
+
+    /// <summary>A seed that cannot be read is null.</summary>
+    public static IEnumerable<HostPort?> SeedsOf(ClusterOptions options) =>
+        from seed in options.Seeds.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        select IsHost(seed) ? new(seed.Trim('[', ']'), options.Port)
+            : HostPort.TryParse(seed, out var at) && at.Port > 0 && IsHost(at.Host) ? at
+            : (HostPort?)null;
+
+    public ValidateOptionsResult Validate(string? name, ClusterOptions options)
+    {
+        var hasRaft = services.IsService(typeof(RaftService));
+        List<string> problems =
+            [.. Addresses(options).Concat(Limits(options)).Concat(Raft(options, hasRaft)).OfType<string>()];
+        return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
+    }
+
+    private static bool IsHost(string host) => host.Length <= SwimLimits.MaxHostBytes && host.All(char.IsAscii)
+        && !host.Contains("]:", StringComparison.Ordinal) && Uri.CheckHostName(host) != UriHostNameType.Unknown;
+
+    private static IEnumerable<string?> Addresses(ClusterOptions options) =>
+    [
+        !IPAddress.TryParse(options.Bind, out var bind) ? $"Bind must be an IP address, not '{options.Bind}'"
+        : !IPAddress.IsLoopback(bind) && options is { Secret: "", CertsDir: "", Insecure: false }
+            ? $"Refusing to listen on {options.Bind} without authentication. Set Secret or CertsDir, "
+                + "or Insecure on a network that you trust"
+        : !IsHost(HostOf(options)) || HostOf(options) is "0.0.0.0" or "::"
+            ? $"Others cannot reach '{HostOf(options)}'. Set Announce to this machine's name or address"
+        : null,
+        options.Port is > 0 and < ushort.MaxValue ? null : $"Port must be 1 to 65534, not {options.Port}",
+        SeedsOf(options).Contains(null) ? $"Seeds must be host[:port] separated by commas, not '{options.Seeds}'" : null,
+    ];
+
+    private static IEnumerable<string?> Limits(ClusterOptions options) =>
+    [
+        options.Name.Length is > 0 and <= SwimLimits.MaxClusterNameBytes && options.Name.All(c => c is > ' ' and <= '~')
+            ? null
+            : $"Name must be 1 to {SwimLimits.MaxClusterNameBytes} visible ASCII characters",
+        MemberMetadata.Encode(options.Tags, hasRaft: false).Length is > SwimLimits.MaxMetadataBytes and var bytes
+            ? $"Tags take {bytes} bytes, and may take {SwimLimits.MaxMetadataBytes}. Remove or shorten some"
+            : null,
+        .. from time in new (string Name, TimeSpan Value)[]
+        {
+            (nameof(options.ProbeInterval), options.ProbeInterval), (nameof(options.ReplaceAfter), options.ReplaceAfter),
+            (nameof(options.ElectionTimeout), options.ElectionTimeout),
+            (nameof(options.RequestTimeout), options.RequestTimeout),
+        }
+           where time.Value < Shortest || time.Value > Longest
+           select $"{time.Name} must be 30 ms to 7 days, written as 00:00:01.5, not {time.Value}",
+    ];
+
+    private static IEnumerable<string?> Raft(ClusterOptions options, bool hasRaft) =>
+    [
+        options.Voters is 1 or 3 or 5 or 7 ? null : $"Voters must be 1, 3, 5 or 7, not {options.Voters}",
+        hasRaft && options.DataDir.Length == 0 ? "Raft needs DataDir, a directory for this process alone" : null,
+        options.ReplaceAfter < 2 * options.ElectionTimeout ? "ReplaceAfter must be at least twice ElectionTimeout" : null,
+        !hasRaft && RaftSettingsOf(options) != RaftSettingsOf(new())
+            ? "DataDir, Voters, Bootstrap, ElectionTimeout, RequestTimeout and ReplaceAfter are settings of Raft. "
+                + "Remove them, or call AddRaft or AddLeaderService"
+            : null,
+    ];
+
+    private static (string, int, bool, TimeSpan, TimeSpan, TimeSpan) RaftSettingsOf(ClusterOptions o) =>
+        (o.DataDir, o.Voters, o.Bootstrap, o.ElectionTimeout, o.RequestTimeout, o.ReplaceAfter);
+}

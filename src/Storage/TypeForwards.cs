@@ -1,0 +1,26 @@
+using System.Runtime.CompilerServices;
+using Trefoil.Storage;
+
+// Programs compiled against a release look for these types in this assembly.
+[assembly: TypeForwardedTo(typeof(AtomicFile))]
+[assembly: TypeForwardedTo(typeof(AtomicFileResult))]
+[assembly: TypeForwardedTo(typeof(CrashMode))]
+[assembly: TypeForwardedTo(typeof(DirectoryLock))]
+[assembly: TypeForwardedTo(typeof(DiskFailure))]
+[assembly: TypeForwardedTo(typeof(FileDisk))]
+[assembly: TypeForwardedTo(typeof(IDisk))]
+[assembly: TypeForwardedTo(typeof(IDiskFile))]
+[assembly: TypeForwardedTo(typeof(MemoryDisk))]
+[assembly: TypeForwardedTo(typeof(RaftOpenResult))]
+[assembly: TypeForwardedTo(typeof(RaftRecovery))]
+[assembly: TypeForwardedTo(typeof(RaftStore))]
+[assembly: TypeForwardedTo(typeof(RaftWrite))]
+[assembly: TypeForwardedTo(typeof(StoredEntry))]
+[assembly: TypeForwardedTo(typeof(StoredSnapshot))]
+[assembly: TypeForwardedTo(typeof(Wal))]
+[assembly: TypeForwardedTo(typeof(WalOpenResult))]
+[assembly: TypeForwardedTo(typeof(WalOptions))]
+[assembly: TypeForwardedTo(typeof(WalRecovery))]
+[assembly: TypeForwardedTo(typeof(WalStep))]
+[assembly: TypeForwardedTo(typeof(WalTask))]
+[assembly: TypeForwardedTo(typeof(WalVisitor))]

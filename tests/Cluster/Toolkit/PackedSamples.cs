@@ -1,0 +1,63 @@
+using System.Text.RegularExpressions;
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.Toolkit;
+
+/// <summary>The toolkit's samples, built in a temporary folder from packages of the current build.</summary>
+public sealed class PackedSamples : IAsyncLifetime
+{
+    private static readonly string Root = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "../../../.."));
+
+    /// <summary>All that the toolkit depends on. The restore fails if it needs another project.</summary>
+    private static readonly string[] Projects =
+        ["Consensus", "Hosting", "Hosting.Testing", "Membership", "Primitives", "Security", "Storage.Files", "Wire"];
+
+    public string Folder { get; } = Directory.CreateTempSubdirectory("trefoil-samples-").FullName;
+
+    public string AssemblyOf(string sample) => $"{Folder}/{sample}/bin/Debug/net10.0/{sample}.dll";
+
+    public async ValueTask InitializeAsync()
+    {
+        WriteSolution("pack", Projects.Select(name => $"{Root}/src/{name}/{name}.csproj"));
+        await DotnetAsync(
+            "pack", $"{Folder}/pack.slnx", "--no-build", "-c", "Debug", "-o", $"{Folder}/feed",
+            "-nodeReuse:false", "-m:1", $"-p:NuspecOutputPath={Folder}/nuspec/");
+
+        var samples = $"{Root}/docs/samples/Toolkit";
+        foreach (var file in Directory.GetFiles(samples, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(Folder, Path.GetRelativePath(samples, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.WriteAllText(copy, Regex.Replace(
+                File.ReadAllText(file), @"<ProjectReference Include=""[^""]*/([\w.]+)\.csproj""",
+                @"<PackageReference Include=""Trefoil.$1"" Version=""*"""));
+        }
+
+        // Other packages come from the machine's cache, where the build has put them, and ours stay out of it.
+        var cache = (await DotnetAsync("nuget", "locals", "global-packages", "--list")).Split(": ")[1].Trim();
+        File.WriteAllText($"{Folder}/Directory.Build.props", $"""
+            <Project><PropertyGroup>
+              <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
+              <RestoreSources>{Folder}/feed</RestoreSources><RestorePackagesPath>{Folder}/cache</RestorePackagesPath>
+              <RestoreFallbackFolders>{cache}</RestoreFallbackFolders><NuGetAudit>false</NuGetAudit>
+              <UseAppHost>false</UseAppHost><RunAnalyzers>false</RunAnalyzers>
+            </PropertyGroup></Project>
+            """);
+        WriteSolution("samples", Directory.GetFiles(Folder, "*.csproj", SearchOption.AllDirectories));
+        await DotnetAsync("build", $"{Folder}/samples.slnx", "-nodeReuse:false", "-m:1");
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Directory.Delete(Folder, recursive: true);
+        return ValueTask.CompletedTask;
+    }
+
+    private static async Task<string> DotnetAsync(params string[] arguments) =>
+        (await Tool.RunLongAsync("dotnet", arguments)).Ok().Output;
+
+    private void WriteSolution(string name, IEnumerable<string> projects) => File.WriteAllText(
+        $"{Folder}/{name}.slnx",
+        $"<Solution>{string.Concat(projects.Select(path => $"<Project Path=\"{path}\" />"))}</Solution>");
+}

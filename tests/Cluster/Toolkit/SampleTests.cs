@@ -1,0 +1,104 @@
+using System.Globalization;
+using Trefoil.Cluster.Docs;
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
+using Xunit;
+
+namespace Trefoil.Cluster.Toolkit;
+
+/// <summary>The samples of docs/toolkit.md, as real processes.</summary>
+public sealed class SampleTests(PackedSamples samples) : IClassFixture<PackedSamples>, IDisposable
+{
+    private List<SampleProcess> _all = [];
+
+    public void Dispose() => _all.ForEach(process => process.Dispose());
+
+    [Theory]
+    [InlineData("MemberList/Program.cs")]
+    [InlineData("ReplicatedCounter/Program.cs")]
+    [InlineData("ReplicatedCounter/Counter.cs")]
+    [InlineData("ScheduledJob/Program.cs")]
+    [InlineData("SimulatedCounter/Program.cs")]
+    public void The_guide_shows_the_samples(string file) => Assert.Contains(
+        $"```csharp\n{ExampleTests.Read($"samples/Toolkit/{file}")}```", ExampleTests.Read("toolkit.md"),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public async Task The_simulation_passes_and_needs_neither_RocksDB_nor_Lua()
+    {
+        var assembly = samples.AssemblyOf("SimulatedCounter");
+
+        Assert.Equal("passed\n", (await Tool.RunLongAsync("dotnet", assembly)).Ok().Output);
+        Assert.DoesNotMatch("(?i)rocksdb|lua|aspnetcore", File.ReadAllText(Path.ChangeExtension(assembly, "deps.json"))
+            .Split('\n').Where(line => !line.Contains("sha512", StringComparison.Ordinal)).Aggregate(string.Concat));
+    }
+
+    [Fact]
+    public async Task The_member_list_reports_a_kill_and_a_stop()
+    {
+        Start("MemberList", hasData: false);
+        await Task.WhenAll(_all.Select(process => _all[0].PrintsAsync($"Joined 127.0.0.1:{process.Port}")));
+
+        _all[1].Dispose();
+        await _all[0].PrintsAsync($"Failed 127.0.0.1:{_all[1].Port}");
+        Assert.Equal(0, await _all[2].StopAsync());
+        await _all[0].PrintsAsync($"Left 127.0.0.1:{_all[2].Port}");
+    }
+
+    [Fact]
+    [Trait(Soak.Trait, "yes")]
+    public async Task The_counter_is_linearizable_while_each_process_and_then_all_are_killed()
+    {
+        Start("ReplicatedCounter", hasData: true);
+        await using var load = new CounterLoad(_all);
+        await load.AwaitAddsAsync(_all);
+        for (var round = 0; round < Soak.Times(4, 60); round++)
+        {
+            var victims = round % 4 == 3 ? _all : [_all[round % 4]];
+            victims.ForEach(process => process.Dispose());
+            await load.AwaitAddsAsync(_all.Except(victims));
+            victims.ForEach(process => process.Start());
+            await load.AwaitAddsAsync(_all);
+        }
+
+        await load.CheckAsync();
+    }
+
+    [Fact]
+    public async Task The_job_moves_to_another_process_with_a_higher_token_and_repeats_no_second()
+    {
+        Start("ScheduledJob", hasData: true);
+        var first = await NextRunAsync(after: 0);
+        first.At.Dispose();
+        var second = await NextRunAsync(Runs().Where(run => run.At == first.At).Max(run => run.Token));
+        first.At.Start();
+        Assert.Equal(0, await second.At.StopAsync());
+        await NextRunAsync(Runs().Where(run => run.At == second.At).Max(run => run.Token));
+
+        var runs = Runs().OrderBy(run => run.Second).ToList();
+        Assert.Equal(runs.DistinctBy(run => run.Second), runs);
+        Assert.Equal(runs.OrderBy(run => run.Token), runs);
+        Assert.All(runs.GroupBy(run => run.Token), same => Assert.Single(same.DistinctBy(run => run.At)));
+
+        async Task<Run> NextRunAsync(long after) => (await Eventually.See(
+            "the job", $"a token above {after}", () => Task.FromResult(Runs().Find(run => run.Token > after)),
+            run => run is not null, SeededNodes.Deadline))!;
+    }
+
+    private List<Run> Runs() =>
+    [
+        .. from process in _all
+           from words in process.Lines.Select(line => line.Split(' '))
+           where words is ["report", _, "with", "token", _]
+           select new Run(
+               process, long.Parse(words[1], CultureInfo.InvariantCulture), long.Parse(words[4], CultureInfo.InvariantCulture)),
+    ];
+
+    private void Start(string sample, bool hasData)
+    {
+        _all = SampleProcess.Three(samples.AssemblyOf(sample), hasData ? $"{samples.Folder}/data" : null);
+        _all.ForEach(process => process.Start());
+    }
+
+    private sealed record Run(SampleProcess At, long Second, long Token);
+}
