@@ -13,7 +13,7 @@ internal static class PutClient
 
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
-    /// <summary>Each client waits for its answer before the next call. The first third of the time is warm-up.</summary>
+    /// <summary>Each client waits for its answer. The first third of the time is warm-up.</summary>
     public static async Task LoadAsync(int port, int clients, int seconds)
     {
         var (clock, warm, errors) = (Stopwatch.StartNew(), TimeSpan.FromSeconds(seconds / 3.0), 0);

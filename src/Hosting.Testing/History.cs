@@ -48,18 +48,17 @@ internal sealed class History
 
         Require(step.Position < _steps.Count, $"{node} has commands that were never applied.");
         var (expected, what) = (_steps[step.Position], step.Command is null ? "a restore at command" : "command");
+        Require(step.Command is null || expected.Id == step.Id, $"{node} applied another command {step.Position}.");
         if (step.Command is not null && !expected.Result.AsSpan().SequenceEqual(step.Result))
         {
-            Require(expected.Id == step.Id, $"{node} applied another command {step.Position}.");
             throw new Violation($"On {node}, command {step.Position} ({Show(step.Command)}) returned "
                 + $"{Show(step.Result)} instead of {Show(expected.Result)}. {Causes}");
         }
 
-        Require(step.Command is null || expected.Id == step.Id, $"{node} applied another command {step.Position}.");
         if (!Equals(expected.State, step.State))
         {
             throw new Violation(
-                $"After {what} {step.Position}, {node} has the state {step.State} instead of {expected.State}. {Causes}");
+                $"After {what} {step.Position}, {node} has the state {step.State}, not {expected.State}. {Causes}");
         }
     }
 
@@ -81,8 +80,9 @@ internal sealed class History
     public void Leased(string node, ulong term, TimeSpan until)
     {
         var last = _lease;
+        var mayHold = term == last.Term ? node == last.Node : term > last.Term && _world.Now >= last.Until;
         Require(
-            until <= _world.Now || (term == last.Term ? node == last.Node : term > last.Term && _world.Now >= last.Until),
+            until <= _world.Now || mayHold,
             $"{node} got a lease in term {term} after {last.Node} got one in term {last.Term}.");
         _lease = until > _world.Now && until > last.Until ? (node, term, until) : last;
     }

@@ -31,7 +31,8 @@ internal sealed class Network(World world)
         MachineCodec.Write(writer, send.Message);
         var message = MachineCodec.Read(writer.Written) ?? throw new Violation($"{send.Message} cannot be decoded.");
         var input = new MachineInput.Peer(from.Id, send.Group, from.Address, message);
-        for (var copies = world.Random.Chance(Disorder) ? 0 : world.Random.Chance(Disorder) ? 2 : 1; copies > 0; copies--)
+        var copies = world.Random.Chance(Disorder) ? 0 : world.Random.Chance(Disorder) ? 2 : 1;
+        for (; copies > 0; copies--)
         {
             world.After(world.Milliseconds(0.1, world.Random.Chance(Disorder) ? 1000 : 2), () => to.Post(input));
         }

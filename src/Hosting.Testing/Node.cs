@@ -40,7 +40,8 @@ internal sealed class Node(string name, World world, Network network, History hi
         var machine = new RecordedMachine(subject);
         world.Trace($"{name} starts");
         Id = identity.Node.Low;
-        _process = new(new(Config, identity, restore, Address, machine, world.Random.Fork()), store, machine, world.Now);
+        var core = new MachineNode(Config, identity, restore, Address, machine, world.Random.Fork());
+        _process = new(core, store, machine, world.Now);
         WakeAfter(TimeSpan.Zero);
     }
 

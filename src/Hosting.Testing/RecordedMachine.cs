@@ -2,7 +2,7 @@ using Trefoil.Consensus.Machines;
 
 namespace Trefoil.Hosting.Testing;
 
-/// <summary>An instance under test. Commands begin with an id, and snapshots with a position, which it strips.</summary>
+/// <summary>An instance under test. It strips an id from commands, and a position from snapshots.</summary>
 internal sealed class RecordedMachine(Subject subject) : IMachine
 {
     private readonly IStateMachine _machine = subject.Create();

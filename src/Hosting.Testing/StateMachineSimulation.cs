@@ -43,7 +43,7 @@ public sealed class StateMachineSimulation<TMachine>(Func<TMachine> create, Func
         }
     }
 
-    /// <summary>Runs one seed again, and reports each fault, election and command to <paramref name="trace"/>.</summary>
+    /// <summary>Runs one seed, and reports each fault, election and command to <paramref name="trace"/>.</summary>
     /// <exception cref="SimulationException">The seed fails.</exception>
     public void Replay(int seed, Action<string> trace)
     {

@@ -6,7 +6,7 @@ public sealed class ClusterOptions
     /// <summary>Processes with different names do not join each other.</summary>
     public string Name { get; set; } = "default";
 
-    /// <summary>The IP address to listen on. Any but loopback needs <see cref="Secret"/> or <see cref="CertsDir"/>.</summary>
+    /// <summary>The IP address to listen on. Any but loopback needs a secret or certificates.</summary>
     public string Bind { get; set; } = "127.0.0.1";
 
     /// <summary>The name or address at which others reach this process; by default <see cref="Bind"/>.</summary>
@@ -15,7 +15,7 @@ public sealed class ClusterOptions
     /// <summary>The UDP and TCP port of gossip. Raft uses the next TCP port.</summary>
     public int Port { get; set; } = 18283;
 
-    /// <summary>Other processes, as <c>host[:port]</c> separated by commas. A name stands for all its addresses.</summary>
+    /// <summary>A list of <c>host[:port]</c>, with commas. A name stands for all its addresses.</summary>
     public string Seeds { get; set; } = "";
 
     /// <summary>What other members see about this one; about 500 bytes in all.</summary>
@@ -27,7 +27,7 @@ public sealed class ClusterOptions
     /// <summary>Authenticates all traffic between the processes, and must be the same on each.</summary>
     public string Secret { get; set; } = "";
 
-    /// <summary>A directory from <c>trefoil cert init</c>. Raft then uses mutual TLS, and gossip is encrypted.</summary>
+    /// <summary>A directory from <c>trefoil cert init</c>, for mutual TLS and encrypted gossip.</summary>
     public string CertsDir { get; set; } = "";
 
     /// <summary>Allows a network address without authentication.</summary>

@@ -4,7 +4,7 @@ namespace Trefoil.Hosting;
 public interface IReplicated<out TMachine>
     where TMachine : IStateMachine
 {
-    /// <summary>Whether this process led the group a moment ago. Use an <see cref="ILeaderService"/> to act on it.</summary>
+    /// <summary>Whether this process led the group a moment ago. Only a leader service may act on that.</summary>
     bool IsLeader { get; }
 
     /// <summary>Commits a command of at most 1 MiB, and returns its result. It is applied at most once.</summary>
@@ -19,7 +19,7 @@ public interface IReplicated<out TMachine>
     /// <exception cref="TimeoutException">No leader confirmed the read in time.</exception>
     Task<TResult> ReadAsync<TResult>(Func<TMachine, TResult> read, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes this process from the Raft group, before it is shut down for good. A restart joins again.</summary>
+    /// <summary>Removes this process from the Raft group, before it stops for good. A restart joins again.</summary>
     /// <exception cref="TimeoutException">No leader confirmed it in time.</exception>
     /// <exception cref="InvalidOperationException">This is the last member.</exception>
     Task LeaveAsync(CancellationToken cancellationToken = default);

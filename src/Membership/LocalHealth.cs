@@ -1,6 +1,6 @@
 namespace Trefoil.Membership;
 
-/// <summary>Local health awareness (Lifeguard, IV-A): a member that may itself be the slow one probes more slowly.</summary>
+/// <summary>Local health awareness (Lifeguard, IV-A): a member that may be the slow one probes slowly.</summary>
 internal sealed class LocalHealth(int worst)
 {
     /// <summary>0 when healthy. Probes take one interval more for each point.</summary>

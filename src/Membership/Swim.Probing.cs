@@ -189,7 +189,7 @@ public sealed partial class Swim
         Send(target.Address, new PacketMessage.Ping(sequence, target.Id), SuspicionOf(target.Id));
     }
 
-    /// <summary>The buddy system (Lifeguard, IV-C): a ping tells a suspect so, and its ack carries the refutation.</summary>
+    /// <summary>The buddy system (Lifeguard, IV-C): a ping tells a suspect so, and its ack refutes.</summary>
     private Update? SuspicionOf(NodeId target) => _config.UsesLifeguard && _suspects.TryGetValue(target, out var peer)
         ? new Update(peer.Member, peer.Suspicion!.Accuser)
         : null;

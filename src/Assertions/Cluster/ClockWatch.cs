@@ -8,7 +8,7 @@ public sealed class ClockWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    /// <summary>A clock that agrees and has not been stepped can only drift, so its peers are asked less often.</summary>
+    /// <summary>A clock that agrees and has not been stepped can only drift, so it is checked less often.</summary>
     private static readonly TimeSpan SteadyInterval = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan SmallestStep = TimeSpan.FromMilliseconds(20);

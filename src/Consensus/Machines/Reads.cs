@@ -1,6 +1,6 @@
 namespace Trefoil.Consensus.Machines;
 
-/// <summary>Linearizable reads on any node: it asks the leader for a read index, and waits until that is applied.</summary>
+/// <summary>Linearizable reads on any node: it gets a read index from the leader, and waits to apply it.</summary>
 /// <remarks>One round serves all reads that began before it.</remarks>
 /// <param name="node">The node.</param>
 /// <param name="indexes">The leader's side.</param>

@@ -124,8 +124,8 @@ public sealed class PeerTransport : IDisposable
 
             // An offer or invitation of another name is answered with the reason.
             var message = ControlCodec.Read(payload.Span);
-            if (message is null
-                || (envelope.ClusterName != clusterName && message is not (ControlMessage.Offer or ControlMessage.Invite)))
+            var mayBeForeign = message is ControlMessage.Offer or ControlMessage.Invite;
+            if (message is null || (envelope.ClusterName != clusterName && !mayBeForeign))
             {
                 return false;
             }

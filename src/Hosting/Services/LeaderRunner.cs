@@ -18,7 +18,8 @@ internal sealed class LeaderRunner<TService>(RaftService raft, IServiceScopeFact
             var (term, lost) = await raft.Leadership.WaitAsync(stoppingToken);
             using var run = CancellationTokenSource.CreateLinkedTokenSource(lost, stoppingToken);
             var pause = await TryRunAsync((long)term, run.Token) ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(1);
-            await Task.Delay(pause, TimeProvider.System, run.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, TimeProvider.System, run.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Hosting.Services;
 
-/// <summary>What a member gossips about itself: a byte of flags, the number of tags, and their names and values.</summary>
+/// <summary>What a member gossips: a byte of flags, the number of tags, and their names and values.</summary>
 /// <remarks>Further bytes are ignored, so that a later release can add fields.</remarks>
 internal static class MemberMetadata
 {

@@ -11,7 +11,8 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
 {
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(30), Longest = TimeSpan.FromDays(7);
 
-    public static string HostOf(ClusterOptions options) => options.Announce.Length > 0 ? options.Announce : options.Bind;
+    public static string HostOf(ClusterOptions options) =>
+        options.Announce.Length > 0 ? options.Announce : options.Bind;
 
     /// <summary>A seed that cannot be read is null.</summary>
     public static IEnumerable<HostPort?> SeedsOf(ClusterOptions options) =>
@@ -41,7 +42,7 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
             ? $"Others cannot reach '{HostOf(options)}'. Set Announce to this machine's name or address"
         : null,
         options.Port is > 0 and < ushort.MaxValue ? null : $"Port must be 1 to 65534, not {options.Port}",
-        SeedsOf(options).Contains(null) ? $"Seeds must be host[:port] separated by commas, not '{options.Seeds}'" : null,
+        SeedsOf(options).Contains(null) ? $"Seeds must be host[:port] with commas, not '{options.Seeds}'" : null,
     ];
 
     private static IEnumerable<string?> Limits(ClusterOptions options) =>
@@ -54,7 +55,8 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
             : null,
         .. from time in new (string Name, TimeSpan Value)[]
         {
-            (nameof(options.ProbeInterval), options.ProbeInterval), (nameof(options.ReplaceAfter), options.ReplaceAfter),
+            (nameof(options.ProbeInterval), options.ProbeInterval),
+            (nameof(options.ReplaceAfter), options.ReplaceAfter),
             (nameof(options.ElectionTimeout), options.ElectionTimeout),
             (nameof(options.RequestTimeout), options.RequestTimeout),
         }
@@ -66,7 +68,8 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
     [
         options.Voters is 1 or 3 or 5 or 7 ? null : $"Voters must be 1, 3, 5 or 7, not {options.Voters}",
         hasRaft && options.DataDir.Length == 0 ? "Raft needs DataDir, a directory for this process alone" : null,
-        options.ReplaceAfter < 2 * options.ElectionTimeout ? "ReplaceAfter must be at least twice ElectionTimeout" : null,
+        options.ReplaceAfter < 2 * options.ElectionTimeout ? "ReplaceAfter must be twice ElectionTimeout or more"
+            : null,
         !hasRaft && RaftSettingsOf(options) != RaftSettingsOf(new())
             ? "DataDir, Voters, Bootstrap, ElectionTimeout, RequestTimeout and ReplaceAfter are settings of Raft. "
                 + "Remove them, or call AddRaft or AddLeaderService"

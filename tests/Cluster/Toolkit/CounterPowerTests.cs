@@ -24,7 +24,7 @@ public sealed class CounterPowerTests
             await load.AwaitAddsAsync(all);
             for (var round = 0; round < Soak.Times(2, 20); round++)
             {
-                (await Tool.RunAsync("bash", "-c", $"kill -STOP {string.Join(' ', all.Select(each => each.Pid))}")).Ok();
+                (await Tool.RunAsync("bash", "-c", $"kill -STOP {string.Join(' ', all.Select(one => one.Pid))}")).Ok();
                 await Task.WhenAll(all.Select(process => MachineRoom.AwaitStoppedAsync(process.Pid)));
                 disk.CutPower();
                 all.ForEach(process => process.Dispose());

@@ -13,7 +13,8 @@ internal sealed class Journal : IStateMachine
     public byte[] Apply(ReadOnlySpan<byte> command) => Encoding.ASCII.GetBytes(
         Text += command.IsEmpty ? throw new ArgumentException("it is empty") : (char)command[0]);
 
-    public byte[] Snapshot() => Text.EndsWith('!') ? throw new FormatException("no snapshot") : Encoding.ASCII.GetBytes(Text);
+    public byte[] Snapshot() =>
+        Text.EndsWith('!') ? throw new FormatException("no snapshot") : Encoding.ASCII.GetBytes(Text);
 
     public void Restore(ReadOnlySpan<byte> snapshot) => Text = Encoding.ASCII.GetString(snapshot);
 }

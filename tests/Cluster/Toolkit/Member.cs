@@ -88,7 +88,8 @@ internal sealed class Member : ILoggerProvider, ILogger
     bool ILogger.IsEnabled(LogLevel logLevel) => true;
 
     void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+        Func<TState, Exception?, string> formatter) =>
         _log.Enqueue($"{formatter(state, exception)} {exception?.Message}");
 
     void IDisposable.Dispose()

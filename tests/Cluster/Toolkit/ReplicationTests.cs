@@ -84,7 +84,8 @@ public sealed class ReplicationTests
         Assert.StartsWith("The last member cannot leave", last.Message);
 
         async Task RefusedAsync(string message, int index, params string[] settings) => Assert.Contains(
-            message, (await Assert.ThrowsAsync<IOException>(() => members.StartAsync(index, Journal.Add, settings))).Message);
+            message,
+            (await Assert.ThrowsAsync<IOException>(() => members.StartAsync(index, Journal.Add, settings))).Message);
     }
 
     [Fact]

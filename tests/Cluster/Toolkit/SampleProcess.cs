@@ -32,7 +32,7 @@ internal sealed class SampleProcess(string assembly, int port, string[] argument
     {
         _process = Tool.Start(
             "dotnet",
-            [assembly, $"--Cluster:Port={port}", $"--urls={Url}", "--Logging:LogLevel:Microsoft=Warning", .. arguments]);
+            [assembly, $"--Cluster:Port={port}", $"--urls={Url}", "--Logging:LogLevel:Microsoft=None", .. arguments]);
         _process.OutputDataReceived += (_, line) => Lines.Enqueue(line.Data ?? "");
         _process.ErrorDataReceived += (_, line) => Lines.Enqueue(line.Data ?? "");
         _process.BeginOutputReadLine();

@@ -90,8 +90,8 @@ public sealed class SampleTests(PackedSamples samples) : IClassFixture<PackedSam
         .. from process in _all
            from words in process.Lines.Select(line => line.Split(' '))
            where words is ["report", _, "with", "token", _]
-           select new Run(
-               process, long.Parse(words[1], CultureInfo.InvariantCulture), long.Parse(words[4], CultureInfo.InvariantCulture)),
+           let second = long.Parse(words[1], CultureInfo.InvariantCulture)
+           select new Run(process, second, long.Parse(words[4], CultureInfo.InvariantCulture)),
     ];
 
     private void Start(string sample, bool hasData)

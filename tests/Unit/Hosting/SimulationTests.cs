@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Trefoil.Unit.Hosting;
 
-/// <summary>The toolkit's Raft in its own testing package, and that package with state machines that are wrong.</summary>
+/// <summary>The toolkit's Raft in its own testing package, and that package with wrong state machines.</summary>
 public sealed class SimulationTests
 {
     public enum Bug
@@ -87,7 +87,8 @@ public sealed class SimulationTests
                 : BitConverter.GetBytes(++_commands);
         }
 
-        public byte[] Snapshot() => [.. BitConverter.GetBytes(bug == Bug.SnapshotOmitsAField ? 0 : _commands), .. Items];
+        public byte[] Snapshot() =>
+            [.. BitConverter.GetBytes(bug == Bug.SnapshotOmitsAField ? 0 : _commands), .. Items];
 
         public void Restore(ReadOnlySpan<byte> snapshot)
         {

@@ -39,7 +39,7 @@ public sealed class LifeguardTests(ITestOutputHelper output)
         Assert.Equal([0, 1, 2], deaths.Distinct().Order());
     }
 
-    /// <summary>The member in each report of a death, on any member, in three minutes. The first ones are slow.</summary>
+    /// <summary>The member in each report of a death by anyone in three minutes. The first ones are slow.</summary>
     private static List<int> Deaths(
         int members, int slow, int stall, int gap, bool isPaused, bool usesLifeguard, int seed)
     {

@@ -63,7 +63,7 @@ internal sealed class SwimNetwork(SwimConfig config, ulong seed)
         return _nodes[index] = new Node(index, core, boot);
     }
 
-    /// <summary>Holds back what a node sends and receives. Its timers stop too if the whole process is paused.</summary>
+    /// <summary>Holds back what a node sends and receives. Its timers stop too if the process is paused.</summary>
     public void Stall(int index, TimeSpan duration, bool isPaused) =>
         (_nodes[index].StalledUntil, _nodes[index].IsPaused) = (Now + duration, isPaused);
 
