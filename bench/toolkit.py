@@ -88,11 +88,14 @@ def raft(rounds: int, results: Results) -> None:
 
 
 def gossip(rounds: int, results: Results) -> None:
-    for count in (10, 30):
-        for kind in ("trefoil", "serf"):
-            command = ["unshare", "--net", sys.executable, "bench/toolkit_gossip.py", kind, str(count), str(2 * rounds)]
-            for name, values in json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout).items():
-                results[f"{count} members, {name}, {kind}"] = values
+    """The four clusters run at the same time: they wait for timers, and hardly use the CPU."""
+    command = ["unshare", "--net", sys.executable, "bench/toolkit_gossip.py"]
+    runs = {(count, kind): subprocess.Popen([*command, kind, str(count), str(8 * rounds)], stdout=subprocess.PIPE)
+            for count in (10, 30) for kind in ("trefoil", "serf")}
+    outputs = {case: process.communicate()[0] for case, process in runs.items()}
+    for (count, kind), output in outputs.items():
+        for name, values in json.loads(output or sys.exit(f"{kind} with {count} members failed")).items():
+            results[f"{count} members, {name}, {kind}"] = values
 
 
 def main() -> None:
