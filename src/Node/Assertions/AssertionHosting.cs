@@ -121,8 +121,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         var probe = node.Probes.Assertions;
         (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
         probe.LagOf = peer => _hints.LagOf(peer, _cluster.Backlog);
-        port.Api.Open(_service, _cluster);
         ServePeers(node.Calls, source, time, random.Fork(), stops);
+        port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
         new ClaimReads(_service, _ordered, () => _hints.Pending).AddTo(node.Backup);
         new ClaimRestore(_service, _cluster, clock.Observe).AddTo(node.Backup);
         NodeLog.AssertionsReady(
