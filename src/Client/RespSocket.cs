@@ -8,6 +8,9 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Client;
 
+/// <summary>Opens a TCP connection, and throws what a socket throws.</summary>
+internal delegate Task<SecureSocket> SocketConnector(HostPort address, CancellationToken cancellation);
+
 /// <summary>Dials and carries every outgoing RESP connection: DNS, timeouts, keepalive, TLS and the handshake.</summary>
 /// <remarks>
 /// Operations with a timeout report a failure as false or null and describe it in <see cref="Error"/> and
@@ -24,8 +27,8 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     /// <summary>The least time for a login at a node that has just answered. It may have to hash.</summary>
     public static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(15);
 
-    private readonly SecureSocket _socket = new(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
     private readonly RespReplyReader _replies = new();
+    private SecureSocket _socket = new(new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
     private byte[]? _buffer;
 
     /// <summary>The user of the handshake; empty for the default user.</summary>
@@ -43,6 +46,9 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     /// <summary>For the TCP connection alone, which the kernel accepts even while its server is busy.</summary>
     public TimeSpan? ConnectTimeout { get; init; }
 
+    /// <summary>Makes the connection in place of the runtime's sockets. To end its work, cancel the dial.</summary>
+    public SocketConnector? Connector { get; init; }
+
     /// <summary>The TCP connection was made. Any thread.</summary>
     public bool WasConnected { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
@@ -58,7 +64,16 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     {
         async Task ConnectAsync(CancellationToken token)
         {
-            await _socket.Socket.ConnectAsync(address.Host, address.Port, token);
+            if (Connector is null)
+            {
+                await _socket.Socket.ConnectAsync(address.Host, address.Port, token);
+            }
+            else
+            {
+                _socket.Dispose();
+                _socket = await Connector(address, token);
+            }
+
             PeerSockets.KeepAlive(_socket.Socket);
             WasConnected = true;
         }

@@ -43,7 +43,7 @@ internal sealed class PrimarySearch(
     private bool HasEnded => Found is not null || Refusal is not null;
 
     /// <summary>Ends with a connection, a refusal, or neither if this node may now serve the client itself.</summary>
-    public async Task RunAsync()
+    public async Task RunAsync(SocketConnector? connector = null)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // off the I/O thread
         var paths = watch.Paths;
@@ -59,12 +59,12 @@ internal sealed class PrimarySearch(
             }
             else if (direct is not null)
             {
-                await DialAsync(direct);
+                await DialAsync(direct, connector);
             }
 
             if (!HasEnded && !IsForNode && paths.Detour(turn) is { } detour)
             {
-                await DialAsync(detour);
+                await DialAsync(detour, connector);
                 paths.Turn = Found is null ? paths.Turn : turn;
             }
 
@@ -77,7 +77,7 @@ internal sealed class PrimarySearch(
         }
     }
 
-    private async Task DialAsync(Hop hop)
+    private async Task DialAsync(Hop hop, SocketConnector? connector)
     {
         if (!Descriptors.MayConnect())
         {
@@ -87,7 +87,11 @@ internal sealed class PrimarySearch(
         }
 
         var address = new HostPort(hop.Node.Endpoints.Host, hop.Node.Endpoints.RespPort);
-        var socket = new RespSocket(member.Time, member.Tls?.Dialer) { ConnectTimeout = ConnectTimeout };
+        var socket = new RespSocket(member.Time, member.Tls?.Dialer)
+        {
+            ConnectTimeout = ConnectTimeout,
+            Connector = connector,
+        };
         using var abandon = new CancellationTokenSource();
         var preamble = Preamble.For(access, hop, client, dialed) with { Keep = Keep };
         var asking = AskAsync(socket, address, preamble, abandon.Token);

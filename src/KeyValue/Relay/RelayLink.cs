@@ -6,7 +6,8 @@ namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Relays one client's bytes to the primary and back without parsing them.</summary>
 /// <remarks>The client's event loop sends one chunk at a time and waits while the socket is full. A task receives into
-/// the client's inbox and waits while <see cref="WindowBytes"/> are unsent. So backpressure works as in TCP.</remarks>
+/// the client's inbox and waits while <see cref="WindowBytes"/> are unsent. So backpressure works as in TCP. With epoll
+/// that task runs on the client's loop too.</remarks>
 internal sealed class RelayLink
 {
     public const int ChunkBytes = 64 * 1024;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Client;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
@@ -29,6 +30,9 @@ internal sealed class RelayRoute(
 
     /// <summary>Whether the route must run when woken, even without new input.</summary>
     public bool WantsTurn => _link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
+
+    /// <inheritdoc cref="RespSocket.Connector"/>
+    public SocketConnector? Connector { get; set; }
 
     /// <summary>Input from before the last move; null once it is used up.</summary>
     public Backlog? Backlog { get; set; }
@@ -188,7 +192,7 @@ internal sealed class RelayRoute(
         _closed ??= new();
         _search = watch.Search(client.Address, client.LocalAddress, _preambleBytes > 0, _closed.Token, _keep);
         State = RouteState.Waiting;
-        return Wait(_search.RunAsync());
+        return Wait(_search.RunAsync(Connector));
     }
 
     private LoopState? EndSearch(byte[] buffer, ref int start, int end)

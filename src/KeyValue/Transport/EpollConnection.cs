@@ -32,6 +32,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         (Client.Descriptor, Client.Loops, Client.Parking.Completions) =
             (descriptor, loop.Lock, TaskCreationOptions.None);
         Client.Wake = () => loop.Post(this, Posted.Mail);
+        _commands.Route.Connector = loop.Dialer.ConnectAsync;
         _admission = server.Tls is { } tls ? new(tls, descriptor, loop, () => loop.Post(this, Posted.Handshake)) : null;
     }
 

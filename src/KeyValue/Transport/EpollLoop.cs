@@ -49,6 +49,7 @@ internal sealed class EpollLoop : IDisposable
     public EpollLoop(KeyValueServer server, int index, LoopLock? shared, EpollAcceptor? acceptor)
     {
         (_server, _index, Lock, _acceptor) = (server, index, shared, acceptor);
+        Dialer = new(_epoll);
         foreach (var listener in acceptor?.Listeners ?? [])
         {
             _epoll.Add(listener, LibC.EpollIn);
@@ -59,6 +60,8 @@ internal sealed class EpollLoop : IDisposable
     public LoopLock? Lock { get; }
 
     public LoopLoan Loan { get; } = new();
+
+    public LoopDialer Dialer { get; }
 
     public void Start()
     {
@@ -234,6 +237,7 @@ internal sealed class EpollLoop : IDisposable
         }
 
         FinishRound();
+        Dialer.Dispose();
         _epoll.Dispose();
     }
 
@@ -243,7 +247,11 @@ internal sealed class EpollLoop : IDisposable
         for (var i = 0; i < _ready; i++)
         {
             var (descriptor, events) = _epoll.Event(i);
-            if (_acceptor?.Listeners.Contains(descriptor) == true)
+            if (LoopDialer.Owns(descriptor))
+            {
+                Dialer.OnReady(descriptor, events);
+            }
+            else if (_acceptor?.Listeners.Contains(descriptor) == true)
             {
                 Accept(_acceptor, descriptor);
             }

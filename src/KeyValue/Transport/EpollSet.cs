@@ -25,7 +25,9 @@ internal sealed unsafe class EpollSet : IDisposable
         Add(_wake, LibC.EpollIn | LibC.EpollEdgeTriggered);
     }
 
-    public void Add(int descriptor, int interest) => Checked(Control(LibC.EpollAdd, descriptor, interest));
+    /// <summary>Events of the descriptor carry <paramref name="key"/> in its place, if there is one.</summary>
+    public void Add(int descriptor, int interest, int? key = null) =>
+        Checked(Control(LibC.EpollAdd, descriptor, interest, key));
 
     public void Modify(int descriptor, int interest) => Checked(Control(LibC.EpollModify, descriptor, interest));
 
@@ -73,11 +75,11 @@ internal sealed unsafe class EpollSet : IDisposable
         _ = LibC.Close(_epoll);
     }
 
-    private int Control(int operation, int descriptor, int interest)
+    private int Control(int operation, int descriptor, int interest, int? key = null)
     {
         var change = stackalloc byte[16];
         *(int*)change = interest;
-        *(long*)(change + LibC.EventData) = descriptor;
+        *(long*)(change + LibC.EventData) = key ?? descriptor;
         return LibC.EpollControl(_epoll, operation, descriptor, change);
     }
 
