@@ -19,10 +19,13 @@ internal sealed class Follower(NodeId id, TimeSpan now)
     /// <summary>Everything before it has been sent.</summary>
     public LogCursor Sent { get; set; }
 
-    /// <summary>Messages that are on their way: the cursor behind each, and its bytes.</summary>
-    public Queue<(LogCursor End, int Bytes)> InFlight { get; } = new();
+    /// <summary>Messages that are on their way: the cursor behind each, its bytes, and when it left.</summary>
+    public Queue<(LogCursor End, int Bytes, TimeSpan SentAt)> InFlight { get; } = new();
 
     public int InFlightBytes { get; set; }
+
+    /// <summary>Until then it counts as near, by <see cref="ReplicationConfig.NearRoundTrip"/>.</summary>
+    public TimeSpan NearUntil { get; set; }
 
     public ulong Received { get; set; }
 

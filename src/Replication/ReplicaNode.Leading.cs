@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Replication;
 
@@ -9,6 +10,10 @@ public sealed partial class ReplicaNode
     private const ulong NoSession = 0;
 
     private const int KeptWriterBytes = 2 << 20;
+    private const int SmallBytes = 16 << 10;
+
+    /// <summary>How long one short round trip counts. Longer ones in between are load, not distance.</summary>
+    private static readonly TimeSpan NearFor = TimeSpan.FromSeconds(1);
 
     private Leadership? _lead;
     private (LogCursor From, LogCursor To, ReadOnlyMemory<byte> Bytes) _shipped;
@@ -187,6 +192,7 @@ public sealed partial class ReplicaNode
         {
             follower.InFlightBytes -= oldest.Bytes;
             follower.InFlight.Dequeue();
+            follower.NearUntil = _now - oldest.SentAt < _config.NearRoundTrip ? _now + NearFor : follower.NearUntil;
         }
 
         if (follower.Sent < ack.Next)
@@ -276,6 +282,11 @@ public sealed partial class ReplicaNode
             return;
         }
 
+        if (WaitsForAck(follower))
+        {
+            return;
+        }
+
         var window = follower.Probing ? 1 : _config.WindowMessages;
         while (follower.InFlight.Count < window && follower.InFlightBytes < _config.WindowBytes)
         {
@@ -298,11 +309,18 @@ public sealed partial class ReplicaNode
 
             effects.Add(new ReplicaEffect.Send(
                 follower.Id, new ReplicaMessage.Records(lead.Epoch, follower.Session, follower.Sent, _shipped.Bytes)));
-            follower.InFlight.Enqueue((_shipped.To, _shipped.Bytes.Length));
+            follower.InFlight.Enqueue((_shipped.To, _shipped.Bytes.Length, _now));
             follower.InFlightBytes += _shipped.Bytes.Length;
             follower.Sent = _shipped.To;
         }
     }
+
+    /// <summary>As Nagle's algorithm: records that follow a small message leave together when it is answered.</summary>
+    /// <remarks>That costs them up to one round trip, so only if it is short and includes no sync. Records that
+    /// clients already know as written never wait.</remarks>
+    private bool WaitsForAck(Follower follower) =>
+        follower.InFlightBytes is > 0 and < SmallBytes && _now < follower.NearUntil
+        && _own.Ack == AckKind.Received && _view!.Mode != ReplicationMode.Asynchronous;
 
     private ReadOnlyMemory<byte> WrittenSince(int start) =>
         _config.ReusesBuffer ? _writer.WrittenMemory[start..] : _writer.Written[start..].ToArray();

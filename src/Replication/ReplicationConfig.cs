@@ -78,6 +78,9 @@ public sealed record ReplicationConfig
     /// <summary>The bytes of a message to send are valid only until the next tick, which uses their buffer again.</summary>
     internal bool ReusesBuffer { get; init; }
 
+    /// <summary>A follower that answers within this time gets fewer and larger messages. Zero: none does.</summary>
+    internal TimeSpan NearRoundTrip { get; init; }
+
     /// <summary>The winner of an election stays fenced until <see cref="ReplicaInput.Leased"/> arrives.</summary>
     internal bool BeginsUnderLease { get; init; }
 
@@ -95,6 +98,7 @@ public sealed record ReplicationConfig
         Incarnation = incarnation,
         HandOverSettle = TimeSpan.Zero,
         ReusesBuffer = true,
+        NearRoundTrip = TimeSpan.FromMicroseconds(500),
         BeginsUnderLease = true,
         UsesPromises = true,
     };

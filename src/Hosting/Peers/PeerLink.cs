@@ -18,6 +18,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     private const int ConnectTimeoutMs = 2000;
     private const int WriteTimeoutMs = 5000;
     private const int ProbeAttempts = 3;
+    private const int CheckEveryMs = 1;
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
@@ -27,6 +28,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     private ReadOnlyMemory<byte> _unsent; // the rest of a frame that the kernel took in part, encrypted already
     private long _queuedBytes;
     private long _notBefore;
+    private long _checkedAtMs;
     private bool _working;
     private bool _disposed;
 
@@ -118,11 +120,15 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     private bool TrySend(Socket socket, ReadOnlySpan<byte> frame)
     {
         // We never read here, so anything readable is the peer's goodbye: without this look the first frame after a
-        // peer's restart would vanish into a dead connection.
-        if (socket.Poll(0, SelectMode.SelectRead))
+        // peer's restart would vanish into a dead connection. No peer restarts within a few milliseconds.
+        if (Environment.TickCount64 is var now && now - _checkedAtMs >= CheckEveryMs)
         {
-            CloseSocket();
-            return false;
+            _checkedAtMs = now;
+            if (socket.Poll(0, SelectMode.SelectRead))
+            {
+                CloseSocket();
+                return false;
+            }
         }
 
         var bytes = Encode(frame);

@@ -134,6 +134,7 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
         var log = world.Sabotage.Log(_node, world.Oracles.Shards.Watch(member, member.Keys.Replica));
         var config = world.Plan.Replication.ForNode(_node.Identity.BootEpoch) with
         {
+            NearRoundTrip = TimeSpan.FromMilliseconds(4), // about half of the simulated links
             FirstNumber = member.FirstNumber,
         };
         return new ReplicaNode(member.Id, config, log, _node.Clock.Now);

@@ -111,6 +111,13 @@ internal sealed class ReplicaBench
         return lsn;
     }
 
+    public void Tick(int node)
+    {
+        var effects = new List<ReplicaEffect>();
+        Nodes[node].Tick(Now, effects);
+        Perform(node, effects);
+    }
+
     /// <summary>Delivers everything until nobody has anything to say at this moment.</summary>
     public void Settle()
     {
@@ -118,9 +125,7 @@ internal sealed class ReplicaBench
         {
             for (var node = 0; node < Nodes.Count; node++)
             {
-                var effects = new List<ReplicaEffect>();
-                Nodes[node].Tick(Now, effects);
-                Perform(node, effects);
+                Tick(node);
             }
 
             if (_wire.Count == 0)

@@ -40,7 +40,13 @@ internal sealed record WorldPlan
 
     public TimeSpan ClientEvery { get; init; } = TimeSpan.FromMilliseconds(5);
 
-    public ReplicationConfig Config { get; init; } = new() { MaxMessageBytes = 256, WindowBytes = 4096, WindowMessages = 16 };
+    public ReplicationConfig Config { get; init; } = new()
+    {
+        MaxMessageBytes = 256,
+        WindowBytes = 4096,
+        WindowMessages = 16,
+        NearRoundTrip = TimeSpan.FromMilliseconds(1),
+    };
 }
 
 /// <summary>One shard on virtual time: members that run the production core, a lossy network, a council in place of the control plane, clients, oracles.</summary>
