@@ -239,6 +239,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private Gatherer NewGatherer(TimeSeriesStore store, Func<ShardRouter> shards) =>
         new(store, _config.PointLimits.Queries, shards, () => _syncer?.HasCaughtUp == true, _calls!, node.Time)
         {
+            PrefersSelf = true,
             IsCutOff = id => node.Control?.Source.IsCutOff(id) == true,
             StreamsPoints = () => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.PointsByTime,
             HasQueryControl = () =>

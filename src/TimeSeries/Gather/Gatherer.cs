@@ -60,6 +60,9 @@ public sealed class Gatherer : IDisposable
     /// <summary>Whether peers support time in a condition and requests about their running queries.</summary>
     internal Func<bool> HasQueryControl { get; init; } = static () => false;
 
+    /// <summary>Whether a node that has caught up reads its own copies if it owns every shard that is needed.</summary>
+    internal bool PrefersSelf { get; init; }
+
     /// <inheritdoc cref="UnreachableNodes.IsCutOff"/>
     internal Func<NodeId, bool> IsCutOff { get => _unreachable.IsCutOff; init => _unreachable.IsCutOff = value; }
 
@@ -77,12 +80,18 @@ public sealed class Gatherer : IDisposable
     internal IPoints? PointsOf(StoreReader reader, Budget budget, bool needsCaughtUp = false)
     {
         var map = _router();
-        if ((map.Nodes.Count == 1 || _hasCaughtUp()) && map.Shards.All(shard => shard.Primary == map.Self && shard.TakesReads))
+        var hasCaughtUp = map.Nodes.Count == 1 || _hasCaughtUp();
+        var owners = new OwnerChoice(_router, _unreachable)
+        {
+            NeedsCaughtUp = needsCaughtUp,
+            PrefersSelf = PrefersSelf && hasCaughtUp,
+        };
+        if (hasCaughtUp
+            && map.Shards.All(shard => shard.TakesReads && (shard.Primary == map.Self || owners.IsHere(map, shard))))
         {
             return null;
         }
 
-        var owners = new OwnerChoice(_router, _unreachable) { NeedsCaughtUp = needsCaughtUp };
         return new GatheredPoints(reader, budget, map.Placement, owners, (question, shards, isOptional) =>
         {
             question.Placement = PlacementCodec.Describe(map.Placement);

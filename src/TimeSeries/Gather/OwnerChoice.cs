@@ -4,8 +4,8 @@ using Trefoil.TimeSeries.Query;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>Chooses the node to query for each shard: the primary, then the replicas in turn. Remembers failures for
-/// one query.</summary>
+/// <summary>Chooses the node to query for each shard: this one if it has them all, else the primary, then the replicas
+/// in turn. Remembers failures for one query.</summary>
 /// <param name="router">Returns the shard map. Called for each choice, since an owner may have been replaced.</param>
 /// <param name="unreachable">Nodes that recently failed other queries. They are tried last.</param>
 internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unreachable)
@@ -17,12 +17,26 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unr
     public bool IsLikelyReadable(int id) => router().Shards[id] is { TakesReads: true } shard
         && shard.Owners.Any(owner => !_failures.ContainsKey(owner) && !unreachable.Has(owner));
 
+    /// <inheritdoc cref="Gatherer.PrefersSelf"/>
+    public bool PrefersSelf { get; init; }
+
+    /// <summary>Whether the local copy is as good as the primary's. One that is cut off may get other writes.</summary>
+    public bool IsHere(ShardRouter map, Shard shard) =>
+        PrefersSelf && shard.Owners.Contains(map.Self) && !unreachable.IsCutOff(shard.Primary)
+        && !_behind.Contains(map.Self) && !_failures.ContainsKey(map.Self);
+
     /// <summary>The nodes to query, each with its shards.</summary>
     /// <exception cref="QueryFailure">A shard has no owner left to try.</exception>
     public SortedDictionary<NodeId, List<int>> Choose(IEnumerable<int> shards)
     {
         var (map, chosen) = (router(), new SortedDictionary<NodeId, List<int>>());
-        foreach (var id in shards)
+        var ids = shards.ToList();
+        if (ids.Count > 0 && ids.TrueForAll(id => map.Shards[id] is { TakesReads: true } shard && IsHere(map, shard)))
+        {
+            return new() { [map.Self] = ids };
+        }
+
+        foreach (var id in ids)
         {
             var shard = map.Shards[id];
             if (!shard.TakesReads)

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Threads for what computes long or waits for other nodes, so that no thread of the pool does. As many as its callers let run at once; those that have nothing to do stay for a while, for a thread costs more than a short query.</summary>
@@ -50,7 +48,8 @@ internal sealed class QueryThreads
 
     private sealed class Worker : SynchronizationContext
     {
-        private readonly BlockingCollection<(SendOrPostCallback Callback, object? State)> _work = [];
+        // Also the lock. A BlockingCollection would spin after each query, while the reply needs the core.
+        private readonly Queue<(SendOrPostCallback Callback, object? State)> _work = [];
         private readonly QueryThreads _threads;
 
         public Worker(QueryThreads threads)
@@ -59,7 +58,14 @@ internal sealed class QueryThreads
             new Thread(Run) { IsBackground = true, Name = "query" }.Start();
         }
 
-        public override void Post(SendOrPostCallback d, object? state) => _work.Add((d, state));
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+            lock (_work)
+            {
+                _work.Enqueue((d, state));
+                Monitor.Pulse(_work);
+            }
+        }
 
         public Task RunAsync(Func<Task> method)
         {
@@ -79,15 +85,27 @@ internal sealed class QueryThreads
             SetSynchronizationContext(this);
             while (true)
             {
-                if (_work.TryTake(out var item, Patience))
+                if (TryTake(out var item))
                 {
                     item.Callback(item.State);
                 }
                 else if (_threads.Release(this))
                 {
-                    _work.Dispose();
                     return;
                 }
+            }
+        }
+
+        private bool TryTake(out (SendOrPostCallback Callback, object? State) item)
+        {
+            lock (_work)
+            {
+                if (_work.Count == 0)
+                {
+                    Monitor.Wait(_work, Patience);
+                }
+
+                return _work.TryDequeue(out item);
             }
         }
     }

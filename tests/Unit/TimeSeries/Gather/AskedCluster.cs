@@ -19,7 +19,10 @@ internal sealed class AskedCluster : IDisposable
     /// <param name="owners">Of each shard: numbers of nodes, the primary first.</param>
     /// <param name="limits">Of each query.</param>
     /// <param name="state">Of each shard; active if it is null.</param>
-    public AskedCluster(ShardPlacement placement, Func<int, int[]> owners, QueryLimits? limits = null, Func<int, ShardState>? state = null)
+    /// <param name="prefersSelf">As in a node. Without it, queries go to the primaries.</param>
+    public AskedCluster(
+        ShardPlacement placement, Func<int, int[]> owners, QueryLimits? limits = null,
+        Func<int, ShardState>? state = null, bool prefersSelf = false)
     {
         var random = new Prng(1);
         Nodes = [.. Enumerable.Range(0, 3).Select(_ => NodeId.Draw(random))];
@@ -35,6 +38,8 @@ internal sealed class AskedCluster : IDisposable
             {
                 StreamsPoints = () => StreamsPoints,
                 HasQueryControl = () => StreamsPoints,
+                PrefersSelf = prefersSelf,
+                IsCutOff = CutOff.Contains,
             };
             _stores[node] = new AskedStore(limits, placement: placement, cluster: _ => Gather());
         }
@@ -49,6 +54,9 @@ internal sealed class AskedCluster : IDisposable
 
     /// <summary>What a node says, for tests that change it.</summary>
     public Func<NodeId, Question, IEnumerable<Part>, IEnumerable<Part>> Said { get; set; } = (_, _, parts) => parts;
+
+    /// <summary>Nodes to which the others' links are broken.</summary>
+    public HashSet<NodeId> CutOff { get; } = [];
 
     /// <summary>False at feature level 1.</summary>
     public bool StreamsPoints { get; set; } = true;
