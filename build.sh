@@ -63,7 +63,7 @@ missing_packages() {
     local package
     for package in "$@"; do
         case $package in
-            python3 | curl | shellcheck | flake8 | mypy | victoria-metrics | spin | gcc | serf) command -v "$package" ;;
+            python3 | curl | shellcheck | flake8 | mypy | victoria-metrics | spin | gcc | serf | wrk) command -v "$package" ;;
             redis-server) command -v redis-server ;;
             redis-tools) command -v redis-cli && command -v redis-benchmark ;;
             nodejs) command -v node ;;
@@ -420,6 +420,8 @@ bench() {
     need_sdk
     need_packages python3 redis-server redis-tools influxdb victoria-metrics iproute2
     if [[ $name == failover ]]; then need_packages python3-redis nodejs npm ruby-sidekiq && need_deploy_tools; fi
+    if [[ $name == kv ]]; then need_packages haproxy; fi
+    if [[ $name == ts-nodes ]]; then need_packages wrk; fi
     if [[ $name == toolkit ]]; then need_packages curl serf; fi
     shift
     "bench/$name.sh" "$@"

@@ -12,6 +12,7 @@ from pathlib import Path
 import kv_bulk
 import kv_cluster
 import kv_memory
+import kv_paths
 import kv_scripts
 import kv_streams
 import kv_throughput
@@ -29,6 +30,7 @@ SECTIONS = {
     "maxmemory": ("100 MiB, mixed sizes", kv_memory.maxmemory),
     "durable": ("two replicas, every write synced", kv_cluster.durable),
     "replicated": ("two replicas, synced every second", kv_cluster.replicated),
+    "paths": ("three nodes, direct and relayed", kv_paths.paths),
     "bulk": ("large work with two replicas", kv_bulk.bulk),
     "quorum": ("20 million keys into three nodes", kv_cluster.quorum),
     "idle": ("three nodes", kv_cluster.idle),

@@ -11,13 +11,13 @@ from threading import Event
 from kv_load import drive, in_order, many, scaled, sets
 from kv_programs import Programs
 from kv_report import Result, Row, Runs, medians
-from kv_throughput import OVERHEAD_BAR, ROUNDS, against_best, compare, judge
+from kv_throughput import OVERHEAD_BAR, ROUNDS, Case, against_best, compare, judge
 from servers import Server, Setup, call, cpu_seconds, expect, info, memory
 from sizing import MIB, Node, cluster, wait
 
 FILL_KEYS, FILL_SECONDS, CATCH_UP_SECONDS = 20_000_000, 180, 15
 P99_BAR = 1.5
-IDLE_BAR = 1  # Percent of a core.
+IDLE_BAR, IDLE_MIB = 0.5, 70  # Percent of a core, and resident size.
 IDLE_WAIT, IDLE_SECONDS = 150, 30
 
 
@@ -60,10 +60,10 @@ def beside_valkey(options: Namespace, programs: Programs, log: str, *flags: str)
         servers = [as_server(stack.enter_context(cluster(program, "--save", "", *flags)), name)
                    for name, program in (("trefoil", options.program), ("other", options.against)) if program]
         servers += [] if options.against else [valkey_with_replicas(programs, stack, log)]
-        measured = compare(servers, [("SET", 1), ("SET", 16)], 64, options.rounds or ROUNDS, options.scale, 1.5)
+        measured = compare(servers, [Case("SET", 1), Case("SET", 16)], 64, options.rounds or ROUNDS, options.scale, 1.5)
         if lonely := [server.name for server in servers if online_replicas(server) != 2]:
             sys.exit(f"{lonely[0]} has lost a replica")
-    return {pipeline: runs for (_, pipeline), runs in measured.items()}
+    return {case.pipeline: runs for case, runs in measured.items()}
 
 
 def replicated(options: Namespace, programs: Programs) -> Result:
@@ -144,7 +144,9 @@ def idle(options: Namespace, _: Programs) -> Result:
         before = {node.process.pid: cpu_seconds([node.process.pid]) for node in nodes}
         time.sleep(seconds)
         percents = [(cpu_seconds([pid]) - used) / seconds * 100 for pid, used in before.items()]
+        resident = max(map(memory, before)) / MIB
     return Result([
         Row("the busiest, % of a core", {"trefoil": max(percents)}, None, f"<= {IDLE_BAR}", max(percents) <= IDLE_BAR),
         Row("mean of the three", {"trefoil": sum(percents) / 3}),
+        Row("the largest, MiB resident", {"trefoil": resident}, None, f"<= {IDLE_MIB}", resident <= IDLE_MIB),
     ], {"percents": percents})

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from servers import Server, connect, cpu_seconds, encode, settle
+from servers import Server, connect, cpu_seconds, encode, settle, switches
 from sizing import DEADLINE, Figures
 
 CLIENTS = 50
@@ -30,15 +30,15 @@ def children_cpu() -> float:
 
 
 def benchmark(server: Server, test: str, pipeline: int, size: int, requests: int, keys: int,
-              words: Sequence[str] = ()) -> Figures:
+              words: Sequence[str] = (), clients: int = CLIENTS) -> Figures:
     """One run of redis-benchmark, which fails at the first error reply. Its latencies are capped at 3 s."""
-    command = ["redis-benchmark", "-p", str(server.port), *server.login, "--csv", "-c", str(CLIENTS),
+    command = ["redis-benchmark", "-p", str(server.port), *server.login, "--csv", "-c", str(clients),
                "-n", str(requests), "-P", str(pipeline), "-r", str(keys), "-d", str(size)]
     command += ["--tls", "--cacert", f"{server.certs}/ca.crt"] if server.certs else []
     # Its own MSET draws ten keys of ten slots, which no cluster takes: the same with a tag.
     words = ["mset"] + ["key:{mset}:__rand_int__", "x" * size] * 10 if test == "MSET" else words
     command += words or ["-t", test.lower()]
-    server_cpu, own_cpu = cpu_seconds(server.pids), children_cpu()
+    switched, server_cpu, own_cpu = switches(server.pids), cpu_seconds(server.pids), children_cpu()
     output = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE + requests / 20_000)
     own_cpu = children_cpu() - own_cpu
     rows = list(csv.DictReader(output.stdout.splitlines()))
@@ -48,6 +48,7 @@ def benchmark(server: Server, test: str, pipeline: int, size: int, requests: int
     rate = float(rows[-1]["rps"])
     return {"requests": requests, "rps": rate, "generator_share": own_cpu * rate / requests,
             "cpu_us_per_request": (cpu_seconds(server.pids) - server_cpu) / requests * 1e6,
+            "switches_per_request": (switches(server.pids) - switched) / requests,
             **{f"{name}_ms": float(rows[-1][f"{name}_latency_ms"]) for name in ("p50", "p99", "max")}}
 
 

@@ -7,8 +7,9 @@ import threading
 import time
 from argparse import Namespace
 from contextlib import ExitStack, closing, suppress
+from typing import NamedTuple
 
-from kv_load import benchmark, drive, in_order, many, scaled, sets
+from kv_load import CLIENTS, benchmark, drive, in_order, many, scaled, sets
 from kv_programs import PEERS, Programs
 from kv_report import Result, Row, Runs, interleaved, medians
 from servers import Server, Setup, expect
@@ -17,11 +18,16 @@ from sizing import Figures
 KEYS = 1_000_000
 ROUNDS = 5
 RUN_SECONDS = 0.75
-PIPELINED_BAR, TLS_BAR, OVERHEAD_BAR = 1.15, 0.9, 0.97
+TLS_RUN_SECONDS = 4  # A run includes the handshakes of its clients.
+PIPELINED_BAR, TLS_BAR, OVERHEAD_BAR = 1.15, 1.0, 0.97
 GENERATOR_LIMIT, LEVEL, CPU_BAR = 0.9, 0.97, 0.8
 USER, PASSWORD = "bench", "bench-password"
 
-Case = tuple[str, int]  # A test of redis-benchmark, and the depth of its pipelines.
+
+class Case(NamedTuple):
+    test: str  # Of redis-benchmark.
+    pipeline: int
+    clients: int = CLIENTS
 
 
 def rivals(options: Namespace) -> list[str]:
@@ -39,16 +45,20 @@ def compare(servers: list[Server], cases: list[Case], size: int, rounds: int, sc
         drive(server, many(sets(size, in_order(keys, 100))))
         expect("x" * size, server.port, "get", f"key:{keys - 1:012d}", certs=server.certs)
     requests: dict[Case, int] = {}
-    for test, pipeline in cases:
-        count = scaled(min(pipeline, 16) * (5000 if test == "MSET" else 25_000), scale)
-        rates = [benchmark(server, test, pipeline, size, count, keys)["rps"] for server in servers]
+
+    def run(server: Server, case: Case, count: int) -> Figures:
+        return benchmark(server, case.test, case.pipeline, size, count, keys, clients=case.clients)
+
+    for case in cases:
+        count = scaled(min(case.pipeline, 16) * (5000 if case.test == "MSET" else 25_000), scale)
+        rates = [run(server, case, count)["rps"] for server in servers]
         # By the rates of the warm-up, so that a slow machine takes no longer.
-        requests[test, pipeline] = scaled(round(statistics.harmonic_mean(rates) * seconds), scale)
+        requests[case] = scaled(round(statistics.harmonic_mean(rates) * seconds), scale)
     runs: dict[Case, Runs] = {case: {server.name: [] for server in servers} for case in cases}
     for turn in range(rounds):
         for case in cases:
             for server in interleaved(servers, turn):
-                runs[case][server.name].append(benchmark(server, *case, size, requests[case], keys))
+                runs[case][server.name].append(run(server, case, requests[case]))
     return runs
 
 
@@ -58,17 +68,19 @@ def against_best(figures: Figures, rates: Figures) -> tuple[str, float]:
     return best, figures["trefoil"] / figures[best]
 
 
-def judge(what: str, runs: Runs, bar: float | None) -> list[Row]:
+def judge(what: str, runs: Runs, bar: float | None, may_be_level: bool = False) -> list[Row]:
     rates, cpu = medians(runs, "rps", 1000), medians(runs, "cpu_us_per_request")
     generator = medians(runs, "generator_share")
     (best, ratio), (_, cpu_ratio) = against_best(rates, rates), against_best(cpu, rates)
     row = Row(f"{what}, 1000/s", rates, ratio)
     if bar is not None:
         row.target, row.met = f">= {bar} x {best}", ratio >= bar
-    if bar == PIPELINED_BAR and not row.met and generator["trefoil"] >= GENERATOR_LIMIT:
+    if bar and may_be_level and not row.met and generator["trefoil"] >= GENERATOR_LIMIT:
         row.target = f"generator-bound, level with {best} at {CPU_BAR} x its CPU"
         row.met = ratio >= LEVEL and cpu_ratio <= CPU_BAR
-    return [row, Row("  server CPU per request, µs", cpu, cpu_ratio), Row("  generator, share of a core", generator)]
+    return [row, Row("  server CPU per request, µs", cpu, cpu_ratio),
+            Row("  context switches per request", medians(runs, "switches_per_request")),
+            Row("  generator, share of a core", generator)]
 
 
 def bar_of(options: Namespace, test: str, pipeline: int) -> float | None:
@@ -111,15 +123,16 @@ def start(options: Namespace, programs: Programs, stack: ExitStack) -> list[Serv
 
 
 def throughput(options: Namespace, programs: Programs) -> Result:
-    cases = [(test, pipeline) for test in (options.tests or "SET,GET,HSET,LPUSH,ZADD").upper().split(",")
+    cases = [Case(test, pipeline) for test in (options.tests or "SET,GET,HSET,LPUSH,ZADD").upper().split(",")
              for pipeline in options.pipelines or ([1, 16, 64] if test in ("SET", "GET") else [16])]
-    result = Result()
+    result, seconds = Result(), TLS_RUN_SECONDS if options.tls else RUN_SECONDS
     with ExitStack() as stack:
         servers = start(options, programs, stack)
         for size in options.sizes or [64]:
-            measured = compare(servers, cases, size, options.rounds or ROUNDS, options.scale)
-            for (test, pipeline), runs in measured.items():
+            measured = compare(servers, cases, size, options.rounds or ROUNDS, options.scale, seconds)
+            for (test, pipeline, _), runs in measured.items():
                 what = f"{test} -P {pipeline} -d {size}"
-                result.rows += judge(what, runs, bar_of(options, test, pipeline))
+                is_plain = options.log == "off" and not (options.tls or options.auth or options.against)
+                result.rows += judge(what, runs, bar_of(options, test, pipeline), is_plain and test in ("SET", "GET"))
                 result.runs[what] = runs
     return result

@@ -77,6 +77,15 @@ def cpu_seconds(pids: list[int]) -> float:
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
 
 
+def switches(pids: list[int]) -> int:
+    """How often their living threads have been put on a core."""
+    total = 0
+    for file in (file for pid in pids for file in Path(f"/proc/{pid}/task").glob("*/schedstat")):
+        with suppress(OSError):
+            total += int(file.read_text().split()[2])
+    return total
+
+
 def memory(pid: int, field: str = "VmRSS") -> int:
     """Resident bytes; VmHWM is the most so far."""
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()

@@ -16,7 +16,7 @@ from kv import host_ticks, positive, steal_percent, without_paths
 from kv_report import Result, Row, Runs, interleaved, medians, show
 from sizing import BATCH, LAUNCHED, Figures
 from ts_load import FIELDS, QUESTIONS, ask_all, batches, ingest, numbers, timed, wide_batches
-from ts_servers import Influx, Server, Trefoil, Victoria, running, three_nodes
+from ts_servers import Influx, Server, Trefoil, Victoria, await_catch_up, running, started_nodes
 
 SELECT_MIB = 256
 TAG_VALUES = "SHOW TAG VALUES WITH KEY = b"
@@ -127,13 +127,15 @@ def tags(options: Namespace, folder: str) -> Result:
     bodies = wide_batches(sizes[-1], 1, BATCH)
     kinds: dict[str, list[Server]] = {"influxd": [Influx(f"{folder}/influxd")],
                                       "trefoil": [Trefoil(f"{folder}/trefoil", options.program)],
-                                      "3 nodes": [*three_nodes(f"{folder}/three", options.program)]}
+                                      "3 nodes": [*started_nodes(f"{folder}/three", options.program)]}
     runs: list[Runs] = [{}, {}]
     for name, nodes in kinds.items():
         with running(*nodes):
             for start, size, run in zip([0, *sizes], sizes, runs):
                 ingest(nodes[0], bodies[start // BATCH:size // BATCH], options.connections)
                 nodes[0].finish()
+                if len(nodes) > 1:
+                    await_catch_up(nodes[0])
                 first, early, answer = timed(nodes[0], TAG_VALUES, 7)
                 timed(nodes[0], TAG_VALUES, WARM_UP)
                 _, later, _ = timed(nodes[0], TAG_VALUES, 201)

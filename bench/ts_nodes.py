@@ -1,76 +1,121 @@
-"""Time series on three nodes beside one: what it costs to ask others for the points. bench/README.md says how to read it."""
-import argparse, json, os, shutil, subprocess, sys, tempfile, time
+"""Time-series queries on three nodes beside one, and short queries beside influxd. bench/README.md has the method."""
+import json
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.parse
+from argparse import ArgumentParser, Namespace
+from contextlib import ExitStack
+from dataclasses import asdict
+from pathlib import Path
 
-from sizing import LAUNCHED
-from ts_load import QUESTIONS, ask_all, batches, ingest, numbers
-from ts_servers import Trefoil, three_nodes
+from kv import positive, without_paths
+from kv_report import Row, Runs, interleaved, medians, show
+from servers import settle
+from sizing import BATCH, LAUNCHED
+from ts import beside
+from ts_load import HOSTS, QUESTIONS, START_NS, STEP_NS, batches, ingest, numbers
+from ts_servers import Influx, Server, Trefoil, await_catch_up, running, started_nodes, three_nodes
 
-STRATEGIES = {
-    "BySeries": '"BySeries"',
-    "ByTime": "{ ByTime = { duration_nanos = 3600000000000 } }",
+BY_TIME = "{ ByTime = { duration_nanos = 3600000000000 } }"
+QUERIES = {name: text for name, (text, _) in QUESTIONS.items()} | {
+    "points of one host": "SELECT usage_user FROM cpu WHERE host = 'host_42'",
+    "median by host": "SELECT median(usage_user) FROM cpu GROUP BY host",
+    "all hosts' latest": "SELECT last(usage_user) FROM cpu GROUP BY host",
+    "tag values": "SHOW TAG VALUES FROM cpu WITH KEY = host",
 }
-MORE = {
-    "points of one host": ("SELECT usage_user FROM cpu WHERE host = 'host_42'", None),
-    "median by host": ("SELECT median(usage_user) FROM cpu GROUP BY host", None),
-    "all hosts' latest": ("SELECT last(usage_user) FROM cpu GROUP BY host", None),
-    "tag values": ("SHOW TAG VALUES FROM cpu WITH KEY = host", None),
-}
+NEWEST = "SELECT * FROM cpu WHERE host = 'host_42' ORDER BY time DESC LIMIT 10"
+THREE_BAR = 1.25
+WARM_ROUNDS, RATE_ROUNDS, RATE_SECONDS, RATE_CLIENTS = 3, 5, 2, 8
 
 
-def arguments():
-    parser = argparse.ArgumentParser(prog="./build.sh bench ts-nodes")
-    parser.add_argument("points", nargs="?", type=int, default=1_000_000, help="points of four fields, a multiple of the batch (1000000)")
-    parser.add_argument("--batch", type=int, default=5000, help="lines of a write (5000)")
-    parser.add_argument("--connections", type=int, default=4, help="writes under way at a time (4)")
-    parser.add_argument("--rounds", type=int, default=15, help="how often each question is asked (15)")
+def arguments() -> Namespace:
+    parser = ArgumentParser(prog="./build.sh bench ts-nodes")
+    parser.add_argument("points", nargs="?", type=positive, default=1_000_000,
+                        help="points of four fields, a multiple of the batch (1000000)")
+    parser.add_argument("--batch", type=positive, default=BATCH, help=f"lines of a write ({BATCH})")
+    parser.add_argument("--connections", type=positive, default=4, help="writes under way at a time (4)")
+    parser.add_argument("--rounds", type=positive, default=15, help="how often each query is timed (15)")
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     return parser.parse_args()
 
 
-def measure(nodes, made, options):
-    """Writes to the first and asks it, once all is sealed."""
-    for node in nodes:
-        node.start()
-    for node in nodes:
-        node.ask("CREATE DATABASE bench")
-    ingest(nodes[0], made, options.connections)
+def load(nodes: list[Server], bodies: list[bytes], options: Namespace) -> None:
+    """Writes to the first node. A restart then moves all points into blocks."""
+    ingest(nodes[0], bodies, options.connections)
+    nodes[0].finish()
     for node in nodes:
         node.stop()
     for node in nodes:
-        node.start()
-    found = ask_all(nodes[0], options.points, options.rounds)
+        node.launch()
     for node in nodes:
-        node.stop()
-    return found
+        node.await_start()
 
 
-def main():
+def time_query(text: str, servers: dict[str, Server], rounds: int) -> Runs:
+    runs: Runs = {name: [] for name in servers}
+    answers = [numbers(server.ask(text)) for server in servers.values()]
+    if "series" not in answers[0]["results"][0] or any(answer != answers[0] for answer in answers):
+        sys.exit(f"the answers to '{text}' are empty or differ")
+    for turn in range(rounds):
+        for name in interleaved(list(servers), turn):
+            settle([server.pid for server in servers.values()])  # The JIT compiler of one must not slow another.
+            began = time.perf_counter()
+            servers[name].ask(text)
+            runs[name].append({"ms": (time.perf_counter() - began) * 1000})
+    return runs
+
+
+def rate(server: Server) -> float:
+    address = f"http://127.0.0.1:{server.port}/query?db=bench&epoch=ns&q={urllib.parse.quote(NEWEST)}"
+    report = subprocess.run(["wrk", "-t1", f"-c{RATE_CLIENTS}", f"-d{RATE_SECONDS}s", address],
+                            capture_output=True, text=True, check=True).stdout
+    if "Non-2xx" in report or "errors" in report:
+        sys.exit(f"{server.name}: {report}")
+    return float(re.findall(r"Requests/sec:\s*(\S+)", report)[0])
+
+
+def newest_points(servers: dict[str, Server]) -> list[Row]:
+    time_query(NEWEST, servers, 1)
+    runs: Runs = {name: [] for name in servers}
+    for turn in range(WARM_ROUNDS + RATE_ROUNDS):
+        for name in interleaved(list(servers), turn):
+            runs[name].append({"rate": rate(servers[name])})
+    first = medians({name: rounds[:WARM_ROUNDS] for name, rounds in runs.items()}, "rate")
+    warm = medians({name: rounds[WARM_ROUNDS:] for name, rounds in runs.items()}, "rate")
+    return [*(beside("influxd", f"newest 10 points, per second; ratio of {ours}", warm, 1, ours=ours)
+              for ours in ("one", "three")), Row("  while warming up", first)]
+
+
+def main() -> None:
     options = arguments()
-    QUESTIONS.update(MORE)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stops the servers, as Ctrl-C does.
     if options.program == LAUNCHED:
-        subprocess.run(["./trefoil", "--version"], capture_output=True)  # builds on first use
-    folder, made, found = tempfile.mkdtemp(prefix="trefoil-bench-"), batches(options.points, options.batch), {}
-    kinds = {"one node": [Trefoil(os.path.join(folder, "one"), options.program)], **{f"three, {name}": three_nodes(os.path.join(folder, name), options.program, strategy) for name, strategy in STRATEGIES.items()}}
-    try:
-        for kind, nodes in kinds.items():
-            found[kind] = measure(nodes, made, options)
-        for kind, (_, answers) in found.items():
-            for name in QUESTIONS:
-                if numbers(answers[name]) != numbers(found["one node"][1][name]):
-                    sys.exit(f"{kind}: the answer to '{name}' differs from one node's")
-    finally:
+        subprocess.run(["./trefoil", "--version"], stdout=subprocess.DEVNULL, check=True)  # Builds on first use.
+    bodies = batches(options.points, options.batch)
+    span = {"from": START_NS, "to": START_NS + options.points // HOSTS * STEP_NS}
+    with tempfile.TemporaryDirectory(prefix="trefoil-bench-") as folder, ExitStack() as stack:
+        kinds: dict[str, list[Server]] = {
+            "one": [Trefoil(f"{folder}/one", options.program)],
+            "three": [*started_nodes(f"{folder}/three", options.program)],
+            "BySeries": [*three_nodes(f"{folder}/series", options.program)],
+            "ByTime": [*three_nodes(f"{folder}/time", options.program, BY_TIME)],
+            "influxd": [Influx(f"{folder}/influxd")],
+        }
         for nodes in kinds.values():
-            for node in nodes:
-                node.stop()
-        shutil.rmtree(folder, ignore_errors=True)
-    print(f"\n{options.points} points, medians of {options.rounds} in ms; load {os.getloadavg()[0]:.1f}")
-    print(f"{'what':<24}" + "".join(f"{kind:>18}" for kind in found))
-    for name in QUESTIONS:
-        print(f"{name:<24}" + "".join(f"{times[name]:>18.2f}" for times, _ in found.values()))
-    os.makedirs("bench/results", exist_ok=True)
-    path = time.strftime("bench/results/ts-nodes-%Y%m%d-%H%M%S.json")
-    with open(path, "w") as out:
-        json.dump({"options": vars(options), "ms": {kind: times for kind, (times, _) in found.items()}}, out, indent=1)
+            stack.enter_context(running(*nodes))
+            load(nodes, bodies, options)
+        await_catch_up(kinds["three"][0])
+        ours = {name: nodes[0] for name, nodes in kinds.items() if name != "influxd"}
+        rows = [beside("one", f"{name}, ms", medians(time_query(text.format_map(span), ours, options.rounds), "ms"),
+                       most=THREE_BAR, ours="three") for name, text in QUERIES.items()]
+        rows += newest_points({name: kinds[name][0] for name in ("one", "three", "influxd")})
+    show(f"{options.points} points", rows)
+    path = Path(time.strftime("bench/results/ts-nodes-%Y%m%d-%H%M%S.json"))
+    path.write_text(json.dumps({"options": without_paths(options), "rows": list(map(asdict, rows))}, indent=1) + "\n")
     print(f"raw numbers in {path}")
 
 

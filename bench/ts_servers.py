@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from servers import PORTS, cpu_seconds, free_port, memory, settle
-from sizing import DEADLINE, MIB
+from sizing import DEADLINE, MIB, wait
 
 SHARDS = 12
 
@@ -38,12 +38,21 @@ class Server:
     def start(self) -> float:
         """Returns the seconds until it answers a query."""
         began = time.monotonic()
+        self.launch()
+        self.await_start()
+        return time.monotonic() - began
+
+    def launch(self) -> None:
         with open(self.folder / "log", "a") as log:
             self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+
+    def await_start(self) -> None:
+        assert self.process
+        began = time.monotonic()
         while self.process.poll() is None and time.monotonic() - began < DEADLINE:
             with suppress(OSError, http.client.HTTPException):
                 if "results" in self.ask("SHOW DATABASES"):
-                    return time.monotonic() - began
+                    return
             time.sleep(0.01)
         sys.exit(f"{self.name} did not start:\n{(self.folder / 'log').read_text()[-2000:]}")
 
@@ -176,14 +185,31 @@ def three_nodes(folder: str, program: str, strategy: str = '"BySeries"') -> list
     return nodes
 
 
+def started_nodes(folder: str, program: str) -> list[Trefoil]:
+    """Three nodes of `trefoil start` at their defaults, so each has all points."""
+    nodes = [Trefoil(f"{folder}/node{number}", program) for number in range(3)]
+    seeds = ",".join(f"127.0.0.1:{node.base}" for node in nodes)
+    for node in nodes:
+        ports = node.command[len(node.serve):]
+        node.command = [program, "start", "--data-dir", f"{node.folder}/data", "--seeds", seeds, *ports]
+    return nodes
+
+
+def await_catch_up(node: Server) -> None:
+    """Until the node asks no other for points."""
+    wait("catching up", lambda: "only this one" in str(node.ask("EXPLAIN SELECT * FROM /./ WHERE a = 'a1'")), pause=0.5)
+
+
 @contextmanager
 def running(*servers: Server) -> Iterator[None]:
     """They have the database 'bench', and are killed at the end."""
     try:
         for server in servers:
-            server.start()
+            server.launch()
         for server in servers:
-            server.ask("CREATE DATABASE bench")
+            server.await_start()
+        for server in servers:
+            wait("the database", lambda: "error" not in str(server.ask("CREATE DATABASE bench")))
         yield
     finally:
         for server in servers:
