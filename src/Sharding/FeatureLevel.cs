@@ -75,6 +75,9 @@ internal static class FeatureLevel
     /// <summary>Several key members in a process, and the command that detaches a replica.</summary>
     public const int KeyMembers = 3;
 
+    /// <summary>The index of contested subjects in the assertion store, and the route that reads it.</summary>
+    public const int ContestedIndex = 3;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 3;
 

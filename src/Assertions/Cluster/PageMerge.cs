@@ -23,33 +23,37 @@ public static class PageMerge
     public static (IReadOnlyList<JsonElement> Items, ClaimKey? Next) Merge(IReadOnlyList<PagePart> parts, int limit)
     {
         ArgumentNullException.ThrowIfNull(parts);
-        ClaimKey? through = null;
-        foreach (var part in parts)
-        {
-            through = part.Through is { } end && (through is null || Compare(end, through.Value) < 0) ? end : through;
-        }
-
-        // Beyond the key where one part ended, that part may have what the others do not.
-        var found = new List<(ClaimKey Key, JsonElement Item)>();
-        foreach (var item in parts.SelectMany(part => part.Items))
-        {
-            if (KeyOf(item) is { } key && (through is null || Compare(key, through.Value) <= 0))
-            {
-                found.Add((key, item));
-            }
-        }
-
-        found.Sort((left, right) => Compare(left.Key, right.Key));
-        return found.Count > limit
-            ? ([.. found.Take(limit).Select(each => each.Item)], found[limit - 1].Key)
-            : ([.. found.Select(each => each.Item)], through);
+        var (items, next) = Merge(
+            [.. parts.Select(part => (part.Items, part.Through is { } key ? ContestedKeys.NamesOf(key) : null))],
+            static _ => [], limit);
+        return (items, next is null ? null : ContestedKeys.KeyOf(next));
     }
 
     /// <summary>The order of every page: subjects, then predicates, as bytes.</summary>
-    public static int Compare(ClaimKey left, ClaimKey right)
+    public static int Compare(ClaimKey left, ClaimKey right) => ClaimKey.Compare(left, right);
+
+    /// <summary>The same by places, which compare as bytes: an item's rank, subject, a zero and predicate.</summary>
+    internal static (IReadOnlyList<JsonElement> Items, byte[]? Next) Merge(
+        IReadOnlyList<(IReadOnlyList<JsonElement> Items, byte[]? Through)> parts, Func<JsonElement, byte[]> rankOf,
+        int limit)
     {
-        var order = left.Subject.Span.SequenceCompareTo(right.Subject.Span);
-        return order != 0 ? order : left.Predicate.Span.SequenceCompareTo(right.Predicate.Span);
+        var order = Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right));
+        var through = parts.Select(part => part.Through).OfType<byte[]>().Min(order);
+
+        // Beyond the key where one part ended, that part may have what the others do not.
+        var found = new List<(byte[] Place, JsonElement Item)>();
+        foreach (var item in parts.SelectMany(part => part.Items))
+        {
+            if (KeyOf(item) is { } key && (byte[])[.. rankOf(item), .. ContestedKeys.NamesOf(key)] is var place
+                && (through is null || order.Compare(place, through) <= 0))
+            {
+                found.Add((place, item));
+            }
+        }
+
+        found.Sort((left, right) => order.Compare(left.Place, right.Place));
+        return ([.. found.Take(limit).Select(each => each.Item)],
+            found.Count > limit ? found[limit - 1].Place : through);
     }
 
     private static ClaimKey? KeyOf(JsonElement item) =>

@@ -30,12 +30,9 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
     /// <summary>A claim's subject; null if unknown or removed. A problem if some range could not be queried.</summary>
     public async Task<(ConceptPath? Subject, Invalid? Problem)> SubjectOfAsync(Exchange exchange, AssertionId id)
     {
-        using (var reader = service.Read())
+        if (SubjectHere(id) is { } here)
         {
-            if (reader.Claim(id) is { } claim)
-            {
-                return (claim.Subject, null);
-            }
+            return (here, null);
         }
 
         var request = new PeerRequest("GET", "/v1/assertions/" + id,
@@ -50,6 +47,20 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
             answer = await cluster.Http.AskAsync(home.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted);
         }
 
+        if (answer is null && (exchange.Home is not null || exchange.KeptToken is not null))
+        {
+            // That node is unreachable, and another owner may be the only one that has the session's writes.
+            if (!await cluster.CatchUpAsync(exchange.TimeLeft, exchange.Aborted))
+            {
+                return (null, OwnerCalls.Unreachable("the node that has this session's writes"));
+            }
+
+            if (SubjectHere(id) is { } repaired)
+            {
+                return (repaired, null);
+            }
+        }
+
         if (answer is not { Status: StatusCodes.Status200OK } && !exchange.Map.ServesAll && !exchange.IsPassedOn)
         {
             (answer, problem) = await AskAllAsync(exchange, request);
@@ -62,6 +73,12 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
 
         using var json = JsonDocument.Parse(answer.Body);
         return ConceptPath.TryCreate(Utf8Text.Of(json.RootElement.GetProperty("subject").GetString()!), out var subject) is null ? (subject, null) : (null, null);
+    }
+
+    private ConceptPath? SubjectHere(AssertionId id)
+    {
+        using var reader = service.Read();
+        return reader.Claim(id)?.Subject;
     }
 
     /// <summary>The client's, or the node's if it may change claims it cannot read. Only the subject is used.</summary>

@@ -24,11 +24,14 @@ internal sealed class FeedRoute(AssertionService service, EventStreams streams)
     public async Task FollowAsync(Exchange exchange)
     {
         var (since, limit) = (0L, 0L);
+        FeedPosition? position = null;
         var prefix = exchange.Parameter("prefix") ?? default;
         var invalid = Parameters.Number(exchange, "since", 0, long.MaxValue, (long)service.LastArrival, out since)
             ?? Parameters.Number(exchange, "limit", 1, long.MaxValue, long.MaxValue, out limit)
             ?? QueryRoutes.Under(prefix, default, out _)
-            ?? LastEvent(exchange, ref since);
+            ?? (exchange.Parameter("position") is null
+                ? LastEvent(exchange, ref since)
+                : Resume(exchange, out position));
         if (invalid is not null)
         {
             await exchange.RefuseAsync(invalid);
@@ -37,8 +40,16 @@ internal sealed class FeedRoute(AssertionService service, EventStreams streams)
 
         await streams.ServeAsync(exchange, async ended =>
         {
-            await exchange.Context.Response.BodyWriter.WriteAsync(": a feed of arrivals\nretry: 2000\n\n"u8.ToArray(), ended);
-            await PumpAsync(exchange, new Place { After = (ulong)since, Left = limit, Prefix = prefix }, ended);
+            var place = new Place
+            {
+                At = position ?? new() { After = (ulong)since },
+                IsPortable = position is not null,
+                Left = limit,
+                Prefix = prefix,
+            };
+            byte[] greeting = [.. ": a feed of arrivals\nretry: 2000\n\n"u8, .. place.IsPortable ? place.Idle : []];
+            await exchange.Context.Response.BodyWriter.WriteAsync(greeting, ended);
+            await PumpAsync(exchange, place, ended);
         });
     }
 
@@ -69,7 +80,7 @@ internal sealed class FeedRoute(AssertionService service, EventStreams streams)
                     continue;
                 }
 
-                page.Write(":\n\n"u8);
+                page.Write(place.Idle);
             }
 
             await exchange.Context.Response.BodyWriter.WriteAsync(page.WrittenMemory, ended);
@@ -94,24 +105,26 @@ internal sealed class FeedRoute(AssertionService service, EventStreams streams)
     /// <summary>Writes the next events, and moves the place behind them; false if there was nothing to look at.</summary>
     private bool Read(Exchange exchange, Place place, ArrayBufferWriter<byte> page)
     {
+        var stable = place.IsPortable ? service.StableThroughMs : 0;
         using var reader = service.Read();
-        var arrivals = reader.ArrivedAfter(place.After, PageArrivals);
+        var arrivals = reader.ArrivedAfter(place.At.After, PageArrivals);
         foreach (var arrival in arrivals)
         {
             if (place.Left == 0 || page.WrittenCount >= PageBytes)
             {
-                break;
+                return true;
             }
 
-            place.After = arrival.Number;
-            if (reader.Find(arrival.Key) is { } record && IsWanted(exchange, reader, record, place.Prefix))
+            place.At = place.At with { After = arrival.Number };
+            if (reader.Find(arrival.Key) is { } record && !place.At.WasSent(record, reader)
+                && IsWanted(exchange, reader, record, place.Prefix))
             {
-                page.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"id: {arrival.Number}\nevent: {RecordJson.NameOf(record)}\ndata: ")));
+                page.Write(Encoding.ASCII.GetBytes($"id: {place.Id}\nevent: {RecordJson.NameOf(record)}\ndata: "));
                 using (var json = Exchange.Json(page))
                 {
                     json.WriteStartObject();
                     json.WriteNumber("arrival", arrival.Number);
-                    RecordJson.WriteMembers(json, record);
+                    RecordJson.WriteMembers(json, record, reader);
                     json.WriteEndObject();
                 }
 
@@ -120,6 +133,7 @@ internal sealed class FeedRoute(AssertionService service, EventStreams streams)
             }
         }
 
+        place.At = arrivals.Count < PageArrivals ? place.At.Drained(stable) : place.At;
         return arrivals.Count > 0;
     }
 
@@ -143,9 +157,27 @@ internal sealed class FeedRoute(AssertionService service, EventStreams streams)
             : new Invalid(RefusalCodes.BadParameter, "Last-Event-ID", $"must be a feed position, not '{text}'");
     }
 
+    private Invalid? Resume(Exchange exchange, out FeedPosition? position)
+    {
+        var text = exchange.Context.Request.Headers["Last-Event-ID"] is [{ } last]
+            ? last
+            : $"{exchange.Parameter("position")}";
+        position = FeedPosition.Resume(text, service);
+        return exchange.Parameter("since") is not null
+            ? new(RefusalCodes.BadParameter, "?position", "pass either position or since, not both")
+            : position is null ? Parameters.Bad("position", "start, now or the id of an event", text) : null;
+    }
+
     private sealed class Place
     {
-        public ulong After { get; set; }
+        public FeedPosition At { get; set; }
+
+        /// <summary>Whether event ids are positions for any node, and not arrivals of this one.</summary>
+        public bool IsPortable { get; init; }
+
+        public string Id => IsPortable ? At.ToString() : At.After.ToString(CultureInfo.InvariantCulture);
+
+        public byte[] Idle => Encoding.ASCII.GetBytes(IsPortable ? $"id: {Id}\nevent: idle\ndata: {{}}\n\n" : ":\n\n");
 
         public long Left { get; set; }
 

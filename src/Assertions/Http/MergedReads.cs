@@ -70,7 +70,9 @@ internal sealed class MergedReads(AssertionCluster cluster)
         var list = pages[0].TryGetProperty("changes", out _) ? "changes" : "answers";
         var fingerprint = QueryRoutes.FingerprintOf(exchange);
         Parameters.Number(exchange, "limit", 1, int.MaxValue, QueryRoutes.DefaultLimit, out var limit);
-        var (items, next) = PageMerge.Merge([.. pages.Select(page => new PagePart([.. page.GetProperty(list).EnumerateArray()], ThroughOf(page, fingerprint)))], (int)limit);
+        var (items, next) = PageMerge.Merge(
+            [.. pages.Select(page => (page.GetProperty(list).EnumerateArray().ToList(), ThroughOf(page, fingerprint)))],
+            exchange.Target.Path == ContestedRoute.Path ? ContestedRoute.RankOf : static _ => [], (int)limit);
         exchange.Context.Response.Headers.CacheControl = "no-cache";
         return exchange.AnswerAsync(200, json =>
         {
@@ -101,13 +103,16 @@ internal sealed class MergedReads(AssertionCluster cluster)
                 }
             }
 
-            if (next is { } key)
+            if (next is not null)
             {
-                json.WriteString("next", QueryCursor.Write(fingerprint, key));
+                json.WriteString("next", QueryCursor.Write(fingerprint, next));
             }
         });
     }
 
-    private static ClaimKey? ThroughOf(JsonElement page, byte[] fingerprint) =>
-        page.TryGetProperty("next", out var next) && QueryCursor.TryRead(Utf8Text.Of(next.GetString()!), fingerprint, out var key) is null ? key : null;
+    private static byte[]? ThroughOf(JsonElement page, byte[] fingerprint) =>
+        page.TryGetProperty("next", out var next)
+        && QueryCursor.TryReadPlace(Utf8Text.Of(next.GetString()!), fingerprint, out var place) is null
+            ? place.ToArray()
+            : null;
 }

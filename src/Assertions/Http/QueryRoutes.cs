@@ -11,7 +11,7 @@ internal sealed class QueryRoutes(AssertionService service)
 {
     /// <summary>Items of a page, where the client does not say.</summary>
     public const int DefaultLimit = 100;
-    private const int MaxLimit = 1000;
+    public const int MaxLimit = 1000;
 
     /// <summary>Parameters of all that page over keys.</summary>
     public static readonly string[] Selecting = ["subject", "prefix", "predicate", "limit", "cursor"];
@@ -142,7 +142,7 @@ internal sealed class QueryRoutes(AssertionService service)
         });
     }
 
-    private static void WriteAnswer(Utf8JsonWriter json, KeyAnswer found)
+    public static void WriteAnswer(Utf8JsonWriter json, KeyAnswer found)
     {
         if (found.Answer is not { } answer)
         {

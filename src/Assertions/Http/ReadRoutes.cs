@@ -16,10 +16,12 @@ internal sealed class ReadRoutes(AssertionService service)
         var withState = false;
         var invalid = exchange.Id(out var id) ?? Parameters.Flag(exchange, "state", out withState);
         ClaimState? state = null;
+        var signature = ReadOnlyMemory<byte>.Empty;
         if (invalid is null)
         {
             using var reader = service.Read();
             invalid = ClaimRights.OnClaim(exchange, id, reader) ?? AssertionEngine.Find(reader, id, out state);
+            signature = withState && state is not null ? reader.SignatureOf(id, state.Assertion.Agent) : default;
         }
 
         if (invalid is not null)
@@ -31,7 +33,8 @@ internal sealed class ReadRoutes(AssertionService service)
         if (withState)
         {
             headers.CacheControl = "no-cache";
-            return exchange.AnswerAsync(200, json => ClaimJson.WriteMembers(json, state!));
+            return exchange.AnswerAsync(
+                200, json => ClaimJson.WriteMembers(json, state!, state!.Assertion.ConfidencePpm, signature.Span));
         }
 
         var tag = $"\"{id}\"";

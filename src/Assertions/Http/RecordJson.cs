@@ -2,6 +2,7 @@ using System.Text.Json;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
@@ -22,7 +23,7 @@ internal static class RecordJson
     };
 
     /// <summary>The members of a record.</summary>
-    public static void WriteMembers(Utf8JsonWriter json, Record record)
+    public static void WriteMembers(Utf8JsonWriter json, Record record, AssertionReader reader)
     {
         json.WriteString("id", record.Id.ToString());
         switch (record)
@@ -32,12 +33,14 @@ internal static class RecordJson
                 if (!claim.Body.IsEmpty && AssertionCodec.TryDecode(claim.Body, out var assertion) is null)
                 {
                     json.WritePropertyName("assertion");
-                    AssertionJson.Write(json, claim.Id, assertion!);
+                    AssertionJson.Write(
+                        json, claim.Id, assertion!, reader.SignatureOf(claim.Id, assertion!.Agent).Span);
                 }
 
                 break;
             case Record.Signature signature:
                 json.WriteString("agent", signature.Agent.ToString());
+                json.WriteString("signature", Convert.ToHexStringLower(signature.Bytes.Span));
                 break;
             case Record.Vote vote:
                 WriteAct(json, vote.At, vote.Agent);

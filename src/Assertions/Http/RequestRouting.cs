@@ -127,7 +127,13 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
             return null;
         }
 
+        // A client may outlive the node that its token names. Repair has brought that node's writes here.
         var home = exchange.Map.Find(min.Node);
+        if (home is null && !exchange.Map.IsAlone && min.PhysicalMs <= service.StableThroughMs)
+        {
+            return null;
+        }
+
         if (route.Method == "GET")
         {
             elsewhere = home;

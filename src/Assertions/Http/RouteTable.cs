@@ -14,6 +14,7 @@ internal static class RouteTable
         var provenance = new ProvenanceRoutes(service!);
         var clusters = new ClusterRoutes(api!, service!, cluster!);
         var query = new QueryRoutes(service!);
+        var contested = new ContestedRoute(service!);
         var operation = new OperationRoutes(api!);
         var models = new ModelRoutes(service!, cluster!, stopping);
         return
@@ -25,12 +26,13 @@ internal static class RouteTable
             new("GET", "/v1/query", Need.ReadClaims, About.Subjects, query.QueryAsync, QueryRoutes.Every),
             new("GET", "/v1/skeptic", Need.ReadClaims, About.Subjects, query.SkepticAsync, QueryRoutes.WithoutLens),
             new("GET", "/v1/layered", Need.ReadClaims, About.Subjects, query.LayeredAsync, QueryRoutes.WithoutLens),
+            new("GET", ContestedRoute.Path, Need.ReadClaims, About.Subjects, contested.ListAsync, ContestedRoute.Known),
             new("GET", "/v1/assertions/{id}/proof", Need.ReadClaims, About.Claim, provenance.ProveAsync),
             new("GET", "/v1/concepts", Need.ReadClaims, About.Concepts, new ConceptRoutes(service!).BrowseAsync, "limit", "cursor"),
             new("GET", "/v1/concepts/{path}", Need.ReadClaims, About.Concepts, new ConceptRoutes(service!).BrowseAsync, "limit", "cursor"),
             new("GET", "/v1/trace/{id}", Need.ReadClaims, About.Claim, provenance.TraceAsync, "depth"),
             new("GET", "/v1/diff", Need.ReadClaims, About.Subjects, new DiffRoute(service!).CompareAsync, DiffRoute.Known),
-            new("GET", "/v1/feed", Need.ReadClaims, About.Node, new FeedRoute(service!, new(metrics, stopping)).FollowAsync, "since", "prefix", "limit"),
+            new("GET", "/v1/feed", Need.ReadClaims, About.Node, new FeedRoute(service!, new(metrics, stopping)).FollowAsync, "since", "position", "prefix", "limit"),
             new("POST", "/v1/votes", Need.WriteClaims, About.Content, write.VoteAsync),
             new("POST", "/v1/retractions", Need.WriteClaims, About.Content, write.RetractAsync),
             new("POST", "/v1/lifecycle", Need.ReviewClaims, About.Content, write.StepAsync),

@@ -37,10 +37,11 @@ public static class ClaimJson
         json.WriteEndObject();
     }
 
-    private static void WriteMembers(Utf8JsonWriter json, ClaimState state, uint confidencePpm)
+    internal static void WriteMembers(
+        Utf8JsonWriter json, ClaimState state, uint confidencePpm, ReadOnlySpan<byte> signature = default)
     {
         json.WritePropertyName("assertion");
-        AssertionJson.Write(json, state.Id, state.Assertion);
+        AssertionJson.Write(json, state.Id, state.Assertion, signature);
         json.WriteStartObject("ingested");
         json.WriteNumber("ms", state.Ingested.PhysicalMs);
         json.WriteNumber("counter", state.Ingested.Counter);

@@ -48,11 +48,20 @@ public static partial class AssertionJson
     }
 
     /// <summary>Writes an assertion as a JSON object that <c>TryRead</c> reads back to the same id.</summary>
-    public static void Write(Utf8JsonWriter json, AssertionId id, Assertion assertion)
+    public static void Write(Utf8JsonWriter json, AssertionId id, Assertion assertion) =>
+        Write(json, id, assertion, []);
+
+    /// <summary>The same with its author's signature, unless that is empty.</summary>
+    internal static void Write(Utf8JsonWriter json, AssertionId id, Assertion assertion, ReadOnlySpan<byte> signature)
     {
         ArgumentNullException.ThrowIfNull(json);
         json.WriteStartObject();
         WriteMembers(json, id, assertion);
+        if (!signature.IsEmpty)
+        {
+            json.WriteString("signature", Convert.ToHexStringLower(signature));
+        }
+
         json.WriteEndObject();
     }
 

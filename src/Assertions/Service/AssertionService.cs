@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
@@ -34,6 +35,7 @@ public sealed class AssertionService : IDisposable
         ArgumentNullException.ThrowIfNull(clock);
         (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
+        Indexer = new(store, time);
         _pump = new AssertionPump(store, new AssertionPumpOptions(), diskFailed) { Committed = _ => Announce() };
     }
 
@@ -52,6 +54,13 @@ public sealed class AssertionService : IDisposable
     internal Invalid? ModelProblem => Level() >= FeatureLevel.Models ? null : new(
         ProblemCodes.FeatureLevel, "",
         $"models need feature level {FeatureLevel.Models}: run 'trefoil cluster upgrade'");
+
+    internal ContestedIndexer Indexer { get; }
+
+    /// <summary>Why the cluster cannot list contested subjects; null if it can.</summary>
+    internal Invalid? IndexProblem => Level() >= FeatureLevel.ContestedIndex ? null : new(
+        ProblemCodes.FeatureLevel, "",
+        $"listing contested subjects needs feature level {FeatureLevel.ContestedIndex}: run 'trefoil cluster upgrade'");
 
     /// <summary>The models in effect. One that this node brought into a lower-level cluster is ignored.</summary>
     internal ModelCatalog Models => _store.Models is { All.Count: > 0 } models && ModelProblem is null
@@ -171,12 +180,17 @@ public sealed class AssertionService : IDisposable
             : new SyncAnswer.Refused("This node's write queue is full, or it is stopping.");
     }
 
+    /// <summary>Keeps the index of contested subjects current. It must have ended before the disposal.</summary>
+    internal Task IndexAsync(CancellationToken stop) =>
+        Indexer.RunAsync(() => Arrived, () => IndexProblem is null, stop);
+
     /// <summary>Commits pending writes and closes the store.</summary>
     public void Dispose()
     {
         _pump.Dispose();
         Announce();
         _store.Close();
+        Indexer.Dispose();
     }
 
     /// <summary>The refusal of a record that a store of this cluster must not hold yet.</summary>

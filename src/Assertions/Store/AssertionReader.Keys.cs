@@ -115,7 +115,7 @@ public sealed partial class AssertionReader
             var subject = names[..names.IndexOf((byte)0)];
             var predicate = names[(subject.Length + 1)..];
             var order = visit.Predicate.IsEmpty ? 0 : predicate.SequenceCompareTo(visit.Predicate.Span);
-            var isWanted = order == 0 && _only?.Invoke(subject) != false;
+            var isWanted = order == 0 && Covers(subject);
             if (isWanted ? visit.IsFull : visit.HasPassedEnough)
             {
                 visit.End();

@@ -31,6 +31,17 @@ public sealed partial class AssertionReader : IDisposable
     /// <summary>It sees every arrival up to this one.</summary>
     public ulong Through { get; }
 
+    internal IOrderedReader Pairs => _snapshot;
+
+    /// <summary>Whether the reader's lists include a subject.</summary>
+    internal bool Covers(ReadOnlySpan<byte> subject) => _only?.Invoke(subject) != false;
+
+    /// <summary>The author's signature of a claim; empty if there is none.</summary>
+    internal ReadOnlyMemory<byte> SignatureOf(AssertionId id, AgentKey author) =>
+        !author.IsAnonymous && Find(new(id, RecordKind.Signature, author)) is Record.Signature found
+            ? found.Bytes
+            : default;
+
     /// <inheritdoc/>
     public void Dispose()
     {

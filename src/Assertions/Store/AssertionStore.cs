@@ -59,6 +59,8 @@ public sealed class AssertionStore : IDisposable
     /// <summary>The learned models, as of the last commit; any thread.</summary>
     internal ModelCatalog Models => _staged.Models;
 
+    internal ContestedIndex Contested => _staged.Contested;
+
     /// <summary>Opens the WAL in <paramref name="directory"/>, such as <c>wal/assertions</c>, and replays it into the
     /// sorted store as recovered from disk. On success, the new instance owns both.</summary>
     public static StoreOpenResult Open(IDisk disk, string directory, IOrderedStore ordered, AssertionStoreOptions options)

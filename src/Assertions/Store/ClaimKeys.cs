@@ -4,7 +4,14 @@ using Trefoil.Assertions.Records;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>What candidates compete for: one subject and one predicate. Ordered as bytes, subject first, a path before what is below it.</summary>
-public readonly record struct ClaimKey(ConceptPath Subject, Utf8Text Predicate);
+public readonly record struct ClaimKey(ConceptPath Subject, Utf8Text Predicate)
+{
+    internal static int Compare(ClaimKey left, ClaimKey right)
+    {
+        var order = left.Subject.Span.SequenceCompareTo(right.Subject.Span);
+        return order != 0 ? order : left.Predicate.Span.SequenceCompareTo(right.Predicate.Span);
+    }
+}
 
 /// <summary>Which keys a query is about.</summary>
 public sealed record KeySelection

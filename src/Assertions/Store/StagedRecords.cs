@@ -15,6 +15,7 @@ internal sealed class StagedRecords(IOrderedStore store)
     private readonly Dictionary<AssertionId, KnownClaim> _claims = []; // these two are looked up, never walked
     private readonly Dictionary<RecordKey, KnownAct> _acts = [];
     private readonly List<Record.Learned> _learned = [];
+    private readonly List<Record.Claim> _redacted = [];
     private readonly OrderedBatch _batch = new();
     private readonly RecordChanges _changes = new();
     private readonly ByteWriter _key = new();
@@ -30,6 +31,8 @@ internal sealed class StagedRecords(IOrderedStore store)
 
     /// <summary>The Merkle trees over this node's ranges, updated with every batch.</summary>
     public RangeTrees Ranges { get; } = new(store);
+
+    public ContestedIndex Contested { get; } = new(store);
 
     /// <summary>The models, excluding staged records. Thread-safe.</summary>
     public ModelCatalog Models => _models;
@@ -76,7 +79,8 @@ internal sealed class StagedRecords(IOrderedStore store)
         _batch.Put([StoreKeys.Meta], _value.Written);
         _batch.Sort();
         _batch.AppliedLsn = lsn;
-        Ranges.Write(_batch, _changes);
+        Contested.Write(_batch, _redacted, () => Ranges.Write(_batch, _changes));
+        _redacted.Clear();
         _models = _learned.Count == 0 ? _models : _models.With(_learned);
         _learned.Clear();
         _batch.Clear();
@@ -177,6 +181,11 @@ internal sealed class StagedRecords(IOrderedStore store)
         if ((old is not null || now.HasActs) && !ClaimHome.Of(old).Is(ClaimHome.Of(now.Claim)))
         {
             _changes.Moved.Add(id);
+        }
+
+        if (old is { Body.IsEmpty: false } && now.Claim is { Body.IsEmpty: true })
+        {
+            _redacted.Add(old);
         }
 
         if (now.Claim is null || !now.Claim.Equals(old))

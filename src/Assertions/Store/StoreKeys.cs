@@ -17,7 +17,7 @@ namespace Trefoil.Assertions.Store;
 /// s subject 0 predicate 0 time(24) id(32)   → flags(1) body       the claims; names have no byte 0
 /// </code>
 /// A claim stands where it is read: those that compete are neighbours, and a lens reads them in one walk. c and s hold exactly the claims that have
-/// a body; c can be derived from s, a and i from s and r.
+/// a body; c can be derived from s, a and i from s and r. <see cref="ContestedKeys"/> has w to z.
 /// </remarks>
 internal static class StoreKeys
 {

@@ -122,6 +122,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
         probe.LagOf = peer => _hints.LagOf(peer, _cluster.Backlog);
         ServePeers(node.Calls, source, time, random.Fork(), stops);
+        Index(stops);
         port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
         new ClaimReads(_service, _ordered, () => _hints.Pending).AddTo(node.Backup);
         new ClaimRestore(_service, _cluster, clock.Observe).AddTo(node.Backup);
@@ -129,6 +130,21 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
             (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
         return null;
+    }
+
+    /// <summary>Indexes contested subjects in the background. After a fault, queries still do it themselves.</summary>
+    private void Index(Stack<Func<ValueTask>> stops)
+    {
+        var stop = new CancellationTokenSource();
+        var indexing = _service!.IndexAsync(stop.Token).ContinueWith(
+            task => NodeLog.IndexingFaulted(_log, task.Exception!.GetBaseException()),
+            CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        stops.Push(async () =>
+        {
+            await stop.CancelAsync();
+            await indexing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.Dispose();
+        });
     }
 
     /// <summary>Serves peers and runs anti-entropy repair. Calls end before the store is closed.</summary>

@@ -103,6 +103,9 @@ internal static partial class NodeLog
     [LoggerMessage(47, LogLevel.Error, "assertions: internal error in anti-entropy repair; retrying")]
     public static partial void ComparingFaulted(ILogger log, Exception fault);
 
+    [LoggerMessage(303, LogLevel.Error, "assertions: indexing of contested subjects failed; their queries will do it")]
+    public static partial void IndexingFaulted(ILogger log, Exception fault);
+
     [LoggerMessage(49, LogLevel.Warning,
         "hints of {Model}: {Expired} dropped at max_hint_age, {Refused} not kept at max_hint_size, {Unreadable} unreadable. "
         + "Anti-entropy repairs the absent nodes instead")]

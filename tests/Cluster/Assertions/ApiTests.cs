@@ -42,6 +42,8 @@ public sealed class ApiTests
         await node.AskAsync("GET", "/v1/query?subject=drug/aspirin&asOf=2020-01-01");
         await node.AskAsync("GET", "/v1/skeptic?subject=drug/aspirin");
         await node.AskAsync("GET", "/v1/layered?subject=drug/aspirin");
+        await node.AskAsync("GET", "/v1/contested?prefix=drug");
+        await node.AskAsync("GET", "/v1/feed?position=soon");
         await node.AskAsync("GET", "/v1/concepts");
         await node.AskAsync("GET", "/v1/concepts/drug/aspirin");
         await node.AskAsync("GET", "/v1/concepts/fda://");

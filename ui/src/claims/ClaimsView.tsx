@@ -5,6 +5,7 @@ import { setParams, useRoute } from "../router";
 import { AsOf } from "./AsOf";
 import "./claims.css";
 import { ConceptTree } from "./ConceptTree";
+import { ContestedList } from "./ContestedList";
 import { lenses, loadHistory, loadPredicates, type Lens } from "./model";
 import { PredicateCard } from "./PredicateCard";
 
@@ -60,7 +61,7 @@ export function ClaimsView() {
           class="grow mono"
           data-search
           aria-label="Subject"
-          placeholder="A subject, such as drug/aspirin"
+          placeholder="A subject, such as drug/aspirin, or drug/ for what is contested below it"
           spellcheck={false}
           value={draft}
           onInput={(event) => setDraft(event.currentTarget.value)}
@@ -70,7 +71,7 @@ export function ClaimsView() {
       <div class="claims" key={searches}>
         <Card class="concepts" title="Concepts" flush><ConceptTree path="" subject={subject} /></Card>
         {subject === "" || subject.endsWith("/") ? (
-          <Card><Empty title="No subject is open">Choose one to compare its claims through each lens.</Empty></Card>
+          <ContestedList key={subject} prefix={subject} />
         ) : (
           <Subject key={subject} subject={subject} asOf={params.get("asOf")} lens={lens} />
         )}

@@ -135,6 +135,16 @@ export async function loadHistory(subject: string, limit: number, signal: AbortS
   return [...new Set(claims.map((claim) => claim.ingested.ms))].sort((left, right) => left - right);
 }
 
+export interface Contested {
+  subject: string;
+  predicate: string;
+  conflict: number;
+  groups?: { object: Value; share: number }[];
+}
+
+export const loadContested = (prefix: string, cursor: string | undefined, signal: AbortSignal) =>
+  get<{ answers: Contested[]; next?: string }>("v1/contested", { prefix, limit: 20, cursor: cursor ?? null }, signal);
+
 export interface Concept {
   path: string;
   hasChildren: boolean;

@@ -26,7 +26,16 @@ export async function comparesLensesOverTime(session) {
 
   const page = await session.open("/ui#/claims", { timezoneId: "UTC", ...patient });
   await page.getByRole("button", { name: "Below drug" }).click();
-  await page.getByRole("link", { name: markup }).click();
+  await page.locator(".concepts").getByRole("link", { name: markup }).waitFor();
+  await search(page, "Subject", "drug/");
+  await page.getByRole("heading", { name: "Most contested in drug/" }).waitFor();
+  const contested = page.locator(".contested");
+  await contested.getByText("“pain” (69 %)").waitFor();
+  assert.deepEqual((await cells(contested, "Contested subjects")).map((row) => [row[0], row[1], row[3]]),
+    [[subject, "treats", "0.89"]]);
+  await assertNoMarkup(page);
+  await shots(session, page, "claims-contested");
+  await contested.getByRole("link", { name: markup }).click();
   const card = page.locator(".predicate", { has: page.getByRole("heading", { name: "treats" }) });
   const picks = (lens, value) => card.getByRole("button", { name: lens }).getByText(`“${value}”`).waitFor();
   await picks("recency", markup);

@@ -1,0 +1,68 @@
+using Trefoil.Assertions.Store;
+
+namespace Trefoil.Assertions.Service;
+
+/// <summary>Drives a <see cref="ContestedIndex"/>: at full speed for a query that waits, else beside writes.</summary>
+internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) : IDisposable
+{
+    /// <summary>While writes arrive, a step is followed by a pause this many times as long.</summary>
+    private const int PauseFactor = 50;
+
+    /// <summary>How long writes accumulate before a pass, and how long after the last one it stays slow.</summary>
+    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
+
+    private readonly SemaphoreSlim _turn = new(1);
+
+    /// <summary>Works until the index has all that is stored now. False if that takes too long.</summary>
+    public async Task<bool> CatchUpAsync(TimeSpan within, CancellationToken ended)
+    {
+        var (wanted, began) = (store.LastArrival, time.GetTimestamp());
+        while (store.Contested.Through < wanted && time.GetElapsedTime(began) < within)
+        {
+            await StepAsync(ended);
+        }
+
+        return store.Contested.Through >= wanted;
+    }
+
+    /// <summary>Keeps the index current until it is cancelled.</summary>
+    /// <param name="arrived">Gives a task that completes at the next commit.</param>
+    /// <param name="isAllowed">Whether the cluster's feature level has the index.</param>
+    /// <param name="stop">Ends it.</param>
+    public async Task RunAsync(Func<Task> arrived, Func<bool> isAllowed, CancellationToken stop)
+    {
+        while (true)
+        {
+            await Task.Delay(Quiet, time, stop);
+            var next = arrived();
+            var (wanted, seen, seenAt) = (store.LastArrival, store.LastArrival, time.GetTimestamp());
+            while (isAllowed() && store.Contested.Through < wanted)
+            {
+                var began = time.GetTimestamp();
+                await StepAsync(stop);
+                (seen, seenAt) = store.LastArrival == seen ? (seen, seenAt) : (store.LastArrival, began);
+                if (time.GetElapsedTime(seenAt) < Quiet)
+                {
+                    await Task.Delay(time.GetElapsedTime(began) * PauseFactor, time, stop);
+                }
+            }
+
+            await next.WaitAsync(stop);
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    private async Task StepAsync(CancellationToken ended)
+    {
+        await _turn.WaitAsync(ended).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            store.Contested.Step(store.Counts.Claims);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+}

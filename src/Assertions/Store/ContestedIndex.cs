@@ -1,0 +1,249 @@
+using System.Buffers.Binary;
+using Trefoil.Assertions.Lenses;
+using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Records;
+using Trefoil.Primitives;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Assertions.Store;
+
+/// <summary>Lists the contested keys by conflict. It trails the store's arrivals, so writes never wait.</summary>
+/// <remarks>One thread at a time calls <see cref="Step"/>. Index writes bypass the WAL. A crash takes a suffix of all
+/// batches, the recorded progress included, so what was lost is done again.</remarks>
+internal sealed class ContestedIndex(IOrderedStore store)
+{
+    /// <summary>The claims or arrivals that one step reads, unless a single key has more.</summary>
+    private const int StepSize = 2000;
+
+    /// <summary>Bounds the memory for the keys of one pass.</summary>
+    private const int MaxKeys = 256_000;
+
+    /// <summary>If this share of all claims is new, one scan is faster than looking up their keys.</summary>
+    private const int ScanShare = 8;
+
+    private static readonly PageLimits WholeKeys = new(StepSize, Lens.MaxClaims);
+    private static readonly LensOptions Skeptic = new() { Lens = LensKind.Skeptic };
+
+    private readonly Lock _writing = new();
+    private readonly OrderedBatch _batch = new();
+    private readonly ByteWriter _value = new();
+    private IEnumerator<bool>? _pass;
+    private ulong _through;
+
+    /// <summary>The index reflects every arrival up to this one. Any thread.</summary>
+    public ulong Through => Volatile.Read(ref _through);
+
+    /// <summary>Writes the store's own batch, with the keys of the claims that it redacts.</summary>
+    /// <remarks>Nothing else remembers those keys. They are kept only if there is an index to remove them.</remarks>
+    public void Write(OrderedBatch batch, IReadOnlyList<Record.Claim> redacted, Action write)
+    {
+        lock (_writing)
+        {
+            foreach (var claim in redacted.Where(_ => store.Contains([ContestedKeys.Progress])))
+            {
+                var fields = ClaimFields.Read(claim.Body.Span);
+                batch.Put([ContestedKeys.Redacted, .. claim.Id.ToArray()], [.. fields.Subject, 0, .. fields.Predicate]);
+            }
+
+            write();
+        }
+    }
+
+    /// <summary>Does a few milliseconds of work, if there is any.</summary>
+    /// <param name="claims">The number of claims in the store.</param>
+    public void Step(long claims)
+    {
+        if (_pass is null && Through >= store.AppliedLsn)
+        {
+            return;
+        }
+
+        // If it throws, the next step begins a new pass.
+        var pass = _pass ?? Pass(claims).GetEnumerator();
+        _pass = null;
+        _batch.Clear();
+        var goesOn = pass.MoveNext();
+        Flush();
+        _pass = goesOn ? pass : null;
+    }
+
+    /// <summary>The places after <paramref name="after"/> of the listed keys that a selection has.</summary>
+    public static IEnumerable<byte[]> Places(
+        AssertionReader reader, KeySelection selection, ReadOnlyMemory<byte> after, CancellationToken ended)
+    {
+        var list = ContestedKeys.ListFor(selection.Path.Span);
+        using var cursor = reader.Pairs.Scan([.. list, .. after.Span, 0], [.. list[..^1], 1]);
+        while (cursor.MoveNext())
+        {
+            ended.ThrowIfCancellationRequested();
+            var names = cursor.Key[(list.Length + ContestedKeys.RankSize)..];
+            var subject = names[..names.IndexOf((byte)0)];
+            if (ConceptPath.IsUnder(subject, selection.Path.Span) && reader.Covers(subject)
+                && (selection.Predicate.IsEmpty
+                    || names[(subject.Length + 1)..].SequenceEqual(selection.Predicate.Span)))
+            {
+                yield return cursor.Key[list.Length..].ToArray();
+            }
+        }
+    }
+
+    private IEnumerable<bool> Pass(long claims)
+    {
+        var from = Load();
+        var through = store.AppliedLsn;
+        var changed = new SortedSet<ClaimKey>(Comparer<ClaimKey>.Create(ClaimKey.Compare));
+        if ((long)(through - from) * ScanShare > claims)
+        {
+            for (var after = Scan(null); after is not null; after = Scan(after))
+            {
+                yield return true;
+            }
+        }
+        else
+        {
+            // To the very end, since a record that changes again leaves its arrival for a later one.
+            through = from;
+            while (Collect(ref through, changed) && changed.Count < MaxKeys && through - from < (ulong)claims)
+            {
+                yield return true;
+            }
+        }
+
+        var notes = RedactionNotes(changed);
+        for (var left = new Queue<ClaimKey>(changed); left.Count > 0;)
+        {
+            yield return true;
+            Refresh(left);
+        }
+
+        notes.ForEach(note => _batch.Delete(note));
+        Save(through);
+    }
+
+    /// <summary>Reads the progress. A new index is recorded first, so that no redaction goes unnoticed.</summary>
+    private ulong Load()
+    {
+        _value.Clear();
+        var through = store.TryGet([ContestedKeys.Progress], _value)
+            ? BinaryPrimitives.ReadUInt64LittleEndian(_value.Written)
+            : 0;
+        if (through == 0)
+        {
+            Save(0);
+        }
+
+        return through;
+    }
+
+    private void Save(ulong through)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(_batch.Put([ContestedKeys.Progress], sizeof(ulong)), through);
+        Flush();
+        Volatile.Write(ref _through, through);
+    }
+
+    private void Flush()
+    {
+        if (_batch.Count > 0)
+        {
+            lock (_writing)
+            {
+                store.Write(_batch);
+            }
+
+            _batch.Clear();
+        }
+    }
+
+    private ClaimKey? Scan(ClaimKey? after)
+    {
+        using var reader = new AssertionReader(store);
+        var read = 0;
+        var next = reader.Visit(KeySelection.Under(""), after, WholeKeys, key =>
+        {
+            Update(key);
+            return (read += key.Claims.Count) < StepSize;
+        });
+        Flush();
+        return next;
+    }
+
+    /// <summary>Adds the keys of the next arrivals that can change a conflict. False at the end.</summary>
+    private bool Collect(ref ulong through, SortedSet<ClaimKey> changed)
+    {
+        using var reader = new AssertionReader(store);
+        var (lookup, arrivals) = (new RecordLookup(reader.Pairs), reader.ArrivedAfter(through, StepSize));
+        foreach (var (number, record) in arrivals)
+        {
+            through = number;
+            if (record.Kind is RecordKind.Assertion or RecordKind.Retraction or RecordKind.Lifecycle
+                && lookup.TryEntry(record.Id, out var entry) && !entry.Names.IsEmpty)
+            {
+                changed.Add(ContestedKeys.KeyOf(entry.Names));
+            }
+        }
+
+        through = arrivals.Count == StepSize ? through : Math.Max(through, reader.Through);
+        return arrivals.Count == StepSize;
+    }
+
+    private List<byte[]> RedactionNotes(SortedSet<ClaimKey> changed)
+    {
+        List<byte[]> notes = [];
+        using var cursor = store.Scan([ContestedKeys.Redacted], [ContestedKeys.Redacted + 1]);
+        while (cursor.MoveNext())
+        {
+            notes.Add(cursor.Key.ToArray());
+            changed.Add(ContestedKeys.KeyOf(cursor.Value));
+        }
+
+        return notes;
+    }
+
+    private void Refresh(Queue<ClaimKey> left)
+    {
+        using var reader = new AssertionReader(store);
+        for (var read = 0; read < StepSize && left.TryDequeue(out var key);)
+        {
+            var found = reader.Candidates(key.Subject, key.Predicate, Lens.MaxClaims);
+            Update(found);
+            read += found.Claims.Count + 10; // a seek costs as much as ten claims
+        }
+    }
+
+    private void Update(KeyCandidates key)
+    {
+        var answer = key.Claims.Count < 2 ? null : Lens.Resolve(key.Claims, Skeptic);
+        var rank = answer?.Verdict == Verdict.Contested ? ContestedKeys.RankOf(answer.ConflictPpm) : [];
+        var names = ContestedKeys.NamesOf(key.Key);
+        byte[] entry = [ContestedKeys.Ranks, .. names];
+        _value.Clear();
+        var wasListed = store.TryGet(entry, _value);
+        if (_value.Written.SequenceEqual(rank))
+        {
+            return;
+        }
+
+        foreach (var list in ContestedKeys.ListsOf(key.Key.Subject.Span))
+        {
+            if (wasListed)
+            {
+                _batch.Delete([.. list, .. _value.Written, .. names]);
+            }
+
+            if (rank.Length > 0)
+            {
+                _batch.Put([.. list, .. rank, .. names], []);
+            }
+        }
+
+        if (rank.Length > 0)
+        {
+            _batch.Put(entry, rank);
+        }
+        else
+        {
+            _batch.Delete(entry);
+        }
+    }
+}
