@@ -12,6 +12,7 @@ using Trefoil.Cli.Help;
 using Trefoil.Cli.Keys;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Local;
+using Trefoil.Cli.Mcp;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.Serve;
 using Trefoil.Cli.Simulate;
@@ -37,6 +38,7 @@ internal static class CommandLine
         new("Use the data", "kv", () => KvCommand.Build(TimeProvider.System, Terminal.OfProcess)),
         new("Use the data", "assert", () => AssertCommand.Build(TimeProvider.System, Terminal.OfProcess)),
         new("Use the data", "ts", () => TsCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Use the data", "mcp", () => McpCommand.Build(TimeProvider.System)),
         new("Operate a cluster", "cluster", () => ClusterCommand.Build(TimeProvider.System, Terminal.OfProcess)),
         new("Operate a cluster", "top", () => TopCommand.Build(TimeProvider.System, Terminal.OfProcess)),
         new("Operate a cluster", "health", () => HealthCommand.Build()),

@@ -10,6 +10,20 @@ internal static class AnswerText
 {
     public static readonly string[] Head = ["SUBJECT", "PREDICATE", "VALUE", "CONFIDENCE", "TIER", "CLAIMS", "CONFLICT", "NOTE", "ID"];
 
+    public static readonly string[] ContestedHead = ["SUBJECT", "PREDICATE", "CONFLICT", "VALUES"];
+
+    /// <summary>One row, with the first values and their shares.</summary>
+    public static IEnumerable<string[]> ContestedRows(JsonElement answer)
+    {
+        const int Shown = 3;
+        var groups = answer.Each("groups").ToList();
+        var values = groups.Take(Shown)
+            .Select(group => $"{Screen.Value(group.Member("object"))} ({Percent(group.Said("share"))})")
+            .Concat(groups.Count > Shown ? [$"{groups.Count - Shown} more"] : []);
+        string[] row = [answer.Said("subject"), answer.Said("predicate"), answer.Said("conflict")];
+        return [[.. row.Select(Screen.Safe), groups.Count == 0 ? "too many claims" : string.Join(", ", values)]];
+    }
+
     /// <summary>One row per result, then one per value group, tier or claim if the lens returns those.</summary>
     public static IEnumerable<string[]> Rows(JsonElement answer)
     {

@@ -10,6 +10,10 @@ internal static class AssertCommand
 {
     private delegate Task<CliFailure?> Work(ParseResult parsed, AssertClient client, CancellationToken cancellation);
 
+    private delegate Task<CliFailure?> Read(
+        AssertClient client, IReadOnlyList<(string Name, string? Value)> parameters, int limit, bool json,
+        TextWriter output, CancellationToken cancellation);
+
     public static Command Build(TimeProvider time, Terminal terminal) =>
         new("assert", "Write and query assertions (claims, which may contradict each other).")
         {
@@ -17,6 +21,7 @@ internal static class AssertCommand
             Get(time),
             Reading(time, "query", "Resolve claims with a lens. Prints one row per subject and predicate, or more for some lenses.", ReadVerbs.QueryAsync),
             Reading(time, "explain", "Resolve claims and show which rule decided between which claims.", ReadVerbs.ExplainAsync),
+            Contested(time),
             Import(time, terminal),
             Export(time),
             Watch(time),
@@ -43,7 +48,7 @@ internal static class AssertCommand
     {
         var input = new Argument<string?>("from") { Description = "'-' reads the claim as a JSON object from stdin instead of flags.", HelpName = "-", Arity = ArgumentArity.ZeroOrOne };
         var (claim, json) = (new ClaimOptions(), Json("Print the raw JSON response."));
-        var key = SigningKey.Option("Sign the claim with this private key, which becomes its agent.");
+        var key = KeyFile.Option("Sign the claim with this private key, which becomes its agent.");
         return Make(time, "put", "Write one claim. Prints its id and whether it is new.", [input, .. claim.All, key, json], async (parsed, client, cancellation) =>
         {
             var from = parsed.GetValue(input);
@@ -58,7 +63,7 @@ internal static class AssertCommand
             if (body is not null && parsed.GetValue(key) is { } signer)
             {
                 var named = Members.Parse(body).Said("agent");
-                if (AgentKey.TryParse(named, out var agent) && !agent.IsAnonymous && agent != signer.Agent)
+                if (AgentKey.TryParse(named, out var agent) && !agent.IsAnonymous && $"{agent}" != signer.Agent)
                 {
                     return CliFailure.Usage($"assert put: the claim names agent {agent}, but --key is that of {signer.Agent}.");
                 }
@@ -91,7 +96,7 @@ internal static class AssertCommand
         Func<ParseResult, ActVerbs, CancellationToken, Task<CliFailure?>> act)
     {
         var id = new Argument<string>("id") { Description = "Claim id: 64 hex digits, as printed by put and query." };
-        var (key, json) = (SigningKey.Option("Sign with this private key. Default: act anonymously."), Json("Print the raw JSON response."));
+        var (key, json) = (KeyFile.Option("Sign with this private key. Default: act anonymously."), Json("Print the raw JSON response."));
         return Make(time, name, description, [id, .. own, key, json], async (parsed, client, cancellation) =>
             AssertionId.TryParse(parsed.GetRequiredValue(id), out var claim)
                 ? await act(parsed, new(client, claim, parsed.GetValue(key), parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output), cancellation)
@@ -114,7 +119,7 @@ internal static class AssertCommand
     {
         var file = new Argument<string>("file") { Description = "New file for the private key (PEM, mode 0600)." };
         var command = new Command("keygen", "Make an Ed25519 key for --key. Prints the public key, which is the agent.") { file };
-        command.Does((parsed, _) => SigningKey.GenerateAsync(parsed.GetRequiredValue(file), parsed.InvocationConfiguration.Output));
+        command.Does((parsed, _) => KeyFile.GenerateAsync(parsed.GetRequiredValue(file), parsed.InvocationConfiguration.Output));
         return command;
     }
 
@@ -126,19 +131,38 @@ internal static class AssertCommand
             ReadVerbs.GetAsync(client, parsed.GetRequiredValue(id), parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output, cancellation));
     }
 
-    private static Command Reading(
-        TimeProvider time, string name, string description,
-        Func<AssertClient, IReadOnlyList<(string Name, string? Value)>, int, bool, TextWriter, CancellationToken, Task<CliFailure?>> read)
+    private static Command Reading(TimeProvider time, string name, string description, Read read)
     {
-        var (lens, json) = (new LensOptions(), Json("Print one JSON result per line."));
-        var limit = new Option<int>("--limit") { Description = "Maximum number of results.", HelpName = "N", DefaultValueFactory = _ => 1000 };
+        var lens = new LensOptions();
+        return Paged(time, name, description, lens.All, lens.Parameters, 1000, read);
+    }
+
+    private static Command Contested(TimeProvider time)
+    {
+        Option<string?>[] own =
+        [
+            new("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" },
+            new("--predicate") { Description = "Only this predicate.", HelpName = "NAME" },
+        ];
+        return Paged(
+            time, "contested", "List the subjects that sources disagree about, the most conflicting first.", own,
+            parsed => [.. own.Select(option => (option.Name[2..], parsed.GetValue(option)))], 20,
+            ReadVerbs.ContestedAsync);
+    }
+
+    private static Command Paged(
+        TimeProvider time, string name, string description, IEnumerable<Option> own,
+        Func<ParseResult, IReadOnlyList<(string Name, string? Value)>> parameters, int most, Read read)
+    {
+        var json = Json("Print one JSON result per line.");
+        var limit = new Option<int>("--limit") { Description = "Maximum number of results.", HelpName = "N", DefaultValueFactory = _ => most };
         AtLeastOne(limit);
-        return Make(time, name, description, [.. lens.All, limit, json], async (parsed, client, cancellation) =>
+        return Make(time, name, description, [.. own, limit, json], async (parsed, client, cancellation) =>
         {
             var (output, isJson) = (parsed.InvocationConfiguration.Output, parsed.WantsJson());
             using var lines = new StringWriter { NewLine = "\n" };
             var failure = await read(
-                client, lens.Parameters(parsed), parsed.GetValue(limit), isJson || parsed.GetValue(json),
+                client, parameters(parsed), parsed.GetValue(limit), isJson || parsed.GetValue(json),
                 isJson ? lines : output, cancellation);
             if (isJson && failure is null)
             {
@@ -159,7 +183,7 @@ internal static class AssertCommand
     {
         var prefix = new Option<string?>("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
         var retracted = new Option<bool>("--retracted") { Description = "Include retracted claims. Importing them elsewhere makes them active again." };
-        return Make(time, "export", "Export a node's claims, one JSON object per line. Votes, review steps and signatures are not exported.", [prefix, retracted], (parsed, client, cancellation) =>
+        return Make(time, "export", "Export a node's claims, one JSON object per line, with their signatures. Votes and reviews are not exported.", [prefix, retracted], (parsed, client, cancellation) =>
             FeedVerbs.ExportAsync(
                 client, parsed.GetValue(prefix), parsed.GetValue(retracted), parsed.WantsTable(),
                 parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));

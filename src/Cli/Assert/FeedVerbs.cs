@@ -29,7 +29,7 @@ internal static class FeedVerbs
         var rows = new List<string[]>();
         failure = await UpToAsync(client, prefix, last, record =>
         {
-            others += record.Kind is "claim" or "retraction" or "model" ? 0 : 1;
+            others += record.Kind is "claim" or "signature" or "retraction" or "model" ? 0 : 1;
             if (record.Kind == "retraction")
             {
                 retracted.Add(record.Data.Said("id"));
@@ -64,7 +64,7 @@ internal static class FeedVerbs
         await output.FlushAsync(cancellation);
         if (failure is null)
         {
-            var acts = string.IsNullOrEmpty(prefix) ? $"{others} votes, review steps and signatures" : "votes, review steps and signatures";
+            var acts = $"{(string.IsNullOrEmpty(prefix) ? $"{others} " : "")}votes, reviews and redactions";
             await error.WriteLineAsync($"{claims} claims exported; not exported: {(withRetracted ? "" : $"{left} retracted, ")}{acts}");
         }
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Trefoil.Assertions.Model;
+using Trefoil.Claims;
 using Trefoil.Cli.Input;
 using Trefoil.Cli.Output;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Trefoil.Assertions.Model;
+using Trefoil.Claims;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Input;
 using Trefoil.Cli.Output;
@@ -14,7 +15,8 @@ internal sealed class ImportVerb(Terminal terminal)
     private readonly Argument<string> _file = new("file") { Description = "Claims as JSON lines, a JSON array or CSV, also in gzip; '-' is stdin." };
     private readonly InputOptions _input = new("json", $"CSV: unit of times that are numbers: {TimePrecisions.Names}. Default: detected.");
     private readonly Option<SigningKey?> _key =
-        SigningKey.Option("Sign the claims that name this key's agent or none. The latter get the agent, and so a new id.");
+        KeyFile.Option(
+            "Sign the claims that name this key's agent or none. The latter get the agent, and so a new id.");
 
     private readonly Option<string?> _type = ParsedOption.Of(
         "--type", "TYPE", $"CSV: type of values whose row names none: {string.Join(", ", ClaimObject.All)}.",

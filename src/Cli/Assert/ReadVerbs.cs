@@ -4,7 +4,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>get, query and explain.</summary>
+/// <summary>get, query, contested and explain.</summary>
 internal static class ReadVerbs
 {
     private const int PageSize = 100;
@@ -21,24 +21,38 @@ internal static class ReadVerbs
     }
 
     /// <summary>Prints a table, or with <paramref name="json"/> an answer per line.</summary>
-    public static async Task<CliFailure?> QueryAsync(
-        AssertClient client, IReadOnlyList<(string Name, string? Value)> parameters, int limit, bool json, TextWriter output, CancellationToken cancellation)
+    public static Task<CliFailure?> QueryAsync(
+        AssertClient client, IReadOnlyList<(string Name, string? Value)> parameters, int limit, bool json,
+        TextWriter output, CancellationToken cancellation) => PrintAsync(
+            client, "/v1/query", parameters, limit, json ? null : new("no claims", AnswerText.Head, AnswerText.Rows),
+            output, cancellation);
+
+    public static Task<CliFailure?> ContestedAsync(
+        AssertClient client, IReadOnlyList<(string Name, string? Value)> parameters, int limit, bool json,
+        TextWriter output, CancellationToken cancellation) => PrintAsync(
+            client, "/v1/contested", parameters, limit,
+            json ? null : new("nothing is contested", AnswerText.ContestedHead, AnswerText.ContestedRows),
+            output, cancellation);
+
+    private static async Task<CliFailure?> PrintAsync(
+        AssertClient client, string route, IReadOnlyList<(string Name, string? Value)> parameters, int limit,
+        Layout? table, TextWriter output, CancellationToken cancellation)
     {
         var rows = new List<string[]>();
-        var failure = await EachAsync(client, parameters, limit, async answer =>
+        var failure = await EachAsync(client, route, parameters, limit, async answer =>
         {
-            if (json)
+            if (table is null)
             {
                 await output.WriteLineAsync(answer.GetRawText());
             }
             else
             {
-                rows.AddRange(AnswerText.Rows(answer));
+                rows.AddRange(table.Rows(answer));
             }
         }, cancellation);
-        if (failure is null && !json)
+        if (failure is null && table is not null)
         {
-            await output.WriteAsync(rows.Count == 0 ? "no claims\n" : TextTable.Format(AnswerText.Head, rows));
+            await output.WriteAsync(rows.Count == 0 ? table.Empty + "\n" : TextTable.Format(table.Head, rows));
         }
 
         return failure;
@@ -48,7 +62,7 @@ internal static class ReadVerbs
         AssertClient client, IReadOnlyList<(string Name, string? Value)> parameters, int limit, bool json, TextWriter output, CancellationToken cancellation)
     {
         var text = new StringBuilder();
-        var failure = await EachAsync(client, [.. parameters, ("explain", "true")], limit, async answer =>
+        var failure = await EachAsync(client, "/v1/query", [.. parameters, ("explain", "true")], limit, async answer =>
         {
             if (json)
             {
@@ -68,12 +82,14 @@ internal static class ReadVerbs
     }
 
     private static async Task<CliFailure?> EachAsync(
-        AssertClient client, IReadOnlyList<(string Name, string? Value)> parameters, int limit, Func<JsonElement, Task> take, CancellationToken cancellation)
+        AssertClient client, string route, IReadOnlyList<(string Name, string? Value)> parameters, int limit,
+        Func<JsonElement, Task> take, CancellationToken cancellation)
     {
         string? cursor = null;
         do
         {
-            var target = "/v1/query" + AssertClient.Query([.. parameters, ("limit", $"{Math.Min(limit, PageSize)}"), ("cursor", cursor)]);
+            var target = route + AssertClient.Query(
+                [.. parameters, ("limit", $"{Math.Min(limit, PageSize)}"), ("cursor", cursor)]);
             var (page, failure) = await client.AskAsync(target, null, cancellation);
             if (failure is not null)
             {
@@ -91,4 +107,6 @@ internal static class ReadVerbs
         while (cursor is not null && limit > 0);
         return null;
     }
+
+    private sealed record Layout(string Empty, string[] Head, Func<JsonElement, IEnumerable<string[]>> Rows);
 }

@@ -31,15 +31,17 @@ internal sealed class ConnectionOptions
         "--password-file", "FILE", $"Your password or token. Default: ${Variable}, or ${RedisVariable}.");
 
     /// <summary>Adds the options to <paramref name="command"/>, and runs <paramref name="work"/> if they are valid.
-    /// <paramref name="hasNode"/> is false for a verb whose arguments name all its nodes.</summary>
+    /// <paramref name="hasNode"/> is false for a verb whose arguments name all its nodes, and
+    /// <paramref name="hasOutput"/> for one that prints no result.</summary>
     public static void Does(
-        Command command, Func<ParseResult, ServerAccess, CancellationToken, Task<CliFailure?>> work, bool hasNode = true)
+        Command command, Func<ParseResult, ServerAccess, CancellationToken, Task<CliFailure?>> work,
+        bool hasNode = true, bool hasOutput = true)
     {
         var options = new ConnectionOptions();
         Option[] all =
         [
-            options._node, OutputOption.Create(), options._tls, options._caFile, options._directory, options._user,
-            options._passwordFile,
+            options._node, .. hasOutput ? new Option[] { OutputOption.Create() } : [], options._tls, options._caFile,
+            options._directory, options._user, options._passwordFile,
         ];
         Array.ForEach(hasNode ? all : all[1..], command.Options.Add);
         command.Does(async (parsed, cancellation) => options.Read(parsed, out var problem) is { } access

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Connections;
@@ -36,19 +37,20 @@ internal sealed record HttpPort(string Setting, string Field, string DefaultUrl)
     {
         Description = description,
         HelpName = "URL",
-        CustomParser = result =>
-        {
-            var text = result.Tokens[0].Value;
-            if (Uri.TryCreate(text, UriKind.Absolute, out var given)
-                && given is { Scheme: "http" or "https", PathAndQuery: "/" })
-            {
-                return given;
-            }
-
-            result.AddError($"--url must be a URL such as {DefaultUrl}, not '{text}'.");
-            return null;
-        },
+        CustomParser = result => ParseUrl(result, result.Tokens[0].Value),
     };
+
+    public Uri? ParseUrl(ArgumentResult result, string text)
+    {
+        if (Uri.TryCreate(text, UriKind.Absolute, out var given)
+            && given is { Scheme: "http" or "https", PathAndQuery: "/" })
+        {
+            return given;
+        }
+
+        result.AddError($"--url must be a URL such as {DefaultUrl}, not '{text}'.");
+        return null;
+    }
 
     /// <summary>Asks <see cref="ServerAccess.Node"/> for the port. The host stays as the user gave it.</summary>
     public async Task<(Uri? Url, CliFailure? Failure)> FindAsync(

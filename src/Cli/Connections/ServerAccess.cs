@@ -45,18 +45,22 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
     }
 
     /// <summary>As <see cref="Explain(object, string)"/>, for an HTTP response.</summary>
-    public static CliFailure? Explain(string server, HttpResponseMessage response, byte[] body)
+    public static CliFailure? Explain(string server, HttpResponseMessage response, byte[] body) =>
+        Explain(server, response.StatusCode, body, response.RequestMessage?.Headers.Authorization is not null);
+
+    /// <inheritdoc cref="Explain(string, HttpResponseMessage, byte[])"/>
+    public static CliFailure? Explain(string server, HttpStatusCode status, byte[] body, bool hadLogin)
     {
-        if (response.StatusCode is not (HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden))
+        if (status is not (HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden))
         {
             return null;
         }
 
         var json = Members.Parse(body);
-        return (response.StatusCode, json.Said("code")) switch
+        return (status, json.Said("code")) switch
         {
             (_, "tls_required") => CliFailure.Usage($"{server} {UseTls}"),
-            (HttpStatusCode.Unauthorized, _) => CliFailure.Usage(response.RequestMessage?.Headers.Authorization is null
+            (HttpStatusCode.Unauthorized, _) => CliFailure.Usage(!hadLogin
                 ? $"{server} requires a password. {LogIn}"
                 : $"{server} refused the login. {CheckLogin}"),
             (HttpStatusCode.Forbidden, "" or "forbidden") => CliFailure.Failed(

@@ -112,6 +112,16 @@ public sealed class SignedActTests : IDisposable
         Assert.Equal("2 stored, 0 known already, 1 refused\n", import.Output);
         Assert.StartsWith("stdin:1: signature_required", import.Error, StringComparison.Ordinal);
 
+        // Another node that requires signatures takes the export without any key, and a reader there verifies it.
+        var exported = (await Tool.InProcessAsync("assert", "export", "--url", Api)).Ok().Output;
+        using var elsewhere = new SeededNodes("serve", 1, 0, "--assertions", "true", "--require-signatures", "true");
+        await SeededNodes.StartAsync(elsewhere.All);
+        var moved =
+            await Tool.RunWithInputAsync(exported, Tool.Trefoil, "assert", "import", "-", "--url", elsewhere[0].Api);
+        Assert.Equal("3 stored, 0 known already, 0 refused\n", moved.Ok().Output);
+        using var reader = new Trefoil.Claims.ClaimClient([elsewhere[0].Api]);
+        Assert.True((await reader.GetAsync(theirs, TestContext.Current.CancellationToken))!.Claim.Verify());
+
         await File.WriteAllTextAsync(key, "no key", TestContext.Current.CancellationToken);
         Assert.Contains("is not an unencrypted Ed25519", (await RunAsync($"retract {id}")).Error, StringComparison.Ordinal);
     }

@@ -20,6 +20,7 @@ public sealed class ArchitectureTests
         ["Wire"] = ["Primitives"],
         ["Security"] = [],
         ["Aspire.Hosting"] = [],
+        ["Claims"] = [],
         ["Http"] = ["Security"],
         ["Rpc"] = ["Http", "Primitives", "Security", "Wire"],
         ["Storage.Files"] = ["Primitives"],
@@ -39,7 +40,7 @@ public sealed class ArchitectureTests
         ["Gateway"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries", "Wire"],
         ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Backup"] = ["Assertions", "KeyValue.Engine", "Primitives", "Sharding", "Storage", "TimeSeries"],
-        ["Cli"] = ["Admin", "Assertions", "Backup", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
+        ["Cli"] = ["Admin", "Assertions", "Backup", "Claims", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 
     /// <summary>Which projects see the internal types of each project.</summary>
@@ -48,6 +49,7 @@ public sealed class ArchitectureTests
         "Admin: Cli Node",
         "Assertions: Backup Cli Node Simulator",
         "Backup: Cli",
+        "Claims: Cli",
         "Client: Admin Cli Gateway KeyValue Node Sentinel",
         "Consensus: ControlPlane Hosting Hosting.Testing Node",
         "ControlPlane: Cli Drivers Node Simulator",

@@ -1,7 +1,7 @@
 using Trefoil.Assertions.Cluster;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
-using Claims = Trefoil.Assertions.Records.Record;
+using Record = Trefoil.Assertions.Records.Record;
 
 namespace Trefoil.Unit.Assertions.Cluster;
 
@@ -42,5 +42,5 @@ public sealed class RecordSenderTests
         Assert.Single(await Task.WhenAll(first), isStored => !isStored);
     }
 
-    private static Claims[] Records(int count, int from) => [.. Enumerable.Range(from, count).Select(i => Claim("a", "p", $"{i}", i + 1))];
+    private static Record[] Records(int count, int from) => [.. Enumerable.Range(from, count).Select(i => Claim("a", "p", $"{i}", i + 1))];
 }

@@ -1,26 +1,16 @@
 using System.CommandLine;
-using System.Security.Cryptography;
 using System.Text;
 using Trefoil.Assertions.Model;
+using Trefoil.Claims;
 using Trefoil.Cli.Output;
 using Trefoil.Security;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>An agent's Ed25519 private key. Its file is PKCS #8 in PEM, as OpenSSL writes it.</summary>
-internal sealed class SigningKey
+/// <summary>The file of an agent's private key, and signing JSON with it.</summary>
+internal static class KeyFile
 {
-    private const string Label = "PRIVATE KEY";
     private const int MaxFileChars = 4096;
-
-    /// <summary>The DER encoding up to the seed (RFC 8410, section 7).</summary>
-    private static readonly byte[] Prefix = Convert.FromHexString("302e020100300506032b657004220420");
-
-    private readonly byte[] _seed;
-
-    private SigningKey(byte[] seed) => (_seed, Agent) = (seed, Ed25519.PublicKeyOf(seed));
-
-    public AgentKey Agent { get; }
 
     /// <summary>The option <c>--key</c>. A file that holds no key is a usage error.</summary>
     public static Option<SigningKey?> Option(string description) => new("--key")
@@ -47,40 +37,38 @@ internal sealed class SigningKey
             return CliFailure.Usage($"assert keygen: {path} exists, and a replaced key is lost. Choose another file.");
         }
 
-        var key = new SigningKey(RandomNumberGenerator.GetBytes(Ed25519.SeedSize));
+        var key = SigningKey.Generate();
         try
         {
-            PrivateFile.Write(path, PemEncoding.WriteString(Label, [.. Prefix, .. key._seed]) + "\n");
+            PrivateFile.Write(path, key.ToPem());
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
             return CliFailure.Failed($"assert keygen: '{path}' cannot be written: {error.Message}");
         }
 
-        await output.WriteLineAsync(key.Agent.ToString());
+        await output.WriteLineAsync(key.Agent);
         return null;
     }
 
-    /// <summary>The signature in hex.</summary>
-    public string Sign(byte[] message) => Convert.ToHexStringLower(Ed25519.Sign(_seed, message));
-
     /// <summary>Signs a JSON claim, and sets this key as its agent if it has none.</summary>
     /// <returns>The claim unchanged if it is invalid or names another agent; the node handles those cases.</returns>
-    public byte[] SignClaim(byte[] json)
+    public static byte[] SignClaim(this SigningKey key, byte[] json)
     {
+        var agent = AgentKey.Parse(key.Agent);
         if (AssertionJson.TryRead(json, out var posted) is not null
-            || !(posted!.Assertion.Agent.IsAnonymous || posted.Assertion.Agent == Agent))
+            || !(posted!.Assertion.Agent.IsAnonymous || posted.Assertion.Agent == agent))
         {
             return json;
         }
 
-        var claim = posted.Assertion with { Agent = Agent };
+        var claim = posted.Assertion with { Agent = agent };
         var id = AssertionCodec.IdOf(AssertionCodec.Encode(claim));
         var members = Members.Parse(json).EnumerateObject()
             .Where(member => member.Name is not ("id" or "agent" or "signature"))
             .Select(member => $"\"{member.Name}\":{member.Value.GetRawText()}");
         return Encoding.UTF8.GetBytes(
-            $$"""{{{string.Join(',', members)}},"agent":"{{Agent}}","signature":"{{Sign(id.ToArray())}}"}""");
+            $$"""{{{string.Join(',', members)}},"agent":"{{agent}}","signature":"{{key.Sign(id.ToArray())}}"}""");
     }
 
     private static SigningKey? Read(string path, out string problem)
@@ -98,10 +86,15 @@ internal sealed class SigningKey
             return null;
         }
 
-        problem = $"{path} is not an unencrypted Ed25519 private key in PEM. Make one with `trefoil assert keygen FILE`.";
-        var der = PemEncoding.TryFind(text, out var pem) ? Convert.FromBase64String(text[pem.Base64Data].ToString()) : [];
-        return der.Length == Prefix.Length + Ed25519.SeedSize && der.AsSpan().StartsWith(Prefix)
-            ? new SigningKey(der[Prefix.Length..])
-            : null;
+        try
+        {
+            problem = "";
+            return SigningKey.FromPem(text.ToString());
+        }
+        catch (ArgumentException error)
+        {
+            problem = $"{path} is {error.Message}";
+            return null;
+        }
     }
 }
