@@ -5,7 +5,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 readonly test_projects=(Unit Cluster) # one after the other: Cluster's deadlines need the machine to itself
-readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb python3-celery python3-django-redis python3-rq influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl nginx libnginx-mod-stream haproxy e2fsprogs mount libfaketime) # what the interop tests drive
+readonly interop_packages=(redis-server redis-tools python3-redis python3-grpcio python3-grpc-tools python3-influxdb python3-celery python3-django-redis python3-rq python3-cryptography python3-pip python3-wheel python3-setuptools influxdb influxdb-client nodejs npm chromium iproute2 nftables systemd prometheus curl nginx libnginx-mod-stream haproxy e2fsprogs mount libfaketime) # what the interop tests drive
 readonly deploy_tools=(helm:kubernetes-helm docker-compose:docker-compose actionlint:actionlint weed:seaweedfs valkey-server:valkey-server=9.1.0) # PROGRAM:PACKAGE, from conda-forge
 readonly platforms=(linux-x64 linux-arm64 osx-arm64 win-x64)
 readonly test_limit=20m               # a project that hangs is killed after this long and counts as failed
@@ -28,6 +28,7 @@ usage: ./build.sh COMMAND
   soak --part N         one part; ends as 'test' does
   soak --list           the numbered parts, from tests/soak-parts.txt
   pack                  the .NET tool and the libraries as NuGet packages, in artifacts/packages
+  pack-clients          the TypeScript and Python clients for claims, in artifacts/clients
   dist [PLATFORM]...    self-contained archives in artifacts/dist (linux-x64, linux-arm64, osx-arm64, win-x64)
   check-install         runs the packed tool and a clone of HEAD outside the checkout, without root; part of 'soak'
   help                  this text
@@ -78,6 +79,7 @@ missing_packages() {
             python3-celery) /usr/bin/python3 -c 'import celery' ;;
             python3-django-redis) /usr/bin/python3 -c 'import django_redis' ;;
             python3-rq) /usr/bin/python3 -c 'import rq.results' ;;
+            python3-cryptography | python3-pip | python3-wheel | python3-setuptools) /usr/bin/python3 -c "import ${package#*-}" ;;
             ruby-sidekiq) ruby -e 'require "sidekiq"' ;;
             influxdb) command -v influxd ;;
             influxdb-client) command -v influx ;;
@@ -503,6 +505,7 @@ case $command in
     fuzz) need_sdk && fuzz "$@" ;;
     soak) soak "$@" ;;
     pack) need_sdk && pack ;;
+    pack-clients) need_packages nodejs npm python3-{pip,wheel,setuptools} && build/clients.sh artifacts/clients ;;
     dist) need_sdk && dist "$@" ;;
     check-install) need_sdk && check_install ;;
     bench) bench "$@" ;;

@@ -15,8 +15,8 @@ while IFS= read -r file; do
         if [[ $file != tests/* ]]; then python_source+=("$file"); fi
     elif [[ $file =~ \.[cm]?[jt]sx?$ ]]; then
         scripts+=("$file")
-        # The dashboard is checked with its own packages and tsconfig.json.
-        if [[ $file != tests/* && $file != ui/* ]]; then typescript_source+=("$file"); fi
+        # The dashboard, and the claim client with its sample, are checked with their own packages and settings.
+        if [[ ! $file =~ ^(tests|ui|clients|docs/samples/Claims)/ ]]; then typescript_source+=("$file"); fi
     fi
 done < <(find . \( -name .git -o -name artifacts -o -name node_modules \) -prune -o -type f \
     \( -name '*.sh' -o -name '*.py' -o -name '*js' -o -name '*ts' -o -name '*[jt]sx' -o -perm -u+x \) -print | sort)
@@ -24,6 +24,7 @@ done < <(find . \( -name .git -o -name artifacts -o -name node_modules \) -prune
 if [[ ${1:-} == packages ]]; then
     if ((${#shell[@]} > 0)); then echo shellcheck; fi
     if ((${#python[@]} > 0)); then printf '%s\n' flake8 mypy; fi
+    if [[ -d clients/python ]]; then echo python3-cryptography; fi
     if ((${#scripts[@]} > 0)); then printf '%s\n' nodejs npm; fi
     exit
 fi
@@ -55,6 +56,10 @@ CONFIG
         "$tools/node_modules/.bin/tsc" --noEmit --strict --allowJs --checkJs --skipLibCheck --target es2022 \
             --module preserve --jsx preserve --typeRoots "$tools/node_modules/@types" "${typescript_source[@]}" || status=1
     fi
+fi
+if [[ -d clients/typescript ]]; then
+    npm ci --silent --include=dev --prefer-offline --no-audit --no-fund --prefix clients/typescript
+    clients/typescript/node_modules/.bin/tsc --project clients/typescript/tsconfig.check.json || status=1
 fi
 if [[ -f ui/tsconfig.json ]]; then
     # A needless new bundle would make the launcher build again.

@@ -88,7 +88,8 @@ jobs:
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - run: ./build.sh dist
       - run: ./build.sh pack
-      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." artifacts/{dist,packages}/*
+      - run: ./build.sh pack-clients
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." artifacts/{dist,packages,clients}/*
         shell: bash
         env:
           GH_TOKEN: ${{ github.token }}

@@ -105,7 +105,8 @@ public sealed class ReplicationTests
         await Eventually.See("the third copy", "two rows", () => third.RowsAsync("SELECT t FROM room", "house"), rows => rows.Count == 2, Minute);
         await Eventually.See(
             "a node with all shards", "it reads its own copies",
-            () => third.QueryAsync("EXPLAIN SELECT t FROM room", "house"), plan => plan.Contains("only this one"), Minute);
+            () => third.QueryAsync("EXPLAIN SELECT t FROM room", "house"),
+            plan => plan.Contains("only this one"), Minute);
 
         await cluster.Nodes[2].KillAsync();
         await one.RowsAsync("DELETE FROM room WHERE time = 1", "house");

@@ -7,7 +7,7 @@ using Xunit;
 namespace Trefoil.Cluster.Toolkit;
 
 /// <summary>The samples of docs/toolkit.md, as real processes.</summary>
-public sealed class SampleTests(PackedSamples samples) : IClassFixture<PackedSamples>, IDisposable
+public sealed class SampleTests(ToolkitSamples samples) : IClassFixture<ToolkitSamples>, IDisposable
 {
     private List<SampleProcess> _all = [];
 
@@ -102,3 +102,7 @@ public sealed class SampleTests(PackedSamples samples) : IClassFixture<PackedSam
 
     private sealed record Run(SampleProcess At, long Second, long Token);
 }
+
+public sealed class ToolkitSamples() : PackedSamples(
+    "Toolkit", "Consensus", "Hosting", "Hosting.Testing", "Membership", "Primitives", "Security", "Storage.Files",
+    "Wire");

@@ -1,30 +1,27 @@
 using System.Text.RegularExpressions;
-using Trefoil.Cluster.Harness;
 using Xunit;
 
-namespace Trefoil.Cluster.Toolkit;
+namespace Trefoil.Cluster.Harness;
 
-/// <summary>The toolkit's samples, built in a temporary folder from packages of the current build.</summary>
-public sealed class PackedSamples : IAsyncLifetime
+/// <summary>Samples that are built in a temporary folder, from packages of the current build.</summary>
+/// <param name="name">Their folder in <c>docs/samples</c>.</param>
+/// <param name="projects">All that they depend on. The restore fails if they need another project.</param>
+public abstract class PackedSamples(string name, params string[] projects) : IAsyncLifetime
 {
-    private static readonly string Root = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "../../../.."));
-
-    /// <summary>All that the toolkit depends on. The restore fails if it needs another project.</summary>
-    private static readonly string[] Projects =
-        ["Consensus", "Hosting", "Hosting.Testing", "Membership", "Primitives", "Security", "Storage.Files", "Wire"];
+    public static readonly string Root = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "../../../.."));
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("trefoil-samples-").FullName;
 
     public string AssemblyOf(string sample) => $"{Folder}/{sample}/bin/Debug/net10.0/{sample}.dll";
 
-    public async ValueTask InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
-        WriteSolution("pack", Projects.Select(name => $"{Root}/src/{name}/{name}.csproj"));
+        WriteSolution("pack", projects.Select(project => $"{Root}/src/{project}/{project}.csproj"));
         await DotnetAsync(
             "pack", $"{Folder}/pack.slnx", "--no-build", "-c", "Debug", "-o", $"{Folder}/feed",
             "-nodeReuse:false", "-m:1", $"-p:NuspecOutputPath={Folder}/nuspec/");
 
-        var samples = $"{Root}/docs/samples/Toolkit";
+        var samples = $"{Root}/docs/samples/{name}";
         foreach (var file in Directory.GetFiles(samples, "*", SearchOption.AllDirectories))
         {
             var copy = Path.Combine(Folder, Path.GetRelativePath(samples, file));
@@ -51,13 +48,14 @@ public sealed class PackedSamples : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         Directory.Delete(Folder, recursive: true);
+        GC.SuppressFinalize(this);
         return ValueTask.CompletedTask;
     }
 
     private static async Task<string> DotnetAsync(params string[] arguments) =>
         (await Tool.RunLongAsync("dotnet", arguments)).Ok().Output;
 
-    private void WriteSolution(string name, IEnumerable<string> projects) => File.WriteAllText(
-        $"{Folder}/{name}.slnx",
-        $"<Solution>{string.Concat(projects.Select(path => $"<Project Path=\"{path}\" />"))}</Solution>");
+    private void WriteSolution(string file, IEnumerable<string> paths) => File.WriteAllText(
+        $"{Folder}/{file}.slnx",
+        $"<Solution>{string.Concat(paths.Select(path => $"<Project Path=\"{path}\" />"))}</Solution>");
 }
