@@ -9,6 +9,7 @@ LAUNCHED = "artifacts/launcher/current/trefoil"
 CANDIDATES = 100
 IN_FLIGHT = 64
 WARM_UP = 300  # reads of each lens that are not timed
+CONTESTED_READS = 51
 INGEST_BAR, READ_BAR_MS = 30000, 5.0
 
 
@@ -164,6 +165,26 @@ def reads(node, options):
     return times
 
 
+def contested(node: Node) -> dict[str, float]:
+    """The first page, right after the ingest and then again and again; nothing for a build without the route."""
+    link, began = Link(node.port), time.perf_counter()
+    while (status := link.call(b"GET", b"/v1/contested?limit=1")[0]) == 503:
+        pass
+    if status == 404:
+        return {}
+    figures = {"contested: indexing after the ingest s": time.perf_counter() - began}
+    for limit in (20, 100):
+        times = []
+        for _ in range(CONTESTED_READS):
+            began = time.perf_counter()
+            status, body = link.call(b"GET", b"/v1/contested?prefix=drug&limit=%d" % limit)
+            times.append((time.perf_counter() - began) * 1000)
+            if status != 200 or body.count(b'"verdict":"Contested"') != limit:
+                sys.exit(f"/v1/contested was answered {status}: {body[:300]}")
+        figures |= {f"contested: page of {limit}, first ms": times[0], f"contested: page of {limit}, p50 ms": at(times, 0.5)}
+    return figures
+
+
 def at(times, share):
     return sorted(times)[min(len(times) - 1, int(len(times) * share))]
 
@@ -181,6 +202,7 @@ def measure(node, options):
         "db MiB": node.disk("db/assertions"), "wal MiB": node.disk("wal/assertions"),
     }
     print(f"{options.count} stored in {took:.1f} s", flush=True)
+    figures |= contested(node)
     lens_times = reads(node, options)
     every = [took for times in lens_times.values() for took in times]
     figures |= {"read p50 ms": at(every, 0.5), "read p99 ms": at(every, 0.99), "read max ms": max(every)}
@@ -214,6 +236,8 @@ single posts, {IN_FLIGHT} in flight, per s                    {found['singles pe
 read of {CANDIDATES} candidates, all lenses, p50 / p99 ms    {found['read p50 ms']:6.2f} / {found['read p99 ms']:.2f}  p99 <= {READ_BAR_MS:.0f}""")
     for lens, times in found["by lens"].items():
         print(f"  {lens:<48}{times['p50 ms']:8.2f} / {times['p99 ms']:.2f}")
+    for name in (name for name in found if name.startswith("contested")):
+        print(f"{name:<50}{found[name]:8.1f}{'  <= 100' if 'p50' in name else ''}")
     print(f"""memory after the ingest, MiB: RSS / peak / empty    {found['rss MiB']:6.0f} / {found['rss peak MiB']:.0f} / {found['rss empty MiB']:.0f}
 disk after the ingest, MiB: db / log                {found['db MiB']:6.0f} / {found['wal MiB']:.0f}
 restart after kill -9, all there, s                 {found['restart after kill s']:6.2f}""")
