@@ -18,7 +18,7 @@ public sealed class SharedOptionsTests
     ];
 
     private static readonly string[] Shared =
-        ["--node", "--output", "--tls", "--cacert", "--certs-dir", "--user", "--password-file"];
+        ["--node", "--tls", "--cacert", "--certs-dir", "--user", "--password-file"];
 
     private static readonly Dictionary<string, string> Needed = new()
     {
@@ -31,6 +31,7 @@ public sealed class SharedOptionsTests
         ["backup archive"] = "--to x",
         ["backup restore"] = "--from x",
         ["ts set-shards"] = "readonly 0",
+        ["mcp"] = "--read-only",
         ["assert learn"] = "--prefix x",
         ["assert forget"] = "--prefix x",
         ["assert vote"] = "x --value 1",
@@ -46,7 +47,9 @@ public sealed class SharedOptionsTests
     {
         var command = Verbs(CommandLine.Root(), "")[verb];
         var hasNode = verb != "cluster create"; // Its arguments are its nodes.
-        Assert.Empty(Shared.Skip(hasNode ? 0 : 1).Except(command.Options.Select(option => option.Name)));
+        string[] format = verb == "mcp" ? [] : ["-o", "json"]; // Its output is the protocol.
+        Assert.Empty(Shared.Skip(hasNode ? 0 : 1).Concat(format is [] ? [] : ["--output"])
+            .Except(command.Options.Select(option => option.Name)));
 
         await using var node = new ScriptedNode(_ => "-WRONGPASS no\r\n");
         var own = Needed.GetValueOrDefault(verb)?.Replace("NODE", $"{node.Address}", StringComparison.Ordinal).Split(' ')
@@ -57,7 +60,7 @@ public sealed class SharedOptionsTests
         using var output = new StringWriter();
         using var error = new StringWriter();
         var exitCode = await CommandLine.RunAsync(
-            [.. verb.Split(' '), .. own, .. named, "--user", "ann", "--password-file", file, "-o", "json"], output, error);
+            [.. verb.Split(' '), .. own, .. named, "--user", "ann", "--password-file", file, .. format], output, error);
         File.Delete(file);
 
         Assert.Contains($"{node.Address} refused the login", error.ToString(), StringComparison.Ordinal);
