@@ -1,5 +1,6 @@
 using System.Globalization;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 
@@ -41,16 +42,8 @@ internal readonly record struct FeedPosition(NodeId Node, ulong After, long Sent
 
     /// <summary>Whether another node has sent the record of the last arrival. A signature goes by its claim.</summary>
     public bool WasSent(Record record, AssertionReader reader) => After <= ReplayEnd && SentThroughMs > 0
-        && (record is Record.Signature ? reader.Find(new(record.Id, RecordKind.Assertion)) : record) switch
-        {
-            Record.Claim claim => claim.Ingested,
-            Record.Vote vote => vote.At,
-            Record.Retraction retraction => retraction.At,
-            Record.LifecycleEvent review => review.At,
-            Record.Redaction redaction => redaction.At,
-            Record.Learned model => model.At,
-            _ => (HybridTime?)null,
-        } is { } at && at.PhysicalMs <= SentThroughMs;
+        && (record is Record.Signature ? reader.Find(new(record.Id, RecordKind.Assertion)) : record) is { } timed
+        && TimeRules.TimeOf(timed)?.PhysicalMs <= SentThroughMs;
 
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{Node}-{After}-{SentThroughMs}-{ReplayEnd}");
