@@ -24,6 +24,11 @@ public sealed class ClaimClient : IDisposable
         _options = options ?? new();
         ArgumentOutOfRangeException.ThrowIfZero(urls.Count, nameof(addresses));
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(_options.Timeout, TimeSpan.Zero, nameof(options));
+        if (_options is { User.Length: > 0, Password: null })
+        {
+            throw new ArgumentException("User needs a Password", nameof(options));
+        }
+
         var handler = _options.Handler ?? new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
         _http = new(handler, disposeHandler: _options.Handler is null) { Timeout = Timeout.InfiniteTimeSpan };
         Link = new(_http, urls, TimeProvider.System)

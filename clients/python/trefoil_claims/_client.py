@@ -29,6 +29,8 @@ class ClaimClient:
     def __init__(self, addresses: Sequence[str], *, key: SigningKey | None = None, user: str = "",
                  password: str | None = None, ack: str | None = None, timeout: float = 30,
                  ssl_context: ssl.SSLContext | None = None) -> None:
+        if user and password is None:
+            raise ValueError("user needs a password")
         login = base64.b64encode(f"{user}:{password}".encode()).decode()
         headers = {} if password is None else {"Authorization": f"Basic {login}"}
         self._link, self._key, self._ack = NodeLink(addresses, headers, timeout, ssl_context), key, ack

@@ -78,6 +78,7 @@ export class ClaimClient {
   /** @param addresses URLs of nodes or gateways, such as http://localhost:18180. */
   constructor(addresses: readonly string[], options: ClientOptions = {}) {
     const { user = "", password, timeout = 30_000 } = options;
+    if (user && password === undefined) throw new RangeError("user needs a password");
     const login = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
     this.#link =
       new NodeLink(addresses, password === undefined ? {} : { Authorization: login }, timeout, options.fetch ?? fetch);

@@ -31,6 +31,8 @@ for act in vectors["acts"]:
         method(act["id"], *(act[name] for name in ("value", "state") if name in act))
     assert json.loads(send.call_args.args[1])["signature"] == act["signature"], act
 
+with raises(ValueError, "needs a password"):
+    ClaimClient(urls, user="ann")
 with ClaimClient(urls, timeout=90) as anonymous:
     claims = [Claim(f"py/{at // 2}", "is", float(at), 1) for at in range(1100)]
     receipts = anonymous.put_all(claims)

@@ -82,6 +82,11 @@ public sealed class RetryTests
         Assert.Equal((0, "unreachable"), (error.Status, error.Code));
     }
 
+    [Fact]
+    public void A_user_without_a_password_is_refused() => Assert.Contains(
+        "needs a Password",
+        Assert.Throws<ArgumentException>(() => new ClaimClient(["http://a"], new() { User = "ann" })).Message);
+
     [Theory]
     [InlineData("5-0-a", "6-0-a", false, "7-0-a")]
     [InlineData("5-0-a", "7-1-a", false, "7-1-a")]
