@@ -25,7 +25,7 @@ internal sealed class NodeLink(HttpClient http, IReadOnlyList<Uri> addresses, Ti
 
     public AuthenticationHeaderValue? Login { get; init; }
 
-    /// <summary>Tries all addresses at once, then waits longer and longer, up to a second.</summary>
+    /// <summary>Tries the addresses in turn. After each round it waits longer, up to a second.</summary>
     public static RetryRule Within(TimeSpan timeout, int addresses) => (failure, attempt, elapsed) =>
         !failure.IsTransient || elapsed >= timeout ? null
         : TimeSpan.FromMilliseconds(

@@ -98,7 +98,7 @@ class NodeLink:
         return HTTPConnection(url.netloc, timeout=timeout)
 
     def retry(self, attempt: Callable[[int], T]) -> T:
-        """Tries all addresses at once, then waits longer and longer, up to a second."""
+        """Tries the addresses in turn. After each round it waits longer, up to a second."""
         deadline, first = time.monotonic() + self.timeout, self.current
         for count in itertools.count(1):
             index = (first + count - 1) % len(self.urls)

@@ -52,7 +52,7 @@ export class NodeLink {
     if (!(timeout > 0)) throw new RangeError(`timeout must be a positive number of milliseconds, not ${timeout}`);
   }
 
-  /** Tries all addresses at once, then waits longer and longer, up to a second. */
+  /** Tries the addresses in turn. After each round it waits longer, up to a second. */
   async call<T>(call: Call<T>): Promise<T> {
     const [deadline, first, { length }] = [performance.now() + this.timeout, this.#current, this.addresses];
     for (let count = 1; ; count++) {

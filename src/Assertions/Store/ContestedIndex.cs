@@ -7,7 +7,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
-/// <summary>Lists the contested keys by conflict. It trails the store's arrivals, so writes never wait.</summary>
+/// <summary>Lists the contested keys by conflict. It trails the store's arrivals, off the write path.</summary>
 /// <remarks>One thread at a time calls <see cref="Step"/>. Index writes bypass the WAL. A crash takes a suffix of all
 /// batches, the recorded progress included, so what was lost is done again.</remarks>
 internal sealed class ContestedIndex(IOrderedStore store)

@@ -32,11 +32,8 @@ internal static class McpCommand
             HelpName = "URL",
             CustomParser = result => [.. result.Tokens.Select(token => HttpPort.Api.ParseUrl(result, token.Value))],
         };
-        var command =
-            new Command("mcp", "Let an AI agent use claims: a Model Context Protocol server on stdin and stdout.")
-        {
-            key, readOnly, urls,
-        };
+        const string About = "Let an AI agent use claims: a Model Context Protocol server on stdin and stdout.";
+        var command = new Command("mcp", About) { key, readOnly, urls };
         ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
         {
             Uri[] given = [.. (parsed.GetValue(urls) ?? []).OfType<Uri>()];
